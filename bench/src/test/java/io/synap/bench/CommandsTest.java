@@ -31,14 +31,14 @@ class CommandsTest {
     }
 
     @Test
-    void kvSubcommandOffersRowsOfAllKeyValueSuites() {
+    void kvSubcommandListsScenariosOfAllKeyValueSuitesAsValidChoices() {
         assertThat(refusal("kv", "--alone", "--rows", "p3"))
                 .contains(
                         "latency, http, bare, first-seconds, monitor, growth, restart, snapshot, stalls, collections]");
     }
 
     @Test
-    void anUnknownRowIsAUsageError() {
+    void unknownBenchmarkScenarioNameIsAUsageError() {
         StringWriter errors = new StringWriter();
         CommandLine commands = BenchMain.commandLine().setErr(new PrintWriter(errors));
 

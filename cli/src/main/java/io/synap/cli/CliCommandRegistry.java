@@ -72,6 +72,7 @@ public final class CliCommandRegistry {
         List<String> words = List.of(arguments);
         Map<String, Supplier<CliCommandNode>> commands = commandFactories();
         String first = words.isEmpty() ? "" : words.getFirst();
+        // To start faster, only the command that the first argument names is built, if there is one.
         boolean buildsOneCommand = !NEED_FULL_TREE.contains(first)
                 && (commands.containsKey(first) || commandLine.getSubcommands().containsKey(first));
         commands.forEach((name, command) -> {
@@ -81,7 +82,7 @@ public final class CliCommandRegistry {
                 if (existing == null) {
                     commandLine.addSubcommand(name, command.get().toSpec(context, rest));
                 } else if (rest.isEmpty() || !existing.getSubcommands().containsKey(rest.getFirst())) {
-                    // The program has commands of its own in this group.
+                    // The program already has a group of this name, so the client's subcommands are merged into it.
                     command.get().toSpec(context, rest).subcommands().forEach(existing::addSubcommand);
                 }
             }

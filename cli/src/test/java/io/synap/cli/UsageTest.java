@@ -78,7 +78,7 @@ final class UsageTest {
     }
 
     @Test
-    void aGroupWithoutACommandPrintsItsCommands() {
+    void commandWithoutRequiredSubcommandListsItsSubcommands() {
         assertThat(run("kv")).isEqualTo(2);
         assertThat(errors()).contains("getset").contains("Set the value of a key");
     }

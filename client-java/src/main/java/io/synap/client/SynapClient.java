@@ -155,22 +155,22 @@ public final class SynapClient implements AutoCloseable {
         return new Presence(caller, executor);
     }
 
-    /** Hashes, whose items this codec converts. */
+    /** Returns the hash API for values of the codec's type. */
     public <V> Hashes<V> hashes(Codec<V> codec) {
         return new Hashes<>(caller, codec);
     }
 
-    /** Lists, whose items this codec converts. */
+    /** Returns the list API for elements of the codec's type. */
     public <V> Lists<V> lists(Codec<V> codec) {
         return new Lists<>(caller, codec);
     }
 
-    /** Sets, whose items this codec converts. */
+    /** Returns the set API for members of the codec's type. */
     public <V> Sets<V> sets(Codec<V> codec) {
         return new Sets<>(caller, codec);
     }
 
-    /** Sorted sets, whose items this codec converts. */
+    /** Returns the sorted set API for members of the codec's type. */
     public <V> SortedSets<V> sortedSets(Codec<V> codec) {
         return new SortedSets<>(caller, codec);
     }
@@ -180,12 +180,12 @@ public final class SynapClient implements AutoCloseable {
         return new Bitmaps(caller);
     }
 
-    /** HyperLogLogs, whose elements this codec converts. */
+    /** Returns the HyperLogLog API for elements of the codec's type. */
     public <V> HyperLogLogs<V> hyperLogLogs(Codec<V> codec) {
         return new HyperLogLogs<>(caller, codec);
     }
 
-    /** Geo indexes, whose members this codec converts. */
+    /** Returns the geospatial API for members of the codec's type. */
     public <V> Places<V> places(Codec<V> codec) {
         return new Places<>(caller, codec);
     }
@@ -229,6 +229,7 @@ public final class SynapClient implements AutoCloseable {
             return caller.call(Command.once(name), arguments);
         }
         Duration wait = Duration.ofMillis(Math.min(millis, WAIT_MILLIS_MAX));
+        // take() adds the wait to the deadline, so it is subtracted here to keep the total unchanged.
         Caller adjustedCaller = caller.within(caller.deadline().minus(wait));
         return adjustedCaller.take(Command.once(name), arguments, wait, WireValue::tree, _ -> {
             throw new IllegalStateException("the client cannot undo a command that it does not know");

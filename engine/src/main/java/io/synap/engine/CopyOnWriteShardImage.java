@@ -27,23 +27,32 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A point-in-time image of a shard at one sequence, read in slices while the shard continues to change. {@link #next}
- * and {@link #close} are confined to one thread and take the shard's lock; everything else is confined to that lock.
+ * A point-in-time snapshot (an image) of a shard at one log sequence number. It is read in small slices while the shard
+ * continues to change. {@link #next} and {@link #close} are confined to one thread and take the shard's lock;
+ * everything else is confined to that lock. The {@code long} values {@code entry} and {@code segment} are native
+ * addresses.
  *
  * <p>The reader scans the hash table's segments in hash order. An unread entry is saved (copied) before it changes; its
  * replacement has a later version than the image, so the reader skips it. Entries can move within a partly read
  * segment, so the first change saves the rest of that segment and marks it as read. A split copies the mark to both
  * halves, and segments are not merged meanwhile.
  *
- * <p>If the reader is so slow that the saved items reach their limit, the image fails, never the writer. When a
- * database is flushed, its table is detached instead of copied, and the image reads it there; it counts as saved.
+ * <p>If the reader is so slow that the saved items reach their limit, the image fails with an overrun; the writer never
+ * fails. When a database is flushed, its table is detached instead of copied, and the image reads it there if its size
+ * is within that limit.
  *
  * <p>For a large collection, only the B-tree roots are captured under the lock. Its content is written in chunks
  * without the lock.
  *
- * <p>After the keys, the {@link CopyOnWriteUnit}s of queues, rooms and other data types are read in the same way.
+ * <p>After the keys, the {@link CopyOnWriteUnit}s (separately copied parts) of queues, streams and other data types are
+ * read in the same way.
  */
 final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry.Reader {
+    /**
+     * The maximum number of a database's hash table segments scanned per slice, which bounds the time under the lock.
+     */
+    private static final int SLICE_SEGMENTS_MAX = 4;
+
     /** The default limit of saved, unread bytes. A shard may save half of its size if that is more. */
     static final long SAVED_BYTES_MAX = 64L << 20;
 
@@ -51,14 +60,16 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     private static final long SAVED_BYTES_CAP = 1L << 30;
 
     /**
-     * An image that has saved large values fails when readers retain deleted data of this many times the base limit.
-     * Half of the shard's size is not used as the limit here, because most of the data saved with a page of messages
-     * still exists.
+     * The limit for retained large values, as a multiple of the base limit of saved bytes. Large values are not copied
+     * but referenced, which keeps them in memory after their deletion. The image fails only if both the deleted values
+     * that readers keep alive and the data that this image has saved exceed this limit. The saved data alone does not
+     * decide, because most of it can still be live.
      */
     private static final int RETAINED_BYTES_FACTOR = 16;
 
     private static final int SLICE_BYTES = 192 << 10;
     private static final int SLICE_ENTRIES_MAX = 512;
+
     /** The maximum size of one entry in a slice. */
     private static final int ITEM_BYTES_MAX = ShardImageBuffer.VERSION_BYTES
             + EncodedOperation.PREFIX_BYTES_MAX
@@ -76,12 +87,12 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     private final long sequence;
     private final long time;
     private final Map<HistoryFileId, Integer> historyFiles;
-    private final long replacements;
+    private final long invalidationsAtOpen;
     private final ShardImageBuffer slice;
     private final BTreeImageWriter trees = new BTreeImageWriter();
 
     /** The buffers of saved items. The last buffer is being filled. */
-    private final Deque<ShardImageBuffer> saved = new ArrayDeque<>();
+    private final Deque<ShardImageBuffer> savedBuffers = new ArrayDeque<>();
 
     private long savedBytes;
     private boolean overrun;
@@ -101,9 +112,10 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         this.sequence = shard.sequence();
         this.time = shard.time();
         this.historyFiles = shard.streams().history().files();
-        this.replacements = shard.imageInvalidations;
+        this.invalidationsAtOpen = shard.imageInvalidations;
         for (int number = 0; number < EncodedOperation.DATABASES; number++) {
-            // Database 0 always gets a cursor, so that its listener slots limit the number of open images.
+            // Each cursor occupies one of its database's few listener slots. Database 0 gets a cursor even if it is
+            // empty, so that its slots limit the number of open images.
             if (number == 0 || databases.keyCount(number) > 0) {
                 cursors.add(new DatabaseCursor(databases.get(number).keys, number));
             }
@@ -139,18 +151,20 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         boolean writesTree;
         shard.lock();
         try {
-            if (!overrun && (retainsTooMuch() || shard.imageInvalidations != replacements)) {
+            if (!overrun && (retainsTooMuch() || shard.imageInvalidations != invalidationsAtOpen)) {
                 cancelAsOverrun();
             }
             if (overrun) {
                 throw new ShardImageOverrunException("the image of shard " + shard.index() + " at sequence " + sequence
                         + " was cancelled: too much changed before it was read");
             }
-            ShardImageBuffer first = saved.peek();
-            boolean hasNoBacklog = first == null || (saved.size() == 1 && !isFull(first));
+            // Each call emits one buffer. Full buffers of saved items go first, to free their memory; then pending
+            // B-trees, then the next slice of the scan, and finally the partly filled buffer.
+            ShardImageBuffer first = savedBuffers.peek();
+            boolean hasNoBacklog = first == null || (savedBuffers.size() == 1 && !isFull(first));
             writesTree = hasNoBacklog && trees.hasMore();
             boolean hasSlice = writesTree || (hasNoBacklog && readSlice());
-            savedBuffer = hasSlice ? null : saved.poll();
+            savedBuffer = hasSlice ? null : savedBuffers.poll();
             if (!hasSlice && savedBuffer == null) {
                 return trees.hasMore();
             }
@@ -185,8 +199,8 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
             cursors.forEach(DatabaseCursor::close);
             units.close(unitReaderSlot);
             trees.close();
-            saved.forEach(ShardImageBuffer::close);
-            saved.clear();
+            savedBuffers.forEach(ShardImageBuffer::close);
+            savedBuffers.clear();
         } finally {
             shard.unlock();
         }
@@ -196,8 +210,8 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     private void cancelAsOverrun() {
         overrun = true;
         trees.releaseQueued();
-        saved.forEach(ShardImageBuffer::close);
-        saved.clear();
+        savedBuffers.forEach(ShardImageBuffer::close);
+        savedBuffers.clear();
     }
 
     /** Reads the next slice; false at the end. */
@@ -225,7 +239,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
      * the image and returns null.
      */
     private @Nullable ShardImageBuffer bufferFor(long bytes) {
-        ShardImageBuffer last = saved.peekLast();
+        ShardImageBuffer last = savedBuffers.peekLast();
         if (last != null && !isFull(last) && last.bytes() - last.used() >= bytes) {
             return last;
         }
@@ -236,7 +250,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
             cancelAsOverrun();
             return null;
         }
-        saved.add(items);
+        savedBuffers.add(items);
         savedBytes += items.bytes();
         return items;
     }
@@ -251,7 +265,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
 
     private boolean retainsTooMuch() {
         return databases.sum(keys -> keys.largeValues.retainedBytes()) > retainedBytesMax
-                && saved.stream().mapToLong(ShardImageBuffer::heldBytes).sum() > retainedBytesMax;
+                && savedBuffers.stream().mapToLong(ShardImageBuffer::heldBytes).sum() > retainedBytesMax;
     }
 
     private static @Nullable ShardImageBuffer tryAllocateBuffer(long bytes) {
@@ -272,6 +286,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     }
 
     private static long itemBytes(long entry) {
+        // A large value is only referenced. A packed collection needs one more byte for its encoding flags.
         return ShardImageBuffer.itemBytes(
                 flags(entry),
                 KeyValueEntry.keyLength(entry),
@@ -288,7 +303,10 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     private final class DatabaseCursor implements KeyCopyOnWriteListener {
         private final KeySpace keys;
         private final int database;
+
+        /** The number that this cursor stores in a segment to record that the segment needs no further reading. */
         private final long mark;
+
         private final int listenerSlot;
 
         /** The first hash of the next segment to read. */
@@ -361,7 +379,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         boolean read() {
             int entries = 0;
             int segments = 0;
-            while (!scanFinished && entries < SLICE_ENTRIES_MAX && segments < 4 && hasCapacity()) {
+            while (!scanFinished && entries < SLICE_ENTRIES_MAX && segments < SLICE_SEGMENTS_MAX && hasCapacity()) {
                 long segment = table.segment(position);
                 if (HashTableSegment.mark(segment, listenerSlot) == mark) {
                     nextSlot = HashTableSegment.SLOTS;
@@ -377,6 +395,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
                     nextSlot = 0;
                     segments++;
                     position = HashTableSegment.end(segment);
+                    // The hash position wraps around to 0 after the last segment.
                     scanFinished = position == 0;
                 }
             }

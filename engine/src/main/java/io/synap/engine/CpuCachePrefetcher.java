@@ -35,15 +35,23 @@ public final class CpuCachePrefetcher {
 
     private final StorageEngine engine;
     private final MappedChunkSet mapped;
+
+    /** This thread's reader stripe in {@link MappedChunkSet}, which it enters while it reads memory without locks. */
     private final int stripe;
+
     private final CacheLineLoader lines = new CacheLineLoader(KEYS_MAX * ENTRY_LINES_MAX);
     private final BTreePrefetcher trees = new BTreePrefetcher(KEYS_MAX, lines);
 
     private final int[] shards = new int[KEYS_MAX];
     private final long[] hashes = new long[KEYS_MAX];
-    /** Mapped addresses that were segments, or 0. */
+    /**
+     * For each key, the address of its hash table segment, or 0. It was read without a lock, so it is safe to read but
+     * may be stale.
+     */
     private final long[] segments = new long[KEYS_MAX];
-    /** Mapped addresses that probably are the entries of the keys, or 0. */
+    /**
+     * For each key, the address of the entry that probably belongs to it, or 0. It is safe to read but may be stale.
+     */
     private final long[] entries = new long[KEYS_MAX];
 
     private int count;
@@ -132,6 +140,9 @@ public final class CpuCachePrefetcher {
         }
     }
 
+    /**
+     * Tries to lock each shard whose bit is set, without waiting. Returns the bit mask of the shards that were locked.
+     */
     private long tryLock(long shardMask) {
         long lockedShards = 0;
         for (long remaining = shardMask; remaining != 0; remaining &= remaining - 1) {
@@ -184,7 +195,8 @@ public final class CpuCachePrefetcher {
             entries[i] = entry;
             if (entry != 0) {
                 lines.add(entry);
-                // The memory after the entry's page may not be mapped.
+                // Clamps the address to the last byte of the entry's page, because the memory after it may not be
+                // mapped.
                 lines.add(Math.min(entry + LINE_BYTES, entry | (PagePool.PAGE_BYTES - 1)));
             }
         }
@@ -198,6 +210,7 @@ public final class CpuCachePrefetcher {
             if (entry == 0 || KeyValueEntry.isLarge(entry)) {
                 continue;
             }
+            // Rounds down to the start of the cache line. loadEntries() has already loaded the first two lines.
             long first = entry & -LINE_BYTES;
             long end = Math.min(
                     KeyValueEntry.value(entry) + KeyValueEntry.valueLength(entry),

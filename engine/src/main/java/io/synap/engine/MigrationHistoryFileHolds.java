@@ -16,15 +16,16 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Reserves the history files of a shard that is migrating to this node, so that they are not deleted before a room
- * refers to them. Confined to the shard's lock.
+ * Protects the history files (on-disk segments of streams) of a shard that is migrating to this node. Until the shard's
+ * streams are loaded, nothing refers to the copied files, so they would be deleted without a reservation. The
+ * reservations are part of the shard's image (its snapshot). Confined to the shard's lock.
  */
 final class MigrationHistoryFileHolds {
     private static final byte[] NO_NAME = {};
 
     private final Supplier<HistoryFileStore> store;
     private final CopyOnWriteUnitRegistry units;
-    private final Set<HistoryFileId> held = new HashSet<>();
+    private final Set<HistoryFileId> reservedFileIds = new HashSet<>();
     private final List<Page> pages = new ArrayList<>();
 
     MigrationHistoryFileHolds(Supplier<HistoryFileStore> store, CopyOnWriteUnitRegistry units) {
@@ -54,7 +55,8 @@ final class MigrationHistoryFileHolds {
     }
 
     void add(List<HistoryFileId> fileIds) {
-        List<HistoryFileId> added = fileIds.stream().filter(held::add).toList();
+        List<HistoryFileId> added =
+                fileIds.stream().filter(reservedFileIds::add).toList();
         if (!added.isEmpty()) {
             added.forEach(store.get()::reserve);
             Page page = new Page(added);
@@ -69,8 +71,8 @@ final class MigrationHistoryFileHolds {
     }
 
     void clear() {
-        held.forEach(fileId -> store.get().unreserve(fileId));
-        held.clear();
+        reservedFileIds.forEach(fileId -> store.get().unreserve(fileId));
+        reservedFileIds.clear();
         pages.forEach(units::beforeChange);
         pages.forEach(units::remove);
         pages.clear();
@@ -81,7 +83,7 @@ final class MigrationHistoryFileHolds {
      */
     long digest(long seed) {
         return seed
-                + held.stream()
+                + reservedFileIds.stream()
                         .mapToLong(fileId -> KeyHash.mix(fileId.high(), fileId.low()))
                         .sum();
     }

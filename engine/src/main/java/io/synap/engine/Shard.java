@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 public final class Shard implements CollectionCursor.Owner {
     /** A listener that is called, under the shard's lock, when new data can be read or received. */
     public interface ReadinessListener {
-        void ready(int shard, DataTypeStore.Kind kind, byte[] name);
+        void notifyReady(int shard, DataTypeStore.Kind kind, byte[] name);
     }
 
     private final ShardLock lock = new ShardLock();
@@ -67,12 +67,15 @@ public final class Shard implements CollectionCursor.Owner {
     final OperationOutcome replayOutcome = new OperationOutcome();
     private final ShardImageLoader imageLoader;
     final ShardMigrationState migration;
-    /** Counts the changes that copy-on-write cannot track. An open image fails when the count changes. */
+    /**
+     * Counts the changes that copy-on-write cannot track. An open image (a snapshot that is being read) fails when the
+     * count changes.
+     */
     long imageInvalidations;
 
     /**
-     * Whether clients may use the shard. It caches the effect of the placement and the fence, because every command
-     * reads it.
+     * Whether clients may use the shard: this shard group owns it, and it is not fenced. The result is cached here,
+     * because every command reads it.
      */
     volatile boolean served = true;
 
@@ -91,18 +94,18 @@ public final class Shard implements CollectionCursor.Owner {
     Shard(int index, EngineOptions options, PagePool pool) {
         this.tracksAccess = options.lfuMode() != LruLfuMode.NONE;
         LruLfuClock accessClock = new LruLfuClock(options.lfuMode(), index * 2L + 1);
-        this.databases = new ShardDatabases(pool, options.hashSeed(), accessClock, this::ready);
+        this.databases = new ShardDatabases(pool, options.hashSeed(), accessClock, this::notifyReady);
         this.keys = databases.get(0).keys;
         this.keyExecutor = databases.get(0).keyExecutor;
         this.index = index;
         this.valueBytesMax = options.valueBytesMax();
-        DataTypeStore.ShardResources parts =
-                new DataTypeStore.ShardResources(pool, options.hashSeed(), units, this::ready);
-        this.queues = new ShardQueueStore(parts);
-        this.streams = new ShardStreamStore(parts, this::time);
-        this.topics = new ShardTopicStore(parts);
-        this.sessions = new IdempotencySessionStore(parts);
-        this.records = new ShardSystemRecordStore(parts);
+        DataTypeStore.ShardResources resources =
+                new DataTypeStore.ShardResources(pool, options.hashSeed(), units, this::notifyReady);
+        this.queues = new ShardQueueStore(resources);
+        this.streams = new ShardStreamStore(resources, this::time);
+        this.topics = new ShardTopicStore(resources);
+        this.sessions = new IdempotencySessionStore(resources);
+        this.records = new ShardSystemRecordStore(resources);
         this.stores = List.of(queues, streams, topics, sessions, records);
         this.migration = new ShardMigrationState(this, pool, units);
         this.imageLoader = new ShardImageLoader(index, databases, this::storeFor, migration);
@@ -354,7 +357,7 @@ public final class Shard implements CollectionCursor.Owner {
                 databases.swap(selectedDatabase, (int) EncodedOperation.argument(operation));
                 streams.swap(operation);
                 switchDatabase(selectedDatabase);
-                ready(DataTypeStore.Kind.DATABASES, new byte[0]);
+                notifyReady(DataTypeStore.Kind.DATABASES, new byte[0]);
                 outcome.markApplied(0);
             } else {
                 storeFor(type).execute(operation, sequence + 1, now, outcome, sink);
@@ -362,10 +365,11 @@ public final class Shard implements CollectionCursor.Owner {
         }
     }
 
-    /** Expires the keys and fires the timers that are due, up to a maximum count. */
+    /** Executes ADVANCE, the logged operation that expires keys and fires due timers, up to a maximum count. */
     private void advance(long countMax, long now, OperationOutcome outcome, OperationResultSink sink) {
-        long processed = keyExecutor.advance(countMax, sequence + 1, now, sink);
-        // If the sink is full, expired keys may remain. No other timer may be processed before them.
+        long processed = keyExecutor.removeExpired(countMax, sequence + 1, now, sink);
+        // If the sink is full, expired keys may remain. Timers must then wait, because a replica that replays this
+        // operation with the same count would spend it on those keys first.
         boolean keysDrained = !sink.isFull();
         for (DataTypeStore store : stores) {
             if (keysDrained && processed < countMax && store.nextDeadline() <= now) {
@@ -379,11 +383,12 @@ public final class Shard implements CollectionCursor.Owner {
     }
 
     /**
-     * Advances the sequence to a new epoch. Key versions, room epochs and other numbers derived from the sequence jump
-     * with it.
+     * Executes SKIP, which jumps the sequence far ahead to start another epoch; see {@link EpochSequenceNumbers}. Key
+     * versions and other numbers derived from the sequence jump with it.
      */
     private void skip(OperationOutcome outcome) {
         stores.forEach(DataTypeStore::skip);
+        // apply() adds the remaining 1.
         sequence += EpochSequenceNumbers.SKIPPED - 1;
         outcome.markApplied(0);
     }
@@ -412,10 +417,10 @@ public final class Shard implements CollectionCursor.Owner {
         return queues;
     }
 
-    void ready(DataTypeStore.Kind kind, byte[] name) {
+    void notifyReady(DataTypeStore.Kind kind, byte[] name) {
         ReadinessListener listener = readiness;
         if (listener != null) {
-            listener.ready(index, kind, name);
+            listener.notifyReady(index, kind, name);
         }
     }
 
@@ -469,7 +474,7 @@ public final class Shard implements CollectionCursor.Owner {
         migration.resetToInitial();
         records.reset();
         clear();
-        continueAt(0, 0);
+        setSequenceAndTime(0, 0);
     }
 
     /** Removes all data except the system records. Open images fail. */
@@ -481,7 +486,7 @@ public final class Shard implements CollectionCursor.Owner {
         records.registerUnits();
     }
 
-    void continueAt(long nextSequence, long nextTime) {
+    void setSequenceAndTime(long nextSequence, long nextTime) {
         sequence = nextSequence;
         time = nextTime;
     }
@@ -525,6 +530,6 @@ public final class Shard implements CollectionCursor.Owner {
 
     void restoreEnd(long restoredSequence, long restoredTime) {
         stores.forEach(DataTypeStore::restoreEnd);
-        continueAt(restoredSequence, restoredTime);
+        setSequenceAndTime(restoredSequence, restoredTime);
     }
 }

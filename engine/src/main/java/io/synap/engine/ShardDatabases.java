@@ -45,7 +45,7 @@ public final class ShardDatabases {
         return database;
     }
 
-    /** Starts a collection for a key of a database. */
+    /** Starts to build a collection that is not yet stored under a key of the database. */
     public StagedCollection stage(int number, ValueType type) {
         return get(number).keys.collections().stage(type);
     }
@@ -128,6 +128,7 @@ public final class ShardDatabases {
     int databaseToEvictFrom(EvictionPolicy policy, long random, long excludedEntry, long time) {
         int best = 0;
         long highestRank = Long.MIN_VALUE;
+        // If only database 0 exists, there is nothing to compare.
         for (int number = 0; databases.length > 1 && number < databases.length; number++) {
             long entry = keyCount(number) == 0
                     ? 0

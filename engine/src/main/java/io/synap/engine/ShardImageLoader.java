@@ -11,8 +11,15 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 
-/** Puts the items of an image into an empty shard. Confined to the shard's lock. */
+/**
+ * Loads a snapshot (an image) into an empty shard. An image is a sequence of items in native memory, each an 8-byte key
+ * version followed by an encoded operation. The {@code long} values {@code operation}, {@code item}, {@code key} and
+ * {@code value} are addresses. Confined to the shard's lock.
+ */
 final class ShardImageLoader {
+    /** The number of bits available for a key's version. */
+    private static final int VERSION_BITS = 48;
+
     /** Finds the store that restores the items of a type. */
     @FunctionalInterface
     interface StoreLookup {
@@ -75,13 +82,15 @@ final class ShardImageLoader {
         long deadline = EncodedOperation.deadline(operation);
         boolean expires = EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE);
         check(HashSlots.shardOf(key, keyLength) == index, "a key belongs to another shard");
-        check(version > 0 && version >>> 48 == 0, "a version is out of range");
+        check(version > 0 && version >>> VERSION_BITS == 0, "a version is out of range");
         check(!expires || deadline > 0, "a deadline is out of range");
         KeySpace keys = databases.get(EncodedOperation.database(operation)).keys;
         long hash = keys.table.hashOf(key, keyLength);
         long slot = keys.table.slotOf(hash, key, keyLength);
         byte type = EncodedOperation.type(operation);
         if (type == OperationType.TREE_ITEM) {
+            // A large collection spans several items. The first must not find the key (slot 0); later ones must find it
+            // with the same version.
             boolean isFirstPart =
                     (CollectionOperationWriter.options(operation) & CollectionOperationWriter.REPLACE) != 0;
             check(
@@ -93,16 +102,19 @@ final class ShardImageLoader {
         check(slot == 0, "a key occurs twice");
         long value = EncodedOperation.value(operation);
         int length = EncodedOperation.valueLength(operation);
+        // The last byte of a packed (small) collection holds its encoding flags.
         ValuePatch content = type == OperationType.SET
                 ? valuePatch.replacing(value, length)
-                : valuePatch.collection(RawMemory.getUnsignedByte(value + length - 1), value, length - 1, false);
+                : valuePatch.collection(
+                        RawMemory.getUnsignedByte(value + length - 1), value, length - 1, /* inPlace= */ false);
         var _ = keys.store(hash, 0, key, keyLength, version, deadline, content, time);
     }
 
     private void loadNonKeyItem(long item, int length) {
         byte type = EncodedOperation.type(item);
         check(OperationType.isImageItem(type), "an item has the unknown type " + type);
-        // A session is stored in every shard where it executed something.
+        // Idempotency sessions are exempt from this check: a session is stored in every shard where it has executed an
+        // operation, wherever its ID hashes to.
         check(
                 type == OperationType.SESSION_ITEM
                         || HashSlots.shardOf(EncodedOperation.key(item), EncodedOperation.keyLength(item)) == index,

@@ -27,7 +27,10 @@ public final class ShardLock {
     private static final int PAUSED = 4;
 
     private static final int FREE = 0;
+
+    /** The value of {@link #depth} while a reader has borrowed the lock from a paused holder. */
     private static final int INSPECTING = -1;
+
     private static final int SPINS = 128;
     private static final long PARK_NANOS_MIN = 10_000;
     private static final int PARK_DOUBLINGS_MAX = 6;
@@ -45,7 +48,7 @@ public final class ShardLock {
         }
     }
 
-    @SuppressWarnings("unused") // accessed through STATE
+    @SuppressWarnings("unused") // FREE, or the kind of the current hold. Accessed through STATE.
     private int state;
 
     /** The number of threads that wait for the lock and have stopped spinning. */
@@ -64,7 +67,7 @@ public final class ShardLock {
 
     /** Takes the lock. Returns false instead of waiting if the holder's kind is {@code kind} or higher. */
     public boolean lockUnless(int kind) {
-        return tryLock() || lockContended(kind, false);
+        return tryLock() || lockContended(kind, /* isInspection= */ false);
     }
 
     public boolean tryLock() {
@@ -76,7 +79,7 @@ public final class ShardLock {
      * are not logged yet. It must call {@link #unlock} afterwards.
      */
     public void lockForInspection() {
-        var _ = tryLock() || lockContended(Integer.MAX_VALUE, true);
+        var _ = tryLock() || lockContended(Integer.MAX_VALUE, /* isInspection= */ true);
     }
 
     public void unlock() {
@@ -142,6 +145,7 @@ public final class ShardLock {
                     depth = INSPECTING;
                     return true;
                 }
+                // The next backOff() parks for the first time, so this thread counts as parked from here on.
                 if (attempt == SPINS - 1) {
                     var _ = (int) PARKED.getAndAdd(this, 1);
                 }
@@ -163,6 +167,7 @@ public final class ShardLock {
         }
     }
 
+    /** Spins, and parks on every {@link #SPINS}th attempt, for a time that doubles up to a limit. */
     private static void backOff(long attempt) {
         if (attempt % SPINS == SPINS - 1) {
             LockSupport.parkNanos(PARK_NANOS_MIN << Math.min(attempt / SPINS, PARK_DOUBLINGS_MAX));

@@ -23,22 +23,28 @@ import io.synap.protocol.state.ShardPlacement.State;
 import java.util.TreeMap;
 
 /**
- * The placement of a shard, and its incoming copy during a migration. Confined to the shard's lock, except
- * {@link #placement} and {@link #usedBytes}.
+ * A shard's placement (which shard group owns it, and whether it is migrating), and the data received so far while it
+ * migrates to this group. Confined to the shard's lock, except {@link #placement} and {@link #usedBytes}.
  *
- * <p>The copy is buffered as raw chunks until it is loaded, because no image could be taken of a partly restored shard.
+ * <p>The source sends a stream of frames: first the items of its image (a snapshot), then an end marker, then the
+ * operations logged since. The stream is buffered as raw chunks until it is loaded, because this node could not take
+ * its own snapshot of a partly restored shard. The placement and the chunks are copy-on-write units, so that such
+ * snapshots include them.
  */
 final class ShardMigrationState {
 
     private static final byte[] NO_NAME = {};
+
+    /** The encoded size of the placement: state (1), group (4), migration count (8) and last migration sequence (8). */
     private static final int PLACEMENT_BYTES = 1 + 4 + 8 + 8;
+
     private static final int PIECES_PER_RECLAIM = 32;
     private static final int FRAME_BYTES = 512 << 10;
 
     private final Shard shard;
     private final CopyOnWriteUnitRegistry units;
-    private final LargeValueAllocator memory;
-    private final MigrationHistoryFileHolds holds;
+    private final LargeValueAllocator chunkAllocator;
+    private final MigrationHistoryFileHolds historyFileHolds;
     private final SingleWriterCounter usedBytes = new SingleWriterCounter();
     private final PlacementUnit placementUnit = new PlacementUnit();
     private final OperationBodyReader body = new OperationBodyReader();
@@ -56,14 +62,17 @@ final class ShardMigrationState {
      */
     private long lastMigrationSequence;
 
-    /** Whether the shard is fenced. The flag is local to this node, so images do not contain it. */
+    /**
+     * Whether this node refuses to serve the shard regardless of its placement. The flag is local to this node, so
+     * images do not contain it.
+     */
     volatile boolean isFenced;
 
     ShardMigrationState(Shard shard, PagePool pool, CopyOnWriteUnitRegistry units) {
         this.shard = shard;
         this.units = units;
-        this.memory = new LargeValueAllocator(pool);
-        this.holds =
+        this.chunkAllocator = new LargeValueAllocator(pool);
+        this.historyFileHolds =
                 new MigrationHistoryFileHolds(() -> shard.streams().history().store(), units);
     }
 
@@ -84,11 +93,11 @@ final class ShardMigrationState {
 
     private final class Chunk extends CopyOnWriteUnit {
         private final long sequence;
-        private final long value;
+        private final long dataAddress;
 
-        Chunk(long sequence, long value) {
+        Chunk(long sequence, long dataAddress) {
             this.sequence = sequence;
-            this.value = value;
+            this.dataAddress = dataAddress;
         }
 
         @Override
@@ -100,7 +109,7 @@ final class ShardMigrationState {
         protected void writeTo(ShardImageBuffer target) {
             ShardImageItemWriter head =
                     target.begin(0, OperationType.MIGRATION_CHUNK_ITEM, NO_NAME).putLong(sequence);
-            target.endWithLarge(head.position(), memory, value);
+            target.endWithLarge(head.position(), chunkAllocator, dataAddress);
         }
     }
 
@@ -116,7 +125,7 @@ final class ShardMigrationState {
         try {
             isFenced = fenced;
             setPlacement(placement);
-            shard.ready(DataTypeStore.Kind.SHARD, NO_NAME);
+            shard.notifyReady(DataTypeStore.Kind.SHARD, NO_NAME);
         } finally {
             shard.unlock();
         }
@@ -146,39 +155,40 @@ final class ShardMigrationState {
         switch (EncodedOperation.type(operation)) {
             case OperationType.MOVE_PLACE -> {
                 ShardPlacement next = OperationCodec.placement(body.of(operation));
-                // Keep the holds if the migration is retried, so that it can reuse the history files of the last
-                // attempt.
+                // A retried migration keeps the reservations of the stream history files that were already copied, so
+                // that it can reuse them.
                 if (next.state() != State.ARRIVING) {
-                    holds.clear();
+                    historyFileHolds.clear();
                 }
                 if (next.state() == State.AWAY || next.state() == State.ARRIVING) {
                     discardChunks();
                     shard.clear();
-                    holds.registerUnits();
+                    historyFileHolds.registerUnits();
                     units.add(placementUnit);
-                    // The shard is empty, so its time can be reset. The group may have adopted an earlier time.
+                    // The shard is empty, so its time may move backwards to the operation's time, in case the group's
+                    // clock was set back.
                     now = operationTime;
                 }
                 setPlacement(next);
-                shard.ready(DataTypeStore.Kind.SHARD, NO_NAME);
+                shard.notifyReady(DataTypeStore.Kind.SHARD, NO_NAME);
             }
             case OperationType.MOVE_PIECE ->
                 addChunk(sequence, EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
-            case OperationType.MOVE_HOLD -> holds.add(OperationCodec.heldFiles(operation));
+            case OperationType.MOVE_HOLD -> historyFileHolds.add(OperationCodec.heldFiles(operation));
             default -> {
-                load();
+                loadBufferedFrames();
                 now = Math.max(now, shard.time());
             }
         }
-        shard.continueAt(sequence, now);
+        shard.setSequenceAndTime(sequence, now);
         outcome.clear();
         outcome.markApplied(0);
     }
 
     private void addChunk(long sequence, long address, int length) {
-        long value = memory.create(length);
-        LargeValueAllocator.write(value, 0, length, address);
-        Chunk chunk = new Chunk(sequence, value);
+        long dataAddress = chunkAllocator.create(length);
+        LargeValueAllocator.write(dataAddress, 0, length, address);
+        Chunk chunk = new Chunk(sequence, dataAddress);
         chunks.put(sequence, chunk);
         units.add(chunk);
         usedBytes.add(length);
@@ -188,7 +198,7 @@ final class ShardMigrationState {
      * Restores and replays the frames in the chunks. The chunks must end at a frame boundary, and not in the middle of
      * the image.
      */
-    private void load() {
+    private void loadBufferedFrames() {
         shard.imageInvalidations++;
         try (ScratchMemoryRegion buffer = ScratchMemoryRegion.map(FRAME_BYTES)) {
             while (!chunks.isEmpty()) {
@@ -209,11 +219,12 @@ final class ShardMigrationState {
 
     private void loadFrame(long content, int length, long sequence, long time) {
         if (sequence == ShardMigrationFrames.ITEMS) {
-            shard.restoreItems(content, length, true);
+            shard.restoreItems(content, length, /* isMigration= */ true);
         } else if (length == 0) {
+            // An empty frame marks the end of the image.
             shard.restoreEnd(sequence, time);
         } else {
-            shard.continueAt(sequence - 1, time);
+            shard.setSequenceAndTime(sequence - 1, time);
             shard.replay(sequence, time, content, shard.replayOutcome, OperationResultSink.NONE);
         }
     }
@@ -226,11 +237,12 @@ final class ShardMigrationState {
                 throw new IllegalStateException("the copy of shard " + shard.index() + " ends within a frame");
             }
             Chunk first = chunks.firstEntry().getValue();
-            int copyBytes = Math.min(length - copiedBytes, LargeValueAllocator.length(first.value) - consumedBytes);
-            LargeValueAllocator.copy(first.value, consumedBytes, copyBytes, target + copiedBytes);
+            int copyBytes =
+                    Math.min(length - copiedBytes, LargeValueAllocator.length(first.dataAddress) - consumedBytes);
+            LargeValueAllocator.copy(first.dataAddress, consumedBytes, copyBytes, target + copiedBytes);
             copiedBytes += copyBytes;
             consumedBytes += copyBytes;
-            if (consumedBytes == LargeValueAllocator.length(first.value)) {
+            if (consumedBytes == LargeValueAllocator.length(first.dataAddress)) {
                 consumedBytes = 0;
                 chunks.remove(first.sequence);
                 units.remove(first);
@@ -241,8 +253,8 @@ final class ShardMigrationState {
     }
 
     private void free(Chunk chunk) {
-        usedBytes.add(-LargeValueAllocator.length(chunk.value));
-        memory.disown(chunk.value);
+        usedBytes.add(-LargeValueAllocator.length(chunk.dataAddress));
+        chunkAllocator.disown(chunk.dataAddress);
     }
 
     void restore(long item) {
@@ -252,7 +264,7 @@ final class ShardMigrationState {
             lastMigrationSequence = body.getLong();
             units.add(placementUnit);
         } else if (EncodedOperation.type(item) == OperationType.HOLD_ITEM) {
-            holds.add(OperationCodec.heldFiles(item));
+            historyFileHolds.add(OperationCodec.heldFiles(item));
         } else {
             addChunk(body.getLong(), body.position(), EncodedOperation.valueLength(item) - Long.BYTES);
         }
@@ -267,13 +279,15 @@ final class ShardMigrationState {
                 KeyHash.mix(seed, lastMigrationSequence), placement.state().code());
         digest = KeyHash.mix(KeyHash.mix(digest, placement.group()), placement.moves());
         for (Chunk chunk : chunks.values()) {
-            digest = range.contains(chunk.sequence) ? LargeValueAllocator.digest(chunk.value, digest, range) : digest;
+            digest = range.contains(chunk.sequence)
+                    ? LargeValueAllocator.digest(chunk.dataAddress, digest, range)
+                    : digest;
         }
-        return holds.digest(digest);
+        return historyFileHolds.digest(digest);
     }
 
     boolean reclaimMemory() {
-        return memory.freeUnused(PIECES_PER_RECLAIM);
+        return chunkAllocator.freeUnused(PIECES_PER_RECLAIM);
     }
 
     /** Frees the chunks. Must be called before the shard's copy-on-write units are cleared. */
@@ -287,7 +301,7 @@ final class ShardMigrationState {
      * cleared.
      */
     void resetToInitial() {
-        holds.clear();
+        historyFileHolds.clear();
         discardChunks();
         setPlacement(ShardPlacement.INITIAL);
         lastMigrationSequence = 0;

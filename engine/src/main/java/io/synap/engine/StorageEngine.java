@@ -333,7 +333,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         Shard target = shards[shard];
         target.lock();
         try {
-            target.restoreItems(address, length, false);
+            target.restoreItems(address, length, /* isMigration= */ false);
         } finally {
             target.unlock();
         }

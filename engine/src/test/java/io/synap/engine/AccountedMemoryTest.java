@@ -80,7 +80,7 @@ final class AccountedMemoryTest {
     }
 
     @Test
-    void accountedSizeCoversKeysWithTtl() {
+    void reportedMemoryMatchesAllocatedMemoryForKeysWithTtl() {
         for (int i = 0; i < 200_000; i++) {
             apply(new KvOperation.Set(
                     Bytes.utf8("key " + i),
@@ -93,7 +93,7 @@ final class AccountedMemoryTest {
     }
 
     @Test
-    void accountedSizeCoversLeasedQueueMessages() {
+    void reportedMemoryMatchesAllocatedMemoryForLeasedQueueMessages() {
         apply(new QueueOperation.Configure(QUEUE, QueueOperation.Mode.CREATE, Map.of()));
         QueueOperation.Message message =
                 new QueueOperation.Message(Bytes.of(new byte[100]), -1, 0, 0, 0, Bytes.EMPTY, Bytes.EMPTY, List.of());
@@ -105,7 +105,7 @@ final class AccountedMemoryTest {
     }
 
     @Test
-    void accountedSizeCoversOneByteEvents() {
+    void reportedMemoryMatchesAllocatedMemoryForOneByteStreamEvents() {
         EventId next = new EventId(EventId.Kind.AUTOMATIC, 0, 0);
         NewEvent event = new NewEvent(next, List.of(new Field(Bytes.utf8("data"), Bytes.utf8("x"))));
         for (int i = 0; i < 3_000; i++) {
@@ -115,7 +115,7 @@ final class AccountedMemoryTest {
     }
 
     @Test
-    void accountedSizeCoversIdempotencySessionsWithCachedResults() {
+    void reportedMemoryMatchesAllocatedMemoryForCachedResultsOfIdempotentRequests() {
         for (int i = 1; i <= 9_000; i++) {
             for (int number = 1; number <= 60; number++) {
                 IdempotentRequestId requestId = new IdempotentRequestId(new IdempotencySessionId(i, 0), number, 1, 0);
@@ -126,20 +126,20 @@ final class AccountedMemoryTest {
     }
 
     @Test
-    void accountedSizeCoversEventsWithCorrelationAndCausationIds() {
+    void reportedMemoryMatchesAllocatedMemoryForEventsWithCorrelationAndCausationIds() {
         append(150_000, "correlation_id", "causation_id");
         assertAccounted();
     }
 
     @Test
-    void accountedSizeCoversEventsOfCompactedRoom() {
+    void reportedMemoryMatchesAllocatedMemoryForCompactedStream() {
         apply(new StreamOperation.Configure(ROOM, StreamOperation.Mode.CREATE, new Settings(null, null, null, true)));
         append(200_000, "key");
         assertAccounted();
     }
 
     @Test
-    void accountedSizeCoversSparsePendingEntries() {
+    void reportedMemoryMatchesAllocatedMemoryForConsumerGroupWithScatteredUnackedEvents() {
         append(BATCH);
         apply(new SharedGroupOperation.Create(
                 ROOM,
@@ -165,7 +165,7 @@ final class AccountedMemoryTest {
     }
 
     @Test
-    void accountedSizeCoversManySmallConsumerGroups() {
+    void reportedMemoryExceedsAllocatedMemoryForManySmallConsumerGroups() {
         append(BATCH);
         for (int i = 0; i < 10_000; i++) {
             Bytes group = Bytes.utf8("group " + i);

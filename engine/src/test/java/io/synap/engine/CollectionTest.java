@@ -114,7 +114,7 @@ class CollectionTest {
     }
 
     @Test
-    void stagedTreesAreAdoptedOnlyIfReplayWouldBuildTheSameState() {
+    void replacingKeyWithPrebuiltHashYieldsSameStateAsReplayingTheLoggedWrite() {
         record Case(IntFunction<Item> item, int count, boolean isAdopted) {}
         for (Case each : List.of(
                 new Case(i -> field(i, i == 7 ? store.now + 1 : 0), 5_000, true),
@@ -158,7 +158,7 @@ class CollectionTest {
     }
 
     @Test
-    void stringCommandsOnCollectionFailWithWrongTypeExceptSet() {
+    void stringCommandsOnAListFailWithWrongTypeButSetCommandOverwritesIt() {
         put(ValueType.LIST, KEY, 0, 1000, CollectionTest::member);
         Bytes key = Bytes.utf8(KEY);
         Bytes one = Bytes.utf8("1");
@@ -195,7 +195,7 @@ class CollectionTest {
     }
 
     @Test
-    void onlyListCreationNotifiesTheKeyReadyListener() {
+    void blockedClientsAreSignaledOnListCreationButNotOnLaterPushesOrSetCreation() {
         List<String> ready = new ArrayList<>();
         store.engine.onReady((index, kind, name) -> ready.add(kind + " " + new String(name, StandardCharsets.UTF_8)));
 
@@ -246,7 +246,7 @@ class CollectionTest {
     }
 
     @Test
-    void changedItemOfLargeListAffectsExactlyOneDigestSample() {
+    void changedItemOfLargeListChangesExactlyOneOfEightPartialChecksums() {
         try (EngineFixture other = new EngineFixture()) {
             put(ValueType.LIST, KEY, 0, 2000, i -> member("x".repeat(400)));
             other.apply(operation(

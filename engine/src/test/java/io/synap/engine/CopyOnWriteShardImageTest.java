@@ -118,7 +118,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void slowSnapshotReaderOverrunsWithoutBlockingWrites() throws IOException {
+    void snapshotExceedingCopyOnWriteLimitIsCancelledWhileWritesSucceed() throws IOException {
         try (EngineFixture store = new EngineFixture(new StorageEngine(OPTIONS, 100_000))) {
             Shard shard = store.shardOf("{k}");
             for (int i = 0; i < 3_000; i++) {
@@ -166,7 +166,7 @@ final class CopyOnWriteShardImageTest {
 
     /** Overwritten large values stay in memory next to their replacements until the image has read them. */
     @Test
-    void replacedLargeValuesAreReadBeforeTheRestOfTheImage() throws IOException {
+    void largeValueOverwrittenDuringSnapshotIsWrittenToTheSnapshotFirst() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = filled(store);
             store.set("{k}large", "v".repeat(300_000));
@@ -203,7 +203,7 @@ final class CopyOnWriteShardImageTest {
 
     /** Saving a page of messages takes little memory, even if their payloads are large. */
     @Test
-    void snapshotRetainingTooManyRemovedPayloadsOverruns() throws IOException {
+    void snapshotIsCancelledWhenItRetainsTooManyPayloadsOfConsumedMessages() throws IOException {
         try (EngineFixture store = new EngineFixture(new StorageEngine(OPTIONS, 100_000))) {
             Bytes queue = Bytes.utf8("{k}queue");
             Bytes payload = Bytes.utf8("v".repeat(20_000));
@@ -298,7 +298,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void memoryFreedDuringAnImageIsReturnedAfterwards() {
+    void memoryOfKeysDeletedDuringSnapshotIsReclaimedAfterSnapshotCloses() {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
             long empty = shard.databases().slabBytes();

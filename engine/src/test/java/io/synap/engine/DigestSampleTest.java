@@ -59,13 +59,13 @@ final class DigestSampleTest {
     }
 
     @Test
-    void changedKeyAffectsExactlyOneDigestRange() {
+    void changedKeyChangesChecksumOfExactlyOneSampledRange() {
         assertThat(differences(ITEMS, 777, set("first", NAME), i -> letter -> set("key" + i, value(letter))))
                 .isEqualTo(TURNS);
     }
 
     @Test
-    void changedChunkOfLargeValueIsDetectedInExactlyOneRound() {
+    void changedByteInLargeValueIsDetectedInExactlyOneChecksumSamplingRound() {
         byte[] large = new byte[LARGE_BYTES];
         assertThat(differences(1, 0, set("first", NAME), i -> letter -> {
                     large[LARGE_BYTES / 3] = (byte) letter;
@@ -75,7 +75,7 @@ final class DigestSampleTest {
     }
 
     @Test
-    void changedQueueMessageAffectsExactlyOneDigestRange() {
+    void changedQueueMessageChangesChecksumOfExactlyOneSampledRange() {
         Operation create = new QueueOperation.Configure(NAME, QueueOperation.Mode.EITHER, Map.of());
         assertThat(differences(
                         ITEMS,
@@ -89,7 +89,7 @@ final class DigestSampleTest {
     }
 
     @Test
-    void changedStreamEventAffectsExactlyOneDigestRange() {
+    void changedStreamEventChangesChecksumOfExactlyOneSampledRange() {
         assertThat(differences(
                         ITEMS,
                         777,

@@ -98,7 +98,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void partsOfARequestAreDeduplicatedSeparately() {
+    void eachOperationOfAMultiOperationRequestIsDeduplicatedSeparately() {
         for (int part = 0; part < 3; part++) {
             isDone(store.apply(shard, in(ALICE, 7, 7, part, increment(1))), part + 1, part + 1);
         }
@@ -109,7 +109,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void aRejectedOperationIsExecutedAgain() {
+    void setWhoseConditionFailedIsNotCachedSoItsRetryExecutes() {
         Operation ifAbsent = new KvOperation.Set(
                 Bytes.utf8("k"), Bytes.utf8("v"), EngineFixture.NO_EXPIRY, new Condition.IfAbsent(), false);
         store.set("k", "there");
@@ -169,7 +169,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void sequenceNumbersBelowTheWindowAreRejected() {
+    void retryOlderThanTheDeduplicationWindowIsRejected() {
         apply(ALICE, 1, increment(1));
         apply(ALICE, 2, increment(1));
         apply(ALICE, IdempotencyLimits.WINDOW + 1L, increment(1));

@@ -91,7 +91,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void anExpiredKeyIsAbsentBeforeItIsRemoved() {
+    void expiredKeyIsTreatedAsMissingBeforeActiveExpiryRemovesIt() {
         store.setExpiring("k", "v", 100);
         store.now += 99;
         assertThat(store.get("k")).isEqualTo("v");
@@ -159,7 +159,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void expireIntoThePastDeletes() {
+    void expireWithElapsedDeadlineDeletesTheKey() {
         store.set("k", "v");
         OperationOutcome outcome = store.apply(new Expire(key(), store.now, ExpireRule.ALWAYS));
         assertThat(outcome.number()).isEqualTo(1);

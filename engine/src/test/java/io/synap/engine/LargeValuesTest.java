@@ -48,7 +48,7 @@ final class LargeValuesTest {
     }
 
     @Test
-    void valueStaysIntactWhenItsChunkTableGrowsToADedicatedPage() {
+    void valueGrownTo200MiBBySetRangeStaysIntactAndIsFreedOnDelete() {
         long empty = shard.databases().slabBytes();
         int length = 0;
         for (int mebibytes : new int[] {1, 127, 129, 200}) {
@@ -92,7 +92,7 @@ final class LargeValuesTest {
     }
 
     @Test
-    void retainedHandleSeesOldValueAfterAppend() {
+    void readerHoldingALargeValueSeesOldContentAfterAppend() {
         String before = "old!".repeat(50_000);
         store.set("k", before);
         LargeValueHandle held = store.withEntry("k", shard::retainLarge);

@@ -71,7 +71,7 @@ final class RecordSpaceTest {
     }
 
     @Test
-    void systemRecordsSurviveFlushAndExpiry() {
+    void internalMetadataRecordsSurviveKeyspaceFlushAndActiveExpiry() {
         try (store) {
             Bytes name = Bytes.utf8(RandomKeyOperations.shardKey());
             store.apply(shard, new SystemRecordOperation.Put(name, Bytes.utf8("secret"), 0));

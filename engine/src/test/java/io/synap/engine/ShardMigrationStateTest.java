@@ -101,7 +101,7 @@ final class ShardMigrationStateTest {
     }
 
     @Test
-    void migrationCopiesAllDataAndEachGroupKeepsItsSystemRecords() throws IOException {
+    void shardMigrationCopiesAllUserDataButNotInternalMetadataRecords() throws IOException {
         try (Members first = new Members();
                 Members second = new Members()) {
             second.place(State.AWAY, 1, 0);

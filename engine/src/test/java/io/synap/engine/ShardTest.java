@@ -148,7 +148,7 @@ final class ShardTest {
     }
 
     @Test
-    void retainedLargeValueIsUnaffectedByWritesAndDelete() {
+    void readerHoldingALargeValueIsUnaffectedByLaterWritesAndDelete() {
         String value = "0123456789".repeat(20_000);
         store.set("k", value);
         try (LargeValueHandle held = retained("k")) {

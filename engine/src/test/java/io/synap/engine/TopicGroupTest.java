@@ -53,7 +53,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void surplusMemberGetsNoPartitionUntilAnotherLeaves() {
+    void memberExceedingPartitionCountStaysUnassignedUntilAnotherMemberLeaves() {
         for (String member : List.of("a", "b", "c", "d", "e")) {
             group.join(member);
         }
@@ -81,7 +81,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void aPartitionMovesAfterItsLastOwnerHasReleasedIt() {
+    void cooperativeRebalanceReassignsPartitionOnlyAfterPreviousOwnerReleasesIt() {
         assertThat(group.join("a", 0)).isEqualTo(1);
         assertThat(group.join("b", 0)).isEqualTo(2);
         assertThat(group.owned("a")).containsExactly(0, 1);
@@ -148,7 +148,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void anonymousCommitIsAcceptedOnlyWhileGroupIsEmpty() {
+    void offsetCommitWithoutMemberIdIsAcceptedOnlyWhileGroupIsEmpty() {
         assertThat(group.commit("", 0, 3, 11)).isNull();
         assertThat(group.committed(3)).isEqualTo(11);
         group.join("a");
@@ -168,7 +168,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void aSessionEndsWithoutHeartbeats() {
+    void memberWithoutHeartbeatsIsRemovedAfterSessionTimeout() {
         group.join("a");
         group.join("b");
         group.advance(ExclusiveGroupFixture.SESSION_MILLIS - 1);
@@ -213,7 +213,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void expiryStepRespectsItsSessionLimit() {
+    void expiryCycleLimitedToOneItemRemovesOnlyTheOldestTimedOutMember() {
         group.join("a");
         store.now++;
         group.join("b");

@@ -60,7 +60,7 @@ public final class MonitorFilter implements Filter {
             chain.doFilter(watched, watched.response);
             threw = false;
         } finally {
-            watched.returned(threw);
+            watched.onChainReturned(threw);
         }
     }
 
@@ -123,7 +123,7 @@ public final class MonitorFilter implements Filter {
         @Override
         @SuppressWarnings(
                 "JdkObsolete") // Passing the charset by name throws the UnsupportedEncodingException that servlets
-                               // expect.
+        // expect.
         public synchronized BufferedReader getReader() throws IOException {
             if (reader == null) {
                 String charset = Objects.toString(getCharacterEncoding(), "ISO-8859-1");
@@ -132,7 +132,10 @@ public final class MonitorFilter implements Filter {
             return reader;
         }
 
-        /** The container would give the application the response without its wrapper. */
+        /**
+         * Passes the wrappers explicitly, because the container would otherwise give the application the unwrapped
+         * response.
+         */
         @Override
         public AsyncContext startAsync() {
             return startAsync(this, response);
@@ -151,7 +154,7 @@ public final class MonitorFilter implements Filter {
             return async;
         }
 
-        void returned(boolean threw) {
+        void onChainReturned(boolean threw) {
             failed |= threw;
             if (!isAsync && isAsyncStarted()) {
                 listenTo(getAsyncContext());

@@ -13,7 +13,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A request that the application is handling. It becomes a record when its response has ended. Thread-safe. */
+/**
+ * An HTTP request that the application is handling. When its response ends, it is queued for Synap as one JSON record.
+ * If the request is sampled or matches the configured predicate, the record includes a <em>capture</em>: the query
+ * string, headers and bodies. Thread-safe.
+ */
 public final class MonitoredRequest {
     /** The endpoint of requests that no route has matched. */
     static final String UNMATCHED = "(unmatched)";
@@ -21,10 +25,14 @@ public final class MonitoredRequest {
     /** The status of a request whose client disconnected before the response, as in nginx. */
     static final int CLIENT_CLOSED_REQUEST = 499;
 
+    /** Matches the geolocation headers of Cloudflare, Vercel, Netlify, CloudFront and App Engine. */
     private static final Pattern GEO = Pattern.compile("cf-(ip(country|city|latitude|longitude)|region)|x-vercel-ip-.*"
             + "|x-nf-geo|cloudfront-viewer-(country.*|city|l.*itude)|x-appengine-(country|region|city.*)");
+
+    /** Matches the names of headers that may hold credentials. */
     private static final Pattern SECRET = Pattern.compile("passw|passphrase|token|secret|cookie|credential|session"
             + "|(^|[-_])auth|(key|pass|pwd|sig|signature|jwt|otp|assertion)$");
+
     private static final Pattern ID = Pattern.compile("[!-~]{1,128}");
     /** Follows W3C Trace Context: only versions after 00 may have extra fields, and all-zero IDs are invalid. */
     private static final Pattern TRACEPARENT = Pattern.compile(

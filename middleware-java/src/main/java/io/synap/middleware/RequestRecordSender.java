@@ -39,12 +39,14 @@ final class RequestRecordSender {
 
     private final URI route;
     private final Supplier<String> token;
-    private final Duration flush;
+    private final Duration flushInterval;
     private final Duration timeout;
     private final long bytesMax;
     private final Consumer<Exception> onError;
     private final HttpClient http;
     private final Thread thread = new Thread(this::run, "synap-requests");
+
+    /** Whether a failure was reported since the last fully accepted batch. Further failures are not reported. */
     private final AtomicBoolean reported = new AtomicBoolean();
     /** Held while a batch is sent. Request threads never acquire it. */
     private final Object sendLock = new Object();
@@ -52,7 +54,10 @@ final class RequestRecordSender {
     // Guarded by this. A line stays in the queue until its batch has an outcome.
     private final ArrayDeque<byte[]> lines = new ArrayDeque<>();
     private long bytes;
+
+    /** The total number of records removed from the queue, which is the sequence number of its head. */
     private long removed;
+
     private long accepted;
     private long rejected;
     private long dropped;
@@ -63,13 +68,13 @@ final class RequestRecordSender {
     RequestRecordSender(
             URI route,
             Supplier<String> token,
-            Duration flush,
+            Duration flushInterval,
             Duration timeout,
             long bytesMax,
             Consumer<Exception> onError) {
         this.route = route;
         this.token = token;
-        this.flush = flush;
+        this.flushInterval = flushInterval;
         this.timeout = timeout;
         this.bytesMax = bytesMax;
         this.onError = onError;
@@ -132,8 +137,10 @@ final class RequestRecordSender {
         }
     }
 
+    /** Returns the flush interval, with exponential backoff after consecutive failures. */
     private synchronized long pauseNanos() {
-        return Math.max(flush.toNanos(), Math.min(PAUSE_NANOS_MAX, flush.toNanos() << Math.min(failures, 15)));
+        return Math.max(
+                flushInterval.toNanos(), Math.min(PAUSE_NANOS_MAX, flushInterval.toNanos() << Math.min(failures, 15)));
     }
 
     void flush() {

@@ -69,7 +69,9 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
             realResponse = http.response();
             proxy = (HttpServerResponse) Proxy.newProxyInstance(
                     HttpServerResponse.class.getClassLoader(), new Class<?>[] {HttpServerResponse.class}, this);
-            realResponse.endHandler(nothing -> ended(onEnd)).closeHandler(nothing -> ended(onClose));
+            realResponse
+                    .endHandler(nothing -> recordAndNotify(onEnd))
+                    .closeHandler(nothing -> recordAndNotify(onClose));
         }
 
         @Override
@@ -100,25 +102,25 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
         @SuppressWarnings("unchecked") // The casts match the parameter type of endHandler and closeHandler.
         public @Nullable Object invoke(Object self, Method method, @Nullable Object @Nullable [] arguments)
                 throws Throwable {
-            Object first = arguments == null ? null : arguments[0];
+            Object firstArgument = arguments == null ? null : arguments[0];
             switch (method.getName()) {
                 case "endHandler" -> {
-                    onEnd = (Handler<Void>) first;
+                    onEnd = (Handler<Void>) firstArgument;
                     return self;
                 }
                 case "closeHandler" -> {
-                    onClose = (Handler<Void>) first;
+                    onClose = (Handler<Void>) firstArgument;
                     return self;
                 }
                 case "equals" -> {
-                    return realResponse.equals(first)
-                            || (first != null
-                                    && Proxy.isProxyClass(first.getClass())
-                                    && equals(Proxy.getInvocationHandler(first)));
+                    return realResponse.equals(firstArgument)
+                            || (firstArgument != null
+                                    && Proxy.isProxyClass(firstArgument.getClass())
+                                    && equals(Proxy.getInvocationHandler(firstArgument)));
                 }
                 case "reset" -> isReset = true;
                 case "write", "end", "send" ->
-                    captureWritten(first, arguments != null && arguments.length > 1 ? arguments[1] : null);
+                    captureWritten(firstArgument, arguments != null && arguments.length > 1 ? arguments[1] : null);
                 default -> {}
             }
             try {
@@ -141,10 +143,10 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
             }
         }
 
-        private void ended(@Nullable Handler<Void> next) {
+        private void recordAndNotify(@Nullable Handler<Void> applicationHandler) {
             request.end(this::outcome);
-            if (next != null) {
-                next.handle(null);
+            if (applicationHandler != null) {
+                applicationHandler.handle(null);
             }
         }
 

@@ -155,7 +155,7 @@ abstract class MiddlewareContract {
     }
 
     @Test
-    void aCaptureHasBoundedBodiesAndNoSecretHeaders() throws Exception {
+    void capturedRequestHasTruncatedBodiesAndOmitsSecretHeaders() throws Exception {
         HttpResponse<String> response = send(request("/echo?a=1")
                 .headers("Authorization", "hidden", "X-Api-Key", "hidden", "X-Pin", "hidden", "Accept", "text/plain")
                 .POST(BodyPublishers.ofString("1234567é and more")));

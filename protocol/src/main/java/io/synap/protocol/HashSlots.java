@@ -19,6 +19,7 @@ import java.lang.foreign.Arena;
  * <p>Source: the Redis Cluster specification, "Key distribution model" and "Hash tags".
  */
 public final class HashSlots {
+    private static final int XMODEM_POLYNOMIAL = 0x1021;
     public static final int SLOTS = 16_384;
     public static final int SHARDS = 64;
     private static final int SLOTS_PER_SHARD_BITS = 8;
@@ -54,14 +55,15 @@ public final class HashSlots {
 
     public static int slotOf(long name, int length) {
         int crc = crc16(name, length);
+        // A negative CRC signals that the name has an opening brace, so it may have a hash tag.
         return (crc < 0 ? crc16OfTag(name, length, crc) : crc) & (SLOTS - 1);
     }
 
-    /** Returns the CRC of the name's hash tag, or {@code untagged} if it has none. */
-    private static int crc16OfTag(long name, int length, int untagged) {
+    /** Returns the CRC of the name's hash tag, or {@code wholeNameCrc} if it has none. */
+    private static int crc16OfTag(long name, int length, int wholeNameCrc) {
         int open = indexOf(name, 0, length, '{');
         int close = indexOf(name, open + 1, length, '}');
-        return close > open + 1 ? crc16(name + open + 1, close - open - 1) : untagged;
+        return close > open + 1 ? crc16(name + open + 1, close - open - 1) : wholeNameCrc;
     }
 
     private static int indexOf(long name, int from, int length, char character) {
@@ -81,8 +83,8 @@ public final class HashSlots {
     }
 
     /**
-     * Searches eight bytes for a character. Returns 0 if it is absent; otherwise the lowest set bit lies in the first
-     * matching byte.
+     * Searches eight bytes for a character at once (SWAR): XOR turns matching bytes into zero, and the subtraction
+     * detects them. Returns 0 if it is absent; otherwise the lowest set bit lies in the first matching byte.
      */
     private static long matches(long bytes, char character) {
         long differing = bytes ^ (character * ONES);
@@ -94,12 +96,12 @@ public final class HashSlots {
      * do not change this CRC, so the first word is padded with them, and all other words are complete.
      */
     private static int crc16(long address, int length) {
-        int head = ((length - 1) & 7) + 1;
-        long bytes =
-                (length >= 8 ? RawMemory.getLong(address) : RawMemory.getBytes(address, length)) << (64 - 8 * head);
+        int firstWordBytes = ((length - 1) & 7) + 1;
+        long bytes = (length >= 8 ? RawMemory.getLong(address) : RawMemory.getBytes(address, length))
+                << (64 - 8 * firstWordBytes);
         long braces = matches(bytes, '{');
         int crc = crc16OfEight(0, bytes);
-        for (long at = address + head, end = address + length; at < end; at += 8) {
+        for (long at = address + firstWordBytes, end = address + length; at < end; at += 8) {
             bytes = RawMemory.getLong(at);
             braces |= matches(bytes, '{');
             crc = crc16OfEight(crc, bytes);
@@ -127,7 +129,7 @@ public final class HashSlots {
         for (int i = 0; i < 256; i++) {
             int crc = i << 8;
             for (int bit = 0; bit < 8; bit++) {
-                crc = (crc & 0x8000) != 0 ? (crc << 1) ^ 0x1021 : crc << 1;
+                crc = (crc & 0x8000) != 0 ? (crc << 1) ^ XMODEM_POLYNOMIAL : crc << 1;
             }
             tables[i] = (char) crc;
         }

@@ -43,6 +43,7 @@ public final class TopicPartitioner {
             number += (room[--from] - '0') * placeValue;
         }
         boolean hasSuffix = from > 1 && from < room.length && room[from - 1] == SEPARATOR;
+        // A partition number has no leading zero.
         return hasSuffix && (room[from] != '0' || from == room.length - 1) ? number : -1;
     }
 

@@ -34,7 +34,7 @@ class TopicPartitionerTest {
     }
 
     @Test
-    void partitionsAreRoomsThatSpreadOverShards() {
+    void partitionsOfOneTopicMapToStreamsSpreadOverManyShards() {
         byte[] topic = "orders".getBytes(StandardCharsets.UTF_8);
         assertThat(new String(TopicPartitioner.roomOf(topic, 0), StandardCharsets.UTF_8))
                 .isEqualTo("orders/0");
@@ -51,7 +51,7 @@ class TopicPartitionerTest {
     }
 
     @Test
-    void topicAndPartitionRoundTripThroughRoomName() {
+    void topicAndPartitionNumberAreRecoveredFromBackingStreamName() {
         for (String room : List.of("orders/0", "orders/17", "a/b/999999")) {
             byte[] name = room.getBytes(StandardCharsets.UTF_8);
             byte[] topic = TopicPartitioner.topicOfRoom(name);

@@ -23,9 +23,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores one node's data: its data directory with the operation log, the snapshots and the history files. {@link #open}
- * locks the directory and runs {@link StartupRecovery}; {@link #close} syncs everything for a clean restart.
- * Thread-safe. Only one instance can use a directory at a time.
+ * Stores one node's data: its data directory with the write-ahead log, the snapshots and the history files (old stream
+ * events tiered to disk). Those are unrelated to the {@link ReplicationHistory}, which resembles a Redis replication
+ * ID.
+ *
+ * <p>{@link #open} locks the directory and runs {@link StartupRecovery}; {@link #close} syncs everything for a clean
+ * restart. Thread-safe. Only one instance can use a directory at a time.
  */
 public final class NodePersistence implements AutoCloseable {
     /** The file whose lock shows that a directory is in use. */
@@ -68,18 +71,22 @@ public final class NodePersistence implements AutoCloseable {
         this.log = log;
         this.historyFiles = historyFiles;
         this.fullSyncHold = new FullSyncHold(historyFiles);
+        // An interrupted full sync may have delivered history files that nothing references yet. Keep them until the
+        // replica has caught up.
         if (options.isReplica() && ReplicaOfState.wasReplica(files, directory)) {
             fullSyncHold.acquire();
         }
         this.recovery = outcome.report();
         this.manifest = new ManifestStore(files, directory, outcome.manifest());
-        // The start of the log is durable now, so from here on a missing log is an error.
+        // The current log segment is durable. Record it in the manifest, so that recovery treats its absence as damage.
         manifest.change(m -> m.withSegmentAtLeast(outcome.nextSegment()));
 
+        // Clients may have seen operations that were lost, so skip ahead to avoid reusing their sequence numbers.
         if (!options.isReplica() && recovery.history().beginsAfterLossAt(recovery.sequences())) {
             ReplicationHistoryFork.skipSequences(machine, log);
         }
-        // A segment without operations after the snapshot is no reason for another snapshot.
+        // Replayed log bytes count towards the next snapshot only if they contained operations that the last snapshot
+        // lacks.
         long logBytes = recovery.replayed() == 0 ? 0 : recovery.replayedBytes();
         this.snapshots = new Snapshotter(
                 files, directory, options.snapshots(), machine, log, historyFiles, manifest, clock, random, logBytes);

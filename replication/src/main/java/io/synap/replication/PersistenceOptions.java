@@ -28,7 +28,7 @@ public record PersistenceOptions(
     }
 
     public PersistenceOptions(WalOptions log, SnapshotOptions snapshots, int loadThreads) {
-        this(log, snapshots, loadThreads, false);
+        this(log, snapshots, loadThreads, /* isReplica= */ false);
     }
 
     public PersistenceOptions withHistoryFiles(HistoryFileStoreOptions changed) {

@@ -43,9 +43,9 @@ public record RecoveryReport(
             case WalEndState.Torn torn ->
                 "the end of the log was incomplete, and %d bytes were removed (%s)%s"
                         .formatted(
-                                torn.damage().bytesBehind(),
+                                torn.damage().bytesAfter(),
                                 torn.damage().describe(),
-                                torn.damage().readable() ? ", including valid records after that position" : "");
+                                torn.damage().hasValidRecords() ? ", including valid records after that position" : "");
             case WalEndState.Broken broken -> broken.corruption().describe();
         };
     }

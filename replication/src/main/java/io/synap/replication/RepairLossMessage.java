@@ -10,14 +10,14 @@ final class RepairLossMessage {
     private RepairLossMessage() {}
 
     static String describe(ShardSequenceVector kept, WalCorruption corruption) {
-        long lost = kept.countUntil(corruption.farthest());
-        String bytes = "%d bytes of log follow this position".formatted(corruption.bytesBehind());
-        return corruption.readable()
+        long lost = kept.countUntil(corruption.highestSequences());
+        String bytes = "%d bytes of log follow this position".formatted(corruption.bytesAfter());
+        return corruption.hasValidRecords()
                 ? "A repair would lose %s or more, from %s to %s; %s."
                         .formatted(
                                 Plural.of(lost, "operation"),
-                                Instant.ofEpochMilli(corruption.timeFrom()),
-                                Instant.ofEpochMilli(corruption.timeTo()),
+                                Instant.ofEpochMilli(corruption.firstTimeMillis()),
+                                Instant.ofEpochMilli(corruption.lastTimeMillis()),
                                 bytes)
                 : "A repair would lose the data written there; " + bytes + ".";
     }

@@ -91,12 +91,13 @@ final class StartupRecovery {
         DataDirectory.refuseUnfinished(directory, files);
         StorageManifest manifest = readOrCreateManifest();
         Optional<SnapshotInfo> snapshot = manifest.snapshots().stream().findFirst();
-        ShardSequenceVector base = snapshot.map(SnapshotInfo::sequences).orElse(ShardSequenceVector.ZERO);
+        ShardSequenceVector snapshotSequences =
+                snapshot.map(SnapshotInfo::sequences).orElse(ShardSequenceVector.ZERO);
         if (snapshot.isPresent()) {
             loadSnapshot(snapshot.get());
         }
-        WalScanResult scan = replay(manifest, base);
-        verifyLog(scan, base, manifest);
+        WalScanResult scan = replay(manifest, snapshotSequences);
+        verifyLog(scan, snapshotSequences, manifest);
 
         StorageManifest continued = continueHistory(manifest, scan);
         persistResult(scan, continued);
@@ -155,7 +156,7 @@ final class StartupRecovery {
         }
     }
 
-    private WalScanResult replay(StorageManifest manifest, ShardSequenceVector base) throws IOException {
+    private WalScanResult replay(StorageManifest manifest, ShardSequenceVector snapshotSequences) throws IOException {
         List<Long> segmentNumbers = WalSegmentNames.list(files, directory);
         if (manifest.segmentAtLeast() > 0
                 && (segmentNumbers.isEmpty() || segmentNumbers.getLast() < manifest.segmentAtLeast())) {
@@ -164,19 +165,22 @@ final class StartupRecovery {
                     missing + " is missing, the log's last segment or one before it",
                     "The operations in it would be lost.");
         }
-        long first = WalFiles.firstNeeded(WalFiles.readSegmentStarts(files, directory), base);
-        if (first < 0 && manifest.segmentAtLeast() > 0) {
+        long firstNeededSegment = WalFiles.firstNeeded(WalFiles.readSegmentStarts(files, directory), snapshotSequences);
+        if (firstNeededSegment < 0 && manifest.segmentAtLeast() > 0) {
             throw damaged(
                     "the log in " + directory + " starts after the end of the snapshots",
                     "The operations in between would be lost.");
         }
-        // Scan from the manifest's segment at the latest. It can end with a torn marker even if the snapshot contains
-        // all its operations.
-        WalScanResult scan = scan(segmentNumbers, Math.clamp(first, 0, manifest.segmentAtLeast()));
-        boolean isDamaged = scan.endState() instanceof WalEndState.Broken || !base.isWithin(scan.sequences());
-        // Damage before the first needed segment loses nothing.
-        boolean isHarmless = manifest.segmentAtLeast() < first && scan.end().segment() < first;
-        return isDamaged && isHarmless ? scan(segmentNumbers, first) : scan;
+        // Start at the first segment that the snapshot does not cover, but no later than the segment that the manifest
+        // requires. That segment can end with a torn control record even if the snapshot contains all its operations.
+        WalScanResult scan = scan(segmentNumbers, Math.clamp(firstNeededSegment, 0, manifest.segmentAtLeast()));
+        boolean isDamaged =
+                scan.endState() instanceof WalEndState.Broken || !snapshotSequences.isWithin(scan.sequences());
+        // The snapshot covers everything before the first needed segment, so damage there loses nothing. Rescan from
+        // that segment.
+        boolean isHarmless =
+                manifest.segmentAtLeast() < firstNeededSegment && scan.end().segment() < firstNeededSegment;
+        return isDamaged && isHarmless ? scan(segmentNumbers, firstNeededSegment) : scan;
     }
 
     private WalScanResult scan(List<Long> segmentNumbers, long from) throws IOException {
@@ -201,13 +205,14 @@ final class StartupRecovery {
         replayed++;
     }
 
-    private void verifyLog(WalScanResult scan, ShardSequenceVector base, StorageManifest manifest) throws IOException {
+    private void verifyLog(WalScanResult scan, ShardSequenceVector snapshotSequences, StorageManifest manifest)
+            throws IOException {
         if (scan.endState() instanceof WalEndState.Broken broken) {
             throw damaged(
                     broken.corruption().describe() + ", in a part that was already durable",
-                    RepairLossMessage.describe(scan.sequences().max(base), broken.corruption()));
+                    RepairLossMessage.describe(scan.sequences().max(snapshotSequences), broken.corruption()));
         }
-        if (!base.isWithin(scan.sequences())) {
+        if (!snapshotSequences.isWithin(scan.sequences())) {
             throw damaged(
                     "the log in %s ends at segment %d, byte %d, before the end of the snapshot"
                             .formatted(
@@ -238,8 +243,8 @@ final class StartupRecovery {
     }
 
     /**
-     * Branches a new replication history if operations may be missing or the directory is a backup. If the previous
-     * start has branched one and logged nothing in it, that history is reused.
+     * Starts another replication history (comparable to a Redis replication ID) if operations may be missing or the
+     * directory is a backup. If the previous start began a history and logged nothing in it, that history is reused.
      */
     private StorageManifest continueHistory(StorageManifest manifest, WalScanResult scan) {
         if (isReplica) {
@@ -249,10 +254,12 @@ final class StartupRecovery {
         ReplicationHistory.Cause cause = ReplicationHistory.Cause.RESTORE;
         if (!manifest.isCopy()) {
             ReplicationHistory current = manifest.history();
-            boolean unused = !scan.histories().contains(current.id()) && current.branchesAt(sequences);
-            if (unused || !mayHaveLostOperations(scan.endState())) {
+            boolean isCurrentHistoryUnused = !scan.histories().contains(current.id()) && current.branchesAt(sequences);
+            if (isCurrentHistoryUnused || !mayHaveLostOperations(scan.endState())) {
                 return manifest;
             }
+            // With an fsync before every reply, no client saw a lost write. The exception is a crash before all shards
+            // had skipped the sequence numbers of an earlier loss.
             boolean lostWritesWereInvisible = syncsBeforeReply && !current.beginsAfterLossAt(sequences);
             cause = lostWritesWereInvisible
                     ? ReplicationHistory.Cause.HARD_STOP

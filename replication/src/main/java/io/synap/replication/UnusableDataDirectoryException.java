@@ -28,7 +28,7 @@ public final class UnusableDataDirectoryException extends IOException {
     }
 
     static UnusableDataDirectoryException unusable(String message) {
-        return new UnusableDataDirectoryException(message, false);
+        return new UnusableDataDirectoryException(message, /* damage= */ false);
     }
 
     /** Creates the exception for corrupt data, with the commands that repair it. */
@@ -36,11 +36,12 @@ public final class UnusableDataDirectoryException extends IOException {
         // The path is quoted, because users copy the commands into a shell.
         String path = directory.toString();
         String quotedPath = path.matches("[\\w./-]+") ? path : "'" + path.replace("'", "'\\''") + "'";
-        return new UnusableDataDirectoryException("""
-            %s
-            Nothing was changed. %s
-            To see what a repair would do:  ./synap doctor --data %s
-            To repair and lose that data:  ./synap doctor --data %s --repair\
-            """.formatted(problem, loss, quotedPath, quotedPath), true);
+        return new UnusableDataDirectoryException(
+                """
+                %s
+                Nothing was changed. %s
+                To see what a repair would do:  ./synap doctor --data %s
+                To repair and lose that data:  ./synap doctor --data %s --repair\
+                """.formatted(problem, loss, quotedPath, quotedPath), /* damage= */ true);
     }
 }

@@ -64,7 +64,7 @@ final class BackupTest {
 
     /** The command line copies the backup that a running server has made. */
     @Test
-    void backupOfLeaderlessNodeIsRestorableButFlaggedAsAppliedWritesOnly() throws IOException {
+    void backupOfLeaderlessNodeIsRestorableButFlaggedAsExcludingUnappliedRaftEntries() throws IOException {
         Path online = Path.of("/online");
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "key", new byte[5]);
@@ -150,7 +150,7 @@ final class BackupTest {
     /** If a backup is copied and both copies are used by servers, their histories are different. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void serversStartedFromSameBackupGetDistinctReplicationHistories(boolean running) throws IOException {
+    void serversStartedFromSameBackupGetDistinctReplicationIds(boolean running) throws IOException {
         ReplicationHistory original;
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "a", new byte[200]);
@@ -175,7 +175,7 @@ final class BackupTest {
     }
 
     @Test
-    void backupIncludesThePersistedClock() throws IOException {
+    void savedServerClockStateSurvivesBackupAndRestore() throws IOException {
         PersistedClock time = new PersistedClock("boot", 70, -30);
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             time.write(files, TestNode.DIRECTORY);

@@ -45,7 +45,7 @@ final class DataDirectoryTest {
 
     /** The foreign files are copies that a user or a tool created. */
     @Test
-    void foreignFilesAreIgnoredAndPreserved() throws IOException {
+    void unrelatedFilesInDataDirectoryAreIgnoredAndNotDeleted() throws IOException {
         List<String> others = List.of(
                 "before-the-upgrade.snapshot",
                 "._snapshot-0000000000000001.snapshot",
@@ -69,7 +69,7 @@ final class DataDirectoryTest {
 
     @Test
     @EnabledOnOs({OS.LINUX, OS.MAC})
-    void directoryStaysLockedWithoutLockFileAndViaOtherPaths() throws IOException {
+    void secondServerIsRejectedEvenViaSymlinkAfterLockFileWasDeleted() throws IOException {
         Path data = folder.resolve("data");
         Path link = folder.resolve("link");
         try (TestNode node = start(data)) {
@@ -104,7 +104,7 @@ final class DataDirectoryTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void deletingActiveSegmentFailsIdleWal() throws IOException {
+    void walEntersFailedStateWhenActiveSegmentIsDeletedEvenWithoutWrites() throws IOException {
         TestNode node = start(folder.resolve("data"));
         Files.delete(folder.resolve("data/log-0000000000000001.segment"));
         AwaitConditions.awaitTrue(node.log()::failed);

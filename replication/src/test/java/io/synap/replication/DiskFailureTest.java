@@ -143,7 +143,7 @@ final class DiskFailureTest {
 
     /** Segments shrink as the disk fills up. The first segment after a startup on a full disk is small too. */
     @Test
-    void smallSegmentOnFullDiskKeepsCapacityForDeletes() throws IOException {
+    void walOnFullDiskStillHasSpaceForDeletesEvenWithSmallSegments() throws IOException {
         PersistenceOptions usual = TestNode.options(FsyncPolicy.ALWAYS);
         PersistenceOptions options =
                 new PersistenceOptions(usual.log().withSegmentBytes(8 << 10), usual.snapshots(), usual.loadThreads());
@@ -269,7 +269,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void trimmingKeepsTheLogOfTheOlderSnapshot() throws IOException {
+    void walTrimmingKeepsTwoSnapshotsAndAllWritesRemainRecoverable() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             for (int i = 0; i < 300; i++) {
                 node.set(i % 4, "key" + i, new byte[300]);
@@ -323,7 +323,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void onlyUncleanRestartBranchesReplicationHistory() throws IOException {
+    void replicationIdChangesAfterCrashButNotAfterCleanRestart() throws IOException {
         ReplicationHistory founded;
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             founded = node.persistence().history();
@@ -343,7 +343,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void appendWithoutCapacityCheckBlocksAndLosesNoRecords() throws IOException {
+    void appendToFullWalBufferBlocksInsteadOfLosingRecords() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1);
                 FileIoBuffer operation = new FileIoBuffer(1024)) {
             int length = OperationCodec.encode(TestOperations.set("a", new byte[800]), operation.address());

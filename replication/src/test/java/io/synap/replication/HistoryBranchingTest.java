@@ -46,7 +46,7 @@ final class HistoryBranchingTest {
 
     /** This keeps histories without any operations out of the manifest. */
     @Test
-    void startupInterruptedAfterManifestWriteReusesHistoryId() throws IOException {
+    void repeatedlyInterruptedCrashRecoveryCreatesOnlyOneNewReplicationId() throws IOException {
         TestNode node = new TestNode(files, FsyncPolicy.EVERYSEC, 1);
         node.awaitSynced(node.set(3, "a", new byte[1]));
         files.killProcess();

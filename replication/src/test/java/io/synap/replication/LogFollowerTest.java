@@ -39,7 +39,7 @@ final class LogFollowerTest {
 
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
-    void tailerReadsEveryOperationOnceInShardOrder(FsyncPolicy policy) {
+    void walTailerReadsEveryOperationOnceInOrderWithinEachShard(FsyncPolicy policy) {
         SeededTestRunner.run(3, seed -> {
             try {
                 follow(policy, new Random(seed), directory.resolve(policy.name() + seed));
@@ -228,7 +228,7 @@ final class LogFollowerTest {
     }
 
     @Test
-    void followersAreNotifiedOfNewOperations() throws Exception {
+    void walTailerIsNotifiedWhenNewOperationsBecomeReadable() throws Exception {
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.EVERYSEC), 1);
                 WalTailer tailer = node.log().follow(ShardSequenceVector.ZERO)) {
             Semaphore told = new Semaphore(0);

@@ -281,7 +281,7 @@ final class PowerCutTest {
 
     /** The value size makes the last WAL mark span two sectors, with the end record in the second sector. */
     @Test
-    void anInterruptedCloseNeverPreventsTheNextStart() throws IOException {
+    void powerLossDuringShutdownNeverPreventsTheNextStartup() throws IOException {
         Random random = new Random(7);
         for (int seed = 0; seed < 60; seed++) {
             SimulatedFileStore files = new SimulatedFileStore();

@@ -23,7 +23,7 @@ final class UnsyncedSegmentTest {
     private final Random random = new Random(1);
 
     @Test
-    void startupRecoversFromTornSyncMarkInPreviousSegment() throws IOException {
+    void startupRecoversWhenPowerLossTearsLastFsyncMarkerOfPreviousWalSegment() throws IOException {
         for (int cut = 0; cut < POWER_CUTS; cut++) {
             SimulatedFileStore files = new SimulatedFileStore();
             TestNode node = stepped(files);
@@ -54,7 +54,7 @@ final class UnsyncedSegmentTest {
     }
 
     @Test
-    void damageInThePreviousSegmentDoesNotPreventTheStart() throws IOException {
+    void corruptWalSegmentAlreadyCoveredBySnapshotDoesNotPreventStartup() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         TestNode node = stepped(files);
         node.set(3, "a", new byte[1_000]);
@@ -73,7 +73,7 @@ final class UnsyncedSegmentTest {
     }
 
     @Test
-    void anOnlineBackupContainsThePreviousSegment() throws IOException {
+    void onlineBackupRightAfterWalRolloverContainsWritesOfPreviousSegment() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         Path backup = Path.of("/backup");
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {

@@ -27,9 +27,16 @@ public final class SessionSpeedMain {
     private final OperationOutcome outcome = new OperationOutcome();
     private final int keys;
     private final int sessions;
+
+    /** The native address of the encoded SET operation. */
     private final long plainOperation;
+
+    /** The native address of the key inside that operation. The value follows the key. */
     private final long key;
+
+    /** The native address of a copy of the SET that has an idempotency header (session id and sequence number). */
     private final long idempotentOperation;
+
     private long lastSequence;
 
     private SessionSpeedMain(Arena arena, int keys, int sessions) {
@@ -37,7 +44,14 @@ public final class SessionSpeedMain {
         this.sessions = sessions;
         plainOperation = arena.allocate(256).address();
         idempotentOperation = arena.allocate(256).address();
-        key = EncodedOperation.putPrefix(plainOperation, OperationType.SET, 0, KEY_BYTES, VALUE_BYTES, 0, 0);
+        key = EncodedOperation.putPrefix(
+                plainOperation,
+                OperationType.SET,
+                /* flags= */ 0,
+                KEY_BYTES,
+                VALUE_BYTES,
+                /* deadline= */ 0,
+                /* argument= */ 0);
         RawMemory.fill(key, KEY_BYTES + VALUE_BYTES, (byte) 'x');
     }
 
@@ -83,6 +97,7 @@ public final class SessionSpeedMain {
     private long timeSets(boolean inSession) {
         long begin = System.nanoTime();
         for (int i = 0; i < OPERATIONS; i++) {
+            // Multiplicative hashing scatters consecutive operations over the keys.
             RawMemory.putLong(key, (i * 0x9e3779b9L) % keys);
             if (inSession) {
                 set(i, new IdempotencySessionId(0, 1 + i % sessions), ++lastSequence);
@@ -95,6 +110,7 @@ public final class SessionSpeedMain {
 
     private void set(int value, IdempotencySessionId session, long sequence) {
         RawMemory.putLong(key + KEY_BYTES, value);
+        // Simulates a client that has received the replies to all but its last IN_FLIGHT requests.
         long answeredBelow = Math.max(1, sequence - (long) IN_FLIGHT * sessions);
         IdempotencyHeader.copy(
                 plainOperation, idempotentOperation, session.high(), session.low(), sequence, answeredBelow, 0);

@@ -103,6 +103,8 @@ public record AmqpBenchClient(Type type) implements BrokerBenchClient {
         // Guarded by the lock.
         private int delivered;
         private long lastTag;
+
+        /** The error message of the consumer, or empty if it has not failed. */
         private String failure = "";
 
         Prefetched(Connection connection, String queue, int batch) throws IOException {

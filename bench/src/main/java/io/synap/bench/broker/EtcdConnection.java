@@ -34,7 +34,9 @@ final class EtcdConnection extends KvBenchConnection {
     /** A gRPC message begins with a flag and its length. */
     private static final int PREFIX_BYTES = 5;
 
+    /** The HTTP/2 stream id of the last call. A client uses odd ids: 1, 3, 5 and so on. */
     private int stream = -1;
+
     private final BufferedConnection connection;
 
     EtcdConnection(int port) throws IOException {
@@ -50,6 +52,8 @@ final class EtcdConnection extends KvBenchConnection {
     public void set(long[] keys, int count) throws IOException {
         for (int i = 0; i < count; i++) {
             ByteArrayOutputStream request = new ByteArrayOutputStream();
+            // A Protobuf tag is (field number << 3 | wire type), and type 2 is length-delimited. In a PutRequest, field
+            // 1 is the key and field 2 the value.
             request.write(1 << 3 | 2);
             writeLengthPrefixed(request, requests.keyBytes(keys[i]));
             request.write(2 << 3 | 2);
@@ -65,12 +69,14 @@ final class EtcdConnection extends KvBenchConnection {
 
     @Override
     public long size() throws IOException {
-        // The fields key and range_end are "\0", which means all keys; count_only is true.
+        // A RangeRequest: key (field 1) and range_end (field 2) are "\0", which selects all keys, and count_only (field
+        // 9) is true.
         ByteBuffer response = call(RANGE, new byte[] {1 << 3 | 2, 1, 0, 2 << 3 | 2, 1, 0, 9 << 3, 1});
-        // The field header comes first. The field count follows unless it is 0.
-        int header = response.get(PREFIX_BYTES + 1);
+        // The RangeResponse starts with its "header" field (tag, length, content). The "count" field (tag, varint)
+        // follows, unless the count is 0.
+        int headerLength = response.get(PREFIX_BYTES + 1);
         long count = 0;
-        for (int at = PREFIX_BYTES + 2 + header + 1, shift = 0; at < response.limit(); at++, shift += 7) {
+        for (int at = PREFIX_BYTES + 2 + headerLength + 1, shift = 0; at < response.limit(); at++, shift += 7) {
             count |= (long) (response.get(at) & 0x7f) << shift;
         }
         return count;
@@ -98,7 +104,9 @@ final class EtcdConnection extends KvBenchConnection {
         return ByteBuffer.wrap(response.toByteArray());
     }
 
-    /** Returns whether the call has ended. */
+    /**
+     * Reads one HTTP/2 frame and appends its data to the response. Returns true after the trailers, which end the call.
+     */
     private boolean readFrame(ByteArrayOutputStream response) throws IOException {
         int lengthAndType = connection.ensureReadable(Integer.BYTES).getInt();
         int type = lengthAndType & 0xff;

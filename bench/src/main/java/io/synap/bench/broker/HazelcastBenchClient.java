@@ -16,12 +16,15 @@ import java.util.UUID;
  * key, as with Hazelcast's own client. Confined to one thread.
  */
 final class HazelcastBenchClient extends KvBenchConnection {
+    /** Message types of Hazelcast's client protocol: this and the next two constants. */
     private static final int SET = 0x010f00;
+
     private static final int GET = 0x010200;
     private static final int SIZE = 0x012a00;
     private static final long DEFAULT_TTL = -1;
     private static final byte[] MAP = BenchRespClient.ascii("bench");
 
+    /** Hazelcast's serialization type id of {@code byte[]}. */
     private static final int BYTE_ARRAY = -12;
     /** A serialized array begins with a hash for its partition, its type, and its length. */
     private static final int ARRAY_HEAD_BYTES = 12;
@@ -39,7 +42,8 @@ final class HazelcastBenchClient extends KvBenchConnection {
         try {
             int[] ownerPorts = connectMember(port);
             if (ownerPorts[0] == 0) {
-                // The first request makes the cluster assign its partitions.
+                // Port 0 means that the partitions have no owners yet. Any request makes the cluster assign them, and a
+                // second login then returns the owners.
                 var _ = size();
                 members.removeLast().close();
                 ownerPorts = connectMember(port);
@@ -85,8 +89,8 @@ final class HazelcastBenchClient extends KvBenchConnection {
         }
         for (int i = 0; i < pending.length; i++) {
             for (HazelcastMemberConnection member = members.get(i); pending[i] > 0; pending[i]--) {
-                int fixed = member.readReplyHeader();
-                BufferedConnection.skip(member.take(fixed), fixed);
+                int fixedFieldBytes = member.readReplyHeader();
+                BufferedConnection.skip(member.take(fixedFieldBytes), fixedFieldBytes);
                 if (type == GET) {
                     int length = member.readFrameHeader();
                     ByteBuffer in = member.take(length);

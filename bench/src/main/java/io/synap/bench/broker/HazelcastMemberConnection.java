@@ -19,7 +19,9 @@ import java.util.UUID;
  * frames; each begins with its length and its flags. Confined to one thread.
  */
 final class HazelcastMemberConnection implements AutoCloseable {
+    /** The frame flag that marks the last frame of a message. */
     static final int LAST = 1 << 13;
+
     static final int NO_PARTITION = -1;
 
     private static final int UNFRAGMENTED = 3 << 14;
@@ -34,7 +36,10 @@ final class HazelcastMemberConnection implements AutoCloseable {
 
     private static final int ERROR = 0;
     private static final int AUTHENTICATE = 0x000100;
+
+    /** The size of an encoded UUID: a null flag and 16 bytes. */
     private static final int UUID_BYTES = 17;
+
     private static final int PARTITION_COUNT_AT = 19;
     // Field indexes in the reply to AUTHENTICATE.
     private static final int MEMBERS = 4;
@@ -45,7 +50,10 @@ final class HazelcastMemberConnection implements AutoCloseable {
     private record Field(ByteBuffer bytes, List<Field> fields) {}
 
     private final BufferedConnection connection;
+
+    /** The flags of the frame that was read last. */
     private int flags;
+
     private int id;
 
     HazelcastMemberConnection(int port) throws IOException {
@@ -61,6 +69,8 @@ final class HazelcastMemberConnection implements AutoCloseable {
                 .putLong(client.getMostSignificantBits())
                 .putLong(client.getLeastSignificantBits())
                 .put(new byte[] {1, 1, 0});
+        // The variable-size fields: cluster name, null user name, null password, client type, client version, client
+        // name and an empty list of labels.
         writeString("dev");
         frame(0, NULL);
         frame(0, NULL);
@@ -70,7 +80,7 @@ final class HazelcastMemberConnection implements AutoCloseable {
         frame(0, BEGIN_STRUCTURE);
         frame(0, END_STRUCTURE | LAST);
         send();
-        ByteBuffer fixed = copy(readReplyHeader());
+        ByteBuffer fixed = readBytes(readReplyHeader());
         if (fixed.get(0) != 0) {
             throw new MeasurementException("Hazelcast refused the client with status " + fixed.get(0));
         }
@@ -109,8 +119,8 @@ final class HazelcastMemberConnection implements AutoCloseable {
         return connection.out().putInt(FRAME_HEADER_BYTES + length).putShort((short) flags);
     }
 
-    private void writeString(String text) {
-        frame(text.length(), 0).put(BenchRespClient.ascii(text));
+    private void writeString(String value) {
+        frame(value.length(), 0).put(BenchRespClient.ascii(value));
     }
 
     void send() throws IOException {
@@ -154,7 +164,7 @@ final class HazelcastMemberConnection implements AutoCloseable {
         return connection.ensureReadable(length);
     }
 
-    private ByteBuffer copy(int length) throws IOException {
+    private ByteBuffer readBytes(int length) throws IOException {
         byte[] bytes = new byte[length];
         take(length).get(bytes);
         return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -164,7 +174,7 @@ final class HazelcastMemberConnection implements AutoCloseable {
     private List<Field> fields() throws IOException {
         List<Field> fields = new ArrayList<>();
         while ((flags & LAST) == 0) {
-            ByteBuffer bytes = copy(readFrameHeader());
+            ByteBuffer bytes = readBytes(readFrameHeader());
             if ((flags & END_STRUCTURE) != 0) {
                 break;
             }

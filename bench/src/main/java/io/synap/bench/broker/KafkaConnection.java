@@ -61,6 +61,8 @@ final class KafkaConnection implements Closeable {
     private final byte[] topic;
     private final byte[] payload = BenchmarkPayload.copy();
     private final CRC32C checksum = new CRC32C();
+
+    /** The offset of the next record to fetch. */
     private long next;
 
     KafkaConnection(int port, String topic) throws IOException {
@@ -71,9 +73,14 @@ final class KafkaConnection implements Closeable {
     /** Creates the topic with one partition and one replica, and waits until the broker leads it. */
     void create() throws IOException {
         // No replica assignments, no topic configs, and validate_only is false.
-        topic(begin(Api.CREATE_TOPICS)).putInt(1).putShort((short) 1).putInt(0).putInt(0);
+        putTopic(begin(Api.CREATE_TOPICS))
+                .putInt(1)
+                .putShort((short) 1)
+                .putInt(0)
+                .putInt(0);
         connection.out().putInt((int) TIMEOUT.toMillis()).put((byte) 0);
         ByteBuffer reply = call();
+        // Skips the throttle time, the topic count and the topic name.
         BufferedConnection.skip(reply, 2 * Integer.BYTES + Short.BYTES + topic.length);
         requireSuccess(reply.getShort(), Api.CREATE_TOPICS);
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
@@ -94,7 +101,7 @@ final class KafkaConnection implements Closeable {
     }
 
     private ByteBuffer requestEndOffset() throws IOException {
-        partition(begin(Api.LIST_OFFSETS).putInt(CONSUMER_REPLICA_ID)).putLong(LATEST);
+        putTopicPartition(begin(Api.LIST_OFFSETS).putInt(CONSUMER_REPLICA_ID)).putLong(LATEST);
         return skipPartitionHeader(call());
     }
 
@@ -110,7 +117,7 @@ final class KafkaConnection implements Closeable {
      */
     void produce(int count, Supplier<byte[]> values) throws IOException {
         ByteBuffer out = begin(Api.PRODUCE).putShort(NULL).putShort(ACKS_ALL).putInt((int) TIMEOUT.toMillis());
-        int start = partition(out).putInt(0).position();
+        int start = putTopicPartition(out).putInt(0).position();
         long now = System.currentTimeMillis();
         // The base offset, the length, the leader's epoch, the format, the checksum, the attributes.
         out.putLong(0).putInt(0).putInt(-1).put((byte) 2).putInt(0).putShort((short) 0);
@@ -124,6 +131,8 @@ final class KafkaConnection implements Closeable {
                 .putInt(count);
         for (int i = 0; i < count; i++) {
             byte[] value = values.get();
+            // The record length. The offset delta i is a zigzag varint, which takes one byte below 64 and two bytes
+            // from there on.
             putVarint(out, RECORD_BYTES - BenchmarkPayload.BYTES + value.length + (i < 64 ? 1 : 2));
             out.put((byte) 0).put((byte) 0);
             putVarint(out, i);
@@ -134,6 +143,7 @@ final class KafkaConnection implements Closeable {
         int length = out.position() - start;
         checksum.reset();
         checksum.update(out.slice(start + CHECKSUM_RANGE_START, length - CHECKSUM_RANGE_START));
+        // Fills in the placeholders for the lengths and the checksum.
         out.putInt(start - Integer.BYTES, length).putInt(start + LENGTH_AT, length - LOG_OVERHEAD_BYTES);
         out.putInt(start + CHECKSUM_AT, (int) checksum.getValue());
         requireSuccess(skipPartitionHeader(call()).getShort(), Api.PRODUCE);
@@ -152,7 +162,7 @@ final class KafkaConnection implements Closeable {
                 .putInt(0)
                 .putInt(bytesMax)
                 .put((byte) 0);
-        partition(out).putLong(next).putInt(bytesMax);
+        putTopicPartition(out).putLong(next).putInt(bytesMax);
         ByteBuffer reply = call();
         BufferedConnection.skip(reply, Integer.BYTES);
         requireSuccess(skipPartitionHeader(reply).getShort(), Api.FETCH);
@@ -202,15 +212,15 @@ final class KafkaConnection implements Closeable {
     }
 
     /** Starts an array of one topic. */
-    private ByteBuffer topic(ByteBuffer out) {
+    private ByteBuffer putTopic(ByteBuffer out) {
         return out.putInt(1).putShort((short) topic.length).put(topic);
     }
 
-    private ByteBuffer partition(ByteBuffer out) {
-        return topic(out).putInt(1).putInt(0);
+    private ByteBuffer putTopicPartition(ByteBuffer out) {
+        return putTopic(out).putInt(1).putInt(0);
     }
 
-    /** Skips the topic and partition fields (see {@link #partition}) that a reply echoes. */
+    /** Skips the topic and partition fields (see {@link #putTopicPartition}) that a reply echoes. */
     private ByteBuffer skipPartitionHeader(ByteBuffer reply) {
         BufferedConnection.skip(reply, 3 * Integer.BYTES + Short.BYTES + topic.length);
         return reply;
@@ -233,6 +243,7 @@ final class KafkaConnection implements Closeable {
         }
     }
 
+    /** Writes a zigzag-encoded variable-length integer. */
     private static void putVarint(ByteBuffer out, int value) {
         int rest = (value << 1) ^ (value >> 31);
         for (; rest >= 0x80; rest >>>= 7) {

@@ -90,10 +90,10 @@ public final class SynapQueueBenchClient implements BrokerBenchClient {
             if (connection.readArrayLength() != MESSAGE_PARTS) {
                 throw new MeasurementException("QRECEIVE returned a message in an unexpected format");
             }
-            int receipt = connection.bulk();
-            ack.argument(connection.bytes(), connection.bulkStart(), receipt);
-            int payload = connection.bulk();
-            BenchmarkPayload.verify(connection.bytes(), connection.bulkStart(), payload);
+            int receiptLength = connection.bulk();
+            ack.argument(connection.bytes(), connection.bulkStart(), receiptLength);
+            int payloadLength = connection.bulk();
+            BenchmarkPayload.verify(connection.bytes(), connection.bulkStart(), payloadLength);
             long deliveries = connection.readInteger();
             if (deliveries != 1) {
                 throw new MeasurementException("a message was delivered " + deliveries + " times");
@@ -104,6 +104,7 @@ public final class SynapQueueBenchClient implements BrokerBenchClient {
         }
 
         private void requireAcked(int messages) throws IOException {
+            // QACK replies with an integer for one receipt, and with an array of integers for several.
             int replyCount = messages == 1 ? 1 : connection.readArrayLength();
             for (int i = 0; i < replyCount; i++) {
                 if (connection.readInteger() != 1) {

@@ -21,11 +21,14 @@ public final class FailoverAppender implements AutoCloseable {
 
     private final LoadThreads thread = new LoadThreads(1);
 
-    /** Guarded by this. */
+    /** The sequence numbers of the acknowledged events. Guarded by this. */
     private final BitSet acknowledged = new BitSet();
 
     private final AtomicInteger nextSequence = new AtomicInteger();
+
+    /** Appending stops when an event with this sequence number or a higher one is acknowledged. */
     private volatile int finalSequence = Integer.MAX_VALUE;
+
     private volatile boolean closed;
     private volatile String lastFailure = "no response";
 

@@ -127,6 +127,7 @@ public record GcLog(
             committed = committed.isPresent() ? committed : committedAtExit;
         }
 
+        /** Converts the number in a regex group and the unit (K, M or G) in the next group to bytes. */
         private static OptionalLong size(Matcher matcher, int group) {
             long number = Long.parseLong(matcher.group(group));
             return OptionalLong.of(

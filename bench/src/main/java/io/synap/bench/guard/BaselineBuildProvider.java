@@ -20,7 +20,10 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Builds an earlier commit, or reuses its cached build. Confined to the measuring thread. */
+/**
+ * Builds an earlier commit as the reference for the performance regression check ({@code bench guard}), or reuses its
+ * cached build. Confined to the measuring thread.
+ */
 final class BaselineBuildProvider {
     private static final int CACHED_BUILDS_MAX = 3;
     private static final Duration GIT_TIMEOUT = Duration.ofMinutes(2);
@@ -60,9 +63,11 @@ final class BaselineBuildProvider {
     }
 
     /**
-     * The build of a commit, which is the checkout's own if the server has the same sources.
+     * Returns the build of a commit. If the commit has the same server sources as the working tree, this is the working
+     * tree's build.
      *
-     * @param reference empty for HEAD if the server's sources differ from it, and otherwise for its parent
+     * @param reference the commit; if empty, HEAD when the server sources have uncommitted changes, and HEAD~1
+     *     otherwise
      * @throws MeasurementException if the commit is missing or cannot be built
      */
     Build of(Optional<String> reference) throws IOException, InterruptedException {

@@ -18,8 +18,10 @@ public final class BenchBaselineComparer {
     private BenchBaselineComparer() {}
 
     /**
-     * The comparison of one guarded metric. {@code worseBy} is the relative cost increase; a negative value is an
-     * improvement.
+     * The comparison of one metric that is checked for regressions.
+     *
+     * @param compared "ratio" if the values are ratios to another server, "own" if they are Synap's absolute values
+     * @param worseBy the relative cost increase; a negative value is an improvement
      */
     public record Finding(String id, String compared, double before, double now, double worseBy) {
         public RegressionSeverity severity() {

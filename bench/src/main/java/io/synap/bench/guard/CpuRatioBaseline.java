@@ -14,12 +14,16 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The stored ratios of Synap's CPU time to that of peer servers. Each suite has its own ratios, because a longer suite
- * gives the JIT compiler more time. Confined to one thread.
+ * The baseline file of the performance regression check. It stores, per workload ("family" in the JSON), the ratio of
+ * Synap's CPU time to that of other servers such as Redis ("peers"). The short and the full suite have separate ratios,
+ * because a longer suite gives the JIT compiler more time. Confined to one thread.
  */
 final class CpuRatioBaseline {
     private static final int FORMAT = 1;
+
+    /** Ratios are rounded to four decimal places. */
     private static final double PRECISION = 1e4;
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path file;

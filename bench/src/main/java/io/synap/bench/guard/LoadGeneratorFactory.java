@@ -25,9 +25,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Creates the load generator of each guard workload. Most generators await the replies to a batch before sending the
- * next. Otherwise a slower server would read larger batches, and the saved system calls would mask its slowdown.
- * Thread-safe, no state.
+ * Creates the load generator of each workload of the performance regression check. A generator runs in slices, each a
+ * fixed number of operations. Most generators await the replies to a batch before sending the next. Otherwise a slower
+ * server would read larger batches, and the saved system calls would mask its slowdown. Thread-safe, no state.
  */
 final class LoadGeneratorFactory {
     private static final String NAME = "guard";
@@ -66,12 +66,12 @@ final class LoadGeneratorFactory {
         };
     }
 
-    /** An operation is a message that is published, received and acknowledged. */
+    /** Returns the queue workload. One operation publishes, receives and acknowledges a message. */
     static FixedWorkLoadGenerator.Opener queue(BrokerBenchClient client) {
         return server -> messages(client, server.port(), NAME + "-queue");
     }
 
-    /** An operation is an event that is appended, read and trimmed. */
+    /** Opens the stream workload. One operation appends, reads and trims an event. */
     static FixedWorkLoadGenerator stream(BenchServer server) throws IOException, InterruptedException {
         String room = NAME + "-room";
         FixedWorkLoadGenerator events = messages(new RespStreamBenchClient(), server.port(), room);
@@ -104,7 +104,7 @@ final class LoadGeneratorFactory {
         return FixedWorkLoadGenerator.of(slice, publisher, benchConsumer);
     }
 
-    /** An operation is a delivery. */
+    /** Returns the pub/sub workload. One operation is the delivery of a message to one subscriber. */
     static FixedWorkLoadGenerator.Opener fanout(PubSubBenchProtocol benchProtocol) {
         return server -> {
             LockstepPubSubLoad fanout = new LockstepPubSubLoad(benchProtocol, server.port(), SUBSCRIBERS, BATCH);
@@ -139,8 +139,10 @@ final class LoadGeneratorFactory {
     static FixedWorkLoadGenerator webSocket(BenchServer server) {
         ClientBenchDriver driver = new SynapBenchDriver(server.httpPort());
         int calls = CALL_BATCHES * BATCH / 2;
-        PipelinedCallLoad sets = new PipelinedCallLoad(new PipelinedCallLoad.Plan(true, calls, BATCH), driver);
-        PipelinedCallLoad gets = new PipelinedCallLoad(new PipelinedCallLoad.Plan(false, calls, BATCH), driver);
+        PipelinedCallLoad sets =
+                new PipelinedCallLoad(new PipelinedCallLoad.Plan(/* writes= */ true, calls, BATCH), driver);
+        PipelinedCallLoad gets =
+                new PipelinedCallLoad(new PipelinedCallLoad.Plan(/* writes= */ false, calls, BATCH), driver);
         FixedWorkLoadGenerator.Slice slice = () -> {
             var _ = sets.run(calls, () -> 0);
             var _ = gets.run(calls, () -> 0);

@@ -13,7 +13,10 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 
-/** Sends lines to a project, and waits until a counter of the server includes them. Confined to one thread. */
+/**
+ * The log ingestion workload. Each run (a "slice") posts a fixed batch of log lines, and polls a counter metric of the
+ * server until it includes them. Confined to one thread.
+ */
 final class LogIngestLoad implements FixedWorkLoadGenerator.Slice {
     private static final int LINES = 2_000;
     private static final long POLL_NANOS = Duration.ofMillis(5).toNanos();

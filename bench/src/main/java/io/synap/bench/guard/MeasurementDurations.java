@@ -3,12 +3,13 @@ package io.synap.bench.guard;
 import java.time.Duration;
 
 /**
- * The guard's durations per workload.
+ * The durations with which the performance regression check compares two builds on one workload.
  *
  * @param warmUpMax the warm-up budget in CPU time of both servers; the warm-up ends earlier if the JIT compilers
  *     are idle
  * @param window how long the two builds are compared
- * @param blocksMin the minimum number of blocks per window, regardless of their duration
+ * @param blocksMin the minimum number of samples per window, however long they take; a sample is one block of
+ *     interleaved work on both servers (see {@link PairedRun})
  */
 record MeasurementDurations(Duration warmUpMax, Duration window, int blocksMin) {
     static final MeasurementDurations SHORT =
@@ -21,8 +22,8 @@ record MeasurementDurations(Duration warmUpMax, Duration window, int blocksMin) 
     }
 
     /**
-     * Returns shorter durations for peer comparisons. Baseline drift accumulates over many commits, so detecting it
-     * needs less precision.
+     * Returns shorter durations for the comparison with another server, such as Redis. That comparison detects
+     * slowdowns that accumulate over many commits, so it needs less precision.
      */
     MeasurementDurations forPeers() {
         return new MeasurementDurations(Duration.ZERO, window.dividedBy(4), blocksMin / 3);

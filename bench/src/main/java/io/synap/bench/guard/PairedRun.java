@@ -10,10 +10,15 @@ import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Compares the cost per operation of two running servers. Both run short slices of identical work, interleaved in ABBA
- * blocks, so that changing background load affects them equally. Confined to one thread.
+ * Compares the cost per operation of two running servers, A and B. A slice is a short, fixed amount of work on one
+ * server. A block runs four slices in the order ABBA or BAAB, so that changing background load affects both servers
+ * equally, and yields one sample. A window is a series of blocks, and its result is the median of their samples.
+ * Confined to one thread.
  */
 final class PairedRun {
+    /** The warm-up ends after this many consecutive steps with little JIT compilation. */
+    private static final int SETTLED_STEPS_MIN = 2;
+
     /** The maximum number of windows. */
     private static final int WINDOWS_MAX = 3;
 
@@ -76,7 +81,8 @@ final class PairedRun {
     private void warmUp(Duration cpuMax) throws IOException, InterruptedException {
         long deadline = clock.getAsLong() + cpuMax.toNanos() * WARM_UP_TIMEOUT_FACTOR;
         long cpuEnd = totalCpuNanos() + cpuMax.toNanos();
-        for (int settledSteps = 0; settledSteps < 2 && totalCpuNanos() < cpuEnd && clock.getAsLong() - deadline < 0; ) {
+        for (int settledSteps = 0;
+                settledSteps < SETTLED_STEPS_MIN && totalCpuNanos() < cpuEnd && clock.getAsLong() - deadline < 0; ) {
             List<Block> blocks = runBlocks(WARM_UP_STEP, 2);
             settledSteps = isCompiled(blocks, Block::first) && isCompiled(blocks, Block::second) ? settledSteps + 1 : 0;
         }

@@ -31,7 +31,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code bench guard}: measures this build against a reference build, and reports regressions in the exit code. */
+/**
+ * {@code bench guard}: the performance regression check, which reports its result in the exit code.
+ *
+ * <p>Each workload (a "family") is checked in two ways. A slowdown is a higher cost per operation than that of a
+ * reference build. Drift is a higher CPU ratio to another server, such as Redis (a "peer"), than the ratio stored in
+ * the baseline file; it reveals small slowdowns that accumulate over many commits.
+ */
 @Command(
         name = "guard",
         mixinStandardHelpOptions = true,
@@ -67,7 +73,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             paramLabel = "NAME",
             description =
                     "The workloads to measure: any of kv, queue, stream, pubsub, http, ws, logs, persistence, cluster.")
-    private List<String> names = List.of();
+    private List<String> workloadNames = List.of();
 
     @Option(
             names = "--runs",
@@ -84,7 +90,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
     private @Nullable Path baselineFile;
 
     @Option(names = "--update-baseline", description = "Do all runs, and store their ratios as the baseline.")
-    private boolean update;
+    private boolean updateBaseline;
 
     @Option(
             names = "--set",
@@ -125,15 +131,15 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             MachineInfo machine = MachineInfo.describe(peers, workFolder, Clock.systemUTC());
             BaselineBuildProvider.Build referenceBuild;
             try {
-                referenceBuild = update && against == null && againstHome == null
+                referenceBuild = updateBaseline && against == null && againstHome == null
                         ? new BaselineBuildProvider.Build(home, "itself")
                         : referenceBuild(home, children);
             } catch (MeasurementException | IOException | UncheckedIOException e) {
                 notes.add("There is no build to compare with: " + e.getMessage());
                 return publish(new RegressionReport(suite(), "no build", machine, List.of(), notes));
             }
-            RegressionVerdict.Rules rules =
-                    new RegressionVerdict.Rules(runs, slowdownMax(home, referenceBuild), driftMax(baseline, machine));
+            RegressionVerdict.Rules rules = new RegressionVerdict.Rules(
+                    runs, slowdownSeverityMax(home, referenceBuild), driftSeverityMax(baseline, machine));
             RegressionTrial.Plan plan = new RegressionTrial.Plan(
                     referenceBuild.home(),
                     home,
@@ -145,7 +151,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
                     workloads,
                     each -> new RegressionVerdict(
                             each.name(), List.of(), baseline.ratios(each.name(), versions), each.rules(rules)));
-            if (update) {
+            if (updateBaseline) {
                 baseline.update(verdicts, machine, versions);
             } else {
                 noteMissingRatios(verdicts);
@@ -157,15 +163,15 @@ public final class RegressionGuardCommand implements Callable<Integer> {
     private List<RegressionWorkload> selectWorkloads() {
         List<String> validNames =
                 RegressionWorkload.ALL.stream().map(RegressionWorkload::name).toList();
-        for (String name : names) {
+        for (String name : workloadNames) {
             if (!validNames.contains(name)) {
                 throw usageError("unknown family " + name + "; the families are " + validNames);
             }
         }
         return RegressionWorkload.ALL.stream()
-                .filter(each -> names.isEmpty()
+                .filter(each -> workloadNames.isEmpty()
                         ? full || each.setup() == RegressionServerSetup.MEMORY
-                        : names.contains(each.name()))
+                        : workloadNames.contains(each.name()))
                 .toList();
     }
 
@@ -179,7 +185,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
         if (againstHome != null && !Files.isExecutable(againstHome.resolve("synap"))) {
             throw usageError(againstHome + " does not contain the launcher synap");
         }
-        if (update && (!settings.isEmpty() || !ExecutableFinder.isInstalled(RedisLauncher.PROGRAM))) {
+        if (updateBaseline && (!settings.isEmpty() || !ExecutableFinder.isInstalled(RedisLauncher.PROGRAM))) {
             throw usageError("--update-baseline needs " + RedisLauncher.PROGRAM + ", and the default settings");
         }
         for (Path file :
@@ -205,6 +211,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             throws IOException, InterruptedException {
         Map<String, String> versions = new TreeMap<>();
         Set<String> seen = new HashSet<>();
+        // The baseline is valid only for the default settings, so no peers are measured with --set.
         for (RegressionWorkload workload : settings.isEmpty() ? workloads : List.<RegressionWorkload>of()) {
             for (RegressionWorkload.BaselinePeer peer :
                     full ? workload.rivals() : workload.rivals().subList(0, 1)) {
@@ -229,7 +236,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
                 : new BaselineBuildProvider(home, children, progress()).of(Optional.ofNullable(against));
     }
 
-    private RegressionSeverity slowdownMax(Path home, BaselineBuildProvider.Build referenceBuild) {
+    private RegressionSeverity slowdownSeverityMax(Path home, BaselineBuildProvider.Build referenceBuild) {
         if (againstHome == null && referenceBuild.home().equals(home)) {
             notes.add("Both servers have the same sources, so the factors show only the noise of this machine.");
             return RegressionSeverity.FINE;
@@ -237,8 +244,8 @@ public final class RegressionGuardCommand implements Callable<Integer> {
         return RegressionSeverity.CRITICAL;
     }
 
-    private RegressionSeverity driftMax(CpuRatioBaseline baseline, MachineInfo machine) {
-        if (update || baseline.machine().isEmpty()) {
+    private RegressionSeverity driftSeverityMax(CpuRatioBaseline baseline, MachineInfo machine) {
+        if (updateBaseline || baseline.machine().isEmpty()) {
             return RegressionSeverity.FINE;
         }
         if (!baseline.machine().get().equals(CpuRatioBaseline.machineType(machine))) {
@@ -261,6 +268,9 @@ public final class RegressionGuardCommand implements Callable<Integer> {
         }
     }
 
+    /**
+     * Measures each workload once, and repeats those whose verdict is undecided. A baseline update repeats all of them.
+     */
     private List<RegressionVerdict> measure(
             RegressionTrial trial,
             List<RegressionWorkload> workloads,
@@ -270,7 +280,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
                 new ArrayList<>(workloads.stream().map(initialVerdict).toList());
         for (int run = 1; run <= runs; run++) {
             List<String> undecided = verdicts.stream()
-                    .filter(each -> update || each.isUndecided())
+                    .filter(each -> updateBaseline || each.isUndecided())
                     .map(RegressionVerdict::family)
                     .toList();
             if (undecided.isEmpty()) {

@@ -18,9 +18,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The results of the guard, as a table, as Markdown and as JSON.
+ * The results of the performance regression check, as a table, as Markdown and as JSON. There is one row per workload
+ * ("family"). A slowdown is measured against the reference build; drift is measured against the stored CPU ratios to
+ * other servers ("peers").
  *
- * @param against the name of the other build
+ * @param against the name of the reference build
  */
 record RegressionReport(
         String suite, String against, MachineInfo machine, List<RegressionVerdict> verdicts, List<String> notes) {

@@ -12,9 +12,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The server configurations of the guard. Workloads with the same setup share their servers. */
+/** The server configurations of the performance regression check. Workloads with the same setup share their servers. */
 enum RegressionServerSetup {
-    /** No persistence. An unreachable free-space minimum pauses log indexing, whose bursts last longer than a slice. */
+    /**
+     * No persistence. Log indexing is paused by requiring 64 TB of free disk space, because its CPU bursts last longer
+     * than one timed batch of work and would distort the samples.
+     */
     MEMORY(BenchPersistenceMode.NONE, "logs.index_free_bytes_min=64tb"),
     DURABLE(BenchPersistenceMode.EVERYSEC),
     CLUSTER(BenchPersistenceMode.ALWAYS);
@@ -32,7 +35,7 @@ enum RegressionServerSetup {
     }
 
     /** Creates the launcher of a build. Command-line settings override those of the setup. */
-    BenchServerProvider source(ChildProcessRegistry children, Path home, List<String> overrides) {
+    BenchServerProvider launcher(ChildProcessRegistry children, Path home, List<String> overrides) {
         List<String> all = Stream.concat(settings.stream(), overrides.stream()).toList();
         return this == CLUSTER
                 ? new SynapClusterLauncher(children, home, all, MEMBERS)

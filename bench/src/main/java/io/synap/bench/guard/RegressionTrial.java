@@ -92,9 +92,9 @@ final class RegressionTrial {
             RegressionServerSetup setup, List<RegressionWorkload> workloads, Map<String, RegressionTrialResult> runs)
             throws InterruptedException {
         try (ChildProcessRegistry children = new ChildProcessRegistry(workFolder).withShutdownHook()) {
-            Running now = launch(children, setup.source(children, plan.now(), plan.settings()), setup);
+            Running now = launch(children, setup.launcher(children, plan.now(), plan.settings()), setup);
             Running before = onReferenceBuild(
-                    () -> launch(children, setup.source(children, plan.before(), plan.settings()), setup));
+                    () -> launch(children, setup.launcher(children, plan.before(), plan.settings()), setup));
             var _ = now.ready();
             var _ = onReferenceBuild(before::ready);
             for (RegressionWorkload workload : workloads) {

@@ -13,9 +13,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The trial results of a workload, and whether it has regressed. Each metric is judged separately: a severity applies
- * if a majority of the allowed runs reach it.
+ * Decides by majority vote over repeated runs whether a workload has regressed.
  *
+ * <p>A slowdown is more CPU or wall-clock time per operation than the reference build needs. Drift is a higher CPU
+ * ratio to another server, such as Redis (a "peer"), than the stored baseline ratio. Each of these metrics is judged
+ * separately: a severity applies if a majority of the allowed runs reach it.
+ *
+ * @param family the name of the workload
  * @param stored the baseline ratios, keyed by peer name
  */
 record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<String, Double> stored, Rules rules) {
@@ -51,12 +55,13 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
         }
         boolean failed = measured().size() < runs.size();
         return runs.isEmpty()
-                || (failed && failures() < majority())
+                || (failed && currentBuildFailures() < majority())
                 || Stream.concat(slowdowns(), drifts()).anyMatch(this::isUndecided);
     }
 
     private boolean isUndecided(Measure measure) {
         List<CostRatioEstimate> estimates = estimates(measure);
+        // A rerun is useful only if the metric can fail the check and some run suggests a regression.
         if (measure.max().compareTo(RegressionSeverity.FAILURE) < 0
                 || estimates.stream().noneMatch(CostRatioEstimate::isSuspect)) {
             return false;
@@ -68,7 +73,7 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
 
     /** The severity against the reference build. It is a failure if the current build fails in a majority of runs. */
     RegressionSeverity slowdown() {
-        return failures() >= majority() ? RegressionSeverity.FAILURE : worst(slowdowns());
+        return currentBuildFailures() >= majority() ? RegressionSeverity.FAILURE : worst(slowdowns());
     }
 
     /** The severity against the baseline. */
@@ -126,6 +131,7 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
         // A warning-only metric triggers no reruns, so a majority of the existing runs decides.
         int votesNeeded =
                 measure.max() == RegressionSeverity.WARNING ? measured().size() / 2 + 1 : majority();
+        // With the severities sorted from worst to best, the n-th is the worst severity that at least n runs reach.
         RegressionSeverity majorityVote = estimates(measure).stream()
                 .map(CostRatioEstimate::severity)
                 .sorted(Comparator.reverseOrder())
@@ -135,7 +141,7 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
         return Collections.min(List.of(majorityVote, measure.max()));
     }
 
-    private long failures() {
+    private long currentBuildFailures() {
         return runs.stream()
                 .filter(run -> run instanceof RegressionTrialResult.Failed failed && failed.ours())
                 .count();

@@ -10,11 +10,12 @@ import io.synap.bench.server.RedisLauncher;
 import java.util.List;
 
 /**
- * A workload of the regression guard.
+ * A workload of the performance regression check. It is compared with a reference build, and with other servers
+ * ("peers"). An increase of the CPU ratio to a peer over the stored baseline is called drift.
  *
- * @param timeFactor multiplies the {@link MeasurementDurations}, for workloads with long slices or a long JIT
+ * @param timeFactor multiplies the {@link MeasurementDurations}, for workloads with slow batches or a long JIT
  *     warm-up
- * @param rivals the peers for the baseline ratios, with Redis first
+ * @param rivals the peers, with Redis first
  */
 record RegressionWorkload(
         String name,
@@ -27,13 +28,13 @@ record RegressionWorkload(
     /** A peer's catalog name and its load. @param alike whether that load is equivalent to Synap's */
     record BaselinePeer(String name, FixedWorkLoadGenerator.Opener load, boolean alike) {
         BaselinePeer(String name, FixedWorkLoadGenerator.Opener load) {
-            this(name, load, true);
+            this(name, load, /* alike= */ true);
         }
     }
 
     /** The reference for workloads without a Redis equivalent: SET and GET on Redis. */
     private static final BaselinePeer REDIS_KEYS =
-            new BaselinePeer(RedisLauncher.NAME, LoadGeneratorFactory.keys(SET_PERCENT), false);
+            new BaselinePeer(RedisLauncher.NAME, LoadGeneratorFactory.keys(SET_PERCENT), /* alike= */ false);
 
     static final List<RegressionWorkload> ALL = List.of(
             inMemory("kv", LoadGeneratorFactory.keys(SET_PERCENT), redis(LoadGeneratorFactory.keys(SET_PERCENT))),

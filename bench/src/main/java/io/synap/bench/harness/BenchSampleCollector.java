@@ -51,7 +51,7 @@ public final class BenchSampleCollector {
         metricDirection = MetricDirection.HIGHER;
         return this;
     }
-    /** Marks a metric that varies too much for the regression guard. */
+    /** Excludes the metric from regression checks, because it varies too much. */
     public BenchSampleCollector unguarded() {
         guarded = false;
         return this;
@@ -72,28 +72,32 @@ public final class BenchSampleCollector {
     }
     /** One metric for each compared server that has samples; if there is none, one of Synap alone. */
     List<BenchmarkMetric> metrics() {
-        boolean redis = comparison == Comparison.REDIS;
+        boolean versusRedis = comparison == Comparison.REDIS;
         List<BenchmarkMetric> metrics = new ArrayList<>();
         for (String peer : byServer.keySet()) {
             if (comparison != Comparison.NONE
                     && !peer.equals(SynapLauncher.NAME)
-                    && !(redis && peer.equals(RedisLauncher.NAME))) {
-                metrics.add(peerMetric(peer, redis));
+                    && !(versusRedis && peer.equals(RedisLauncher.NAME))) {
+                metrics.add(peerMetric(peer, versusRedis));
             }
         }
-        if (redis && (metrics.isEmpty() || byServer.containsKey(RedisLauncher.NAME))) {
+        if (versusRedis && (metrics.isEmpty() || byServer.containsKey(RedisLauncher.NAME))) {
             metrics.add(metric(id, id, "Redis", series(RedisLauncher.NAME)));
         }
         return metrics.isEmpty() ? List.of(metric(id, id, "", BenchSamples.NONE)) : metrics;
     }
 
-    private BenchmarkMetric peerMetric(String peer, boolean redis) {
+    /**
+     * Builds the comparison with one peer. Its id has the peer's name before the last segment: {@code a.b.cpu} becomes
+     * {@code a.b.nats.cpu}.
+     */
+    private BenchmarkMetric peerMetric(String peer, boolean versusRedis) {
         int lastDot = id.lastIndexOf('.');
-        String full = id.substring(0, lastDot) + '.' + BenchmarkTarget.id(peer) + id.substring(lastDot);
+        String fullId = id.substring(0, lastDot) + '.' + BenchmarkTarget.id(peer) + id.substring(lastDot);
         // Performance targets defined against Redis also apply to Valkey.
-        String redisMetricId = redis ? id : full.replace(".valkey", ".redis");
-        String targetId = BenchmarkTarget.id(peer).startsWith("valkey") ? redisMetricId : full;
-        return metric(full, targetId, redis ? BenchServerProvider.title(peer) : peer, series(peer));
+        String redisMetricId = versusRedis ? id : fullId.replace(".valkey", ".redis");
+        String targetId = BenchmarkTarget.id(peer).startsWith("valkey") ? redisMetricId : fullId;
+        return metric(fullId, targetId, versusRedis ? BenchServerProvider.title(peer) : peer, series(peer));
     }
 
     private BenchmarkMetric metric(String fullId, String targetId, String peer, BenchSamples peerSamples) {

@@ -154,6 +154,7 @@ public final class BenchmarkEnvironment {
 
             @Override
             public boolean hasNext() {
+                // The previous item is finished, so the active server of the enclosing iteration, if any, is restored.
                 activeServer = outer;
                 return order.hasNext();
             }
@@ -188,6 +189,8 @@ public final class BenchmarkEnvironment {
      */
     public BenchServer launch(BenchServerProvider serverProvider, ServerLaunchOptions options)
             throws IOException, InterruptedException {
+        // A cluster is compared with a standalone Synap server. Both providers have the same name, so the standalone
+        // server gets its own label.
         boolean single = peers.contains(serverProvider) && serverProvider.name().equals(synap.name());
         return footprints.launch(single ? "single server" : serverProvider.name(), serverProvider, options);
     }

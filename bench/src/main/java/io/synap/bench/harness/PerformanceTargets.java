@@ -126,10 +126,15 @@ final class PerformanceTargets {
         return TARGETS.getOrDefault(metric, PerformanceTarget.none());
     }
 
+    /**
+     * Defines a bound on Synap's value divided by the compared server's value. It is a minimum if higher is better, and
+     * a maximum otherwise.
+     */
     private static Map.Entry<String, PerformanceTarget> ratio(String metric, double bound) {
         return Map.entry(metric, new PerformanceTarget.Ratio(bound));
     }
 
+    /** Defines a bound on Synap's own value, in the metric's unit. */
     private static Map.Entry<String, PerformanceTarget> absolute(String metric, double bound) {
         return Map.entry(metric, new PerformanceTarget.Own(bound));
     }

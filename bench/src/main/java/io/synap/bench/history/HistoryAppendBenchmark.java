@@ -14,8 +14,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Measures append throughput while older events are sealed to disk. Each round appends a fixed number of events, which
- * bounds disk usage. Confined to the measuring thread.
+ * Measures the append throughput of a stream (a "room") while its older events are sealed, that is, moved from memory
+ * to history files on disk. Each round appends a fixed number of events, which bounds disk usage. Confined to the
+ * measuring thread.
  */
 public final class HistoryAppendBenchmark implements BenchmarkScenario {
     private static final int PUBLISHERS = 4;
@@ -50,6 +51,7 @@ public final class HistoryAppendBenchmark implements BenchmarkScenario {
         }
         long appended = events / 5 + events * (env.rounds() + 1);
         for (BenchmarkTarget<BrokerBenchClient> target : env.targetsInRoundOrder(0, targets)) {
+            // Synap's room without history drops old events, so its length cannot be verified.
             boolean isTrimmed = target.source().equals(env.synap()) && !target.equals(targets.getFirst());
             if (!isTrimmed) {
                 destination(env, target).awaitMessageCount(appended);

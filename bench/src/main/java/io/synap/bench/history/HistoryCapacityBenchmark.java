@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Measures resident memory, disk usage and restart time for a room that is many times larger than the memory limit.
- * Confined to the measuring thread.
+ * Measures resident memory, disk usage and restart time for a stream (a "room") that is many times larger than the
+ * memory limit, so that most events are in history files on disk. The restart is also timed with a tenth of the events,
+ * to show how it scales. Confined to the measuring thread.
  */
 public final class HistoryCapacityBenchmark implements BenchmarkScenario {
     private static final String ID = "history.capacity.";

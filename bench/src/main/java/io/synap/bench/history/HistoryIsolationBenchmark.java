@@ -27,7 +27,9 @@ import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /**
- * Measures GET latency during history reads, and while reads of history files hang. Confined to the measuring thread.
+ * Measures whether reads of stream history (events that were moved to disk) slow down GET. It compares the p99 latency
+ * of GET alone with three cases: rate-limited history reads ("paced"), reads at full speed ("unpaced"), and reads that
+ * block on the disk ("hung"). Confined to the measuring thread.
  */
 public final class HistoryIsolationBenchmark implements BenchmarkScenario {
     private static final String ID = "history.get.";
@@ -71,9 +73,11 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
 
         for (int round = 0; round < env.rounds(); round++) {
             double baselineP99 = measureGetLatency(env, server, "alone", "alone");
-            recordSlowdown(env, "paced", p99DuringReads(env, server, room, events, true) / baselineP99);
-            recordSlowdown(env, "unpaced", p99DuringReads(env, server, room, events, false) / baselineP99);
+            recordSlowdown(env, "paced", p99DuringReads(env, server, room, events, /* isPaced= */ true) / baselineP99);
+            recordSlowdown(
+                    env, "unpaced", p99DuringReads(env, server, room, events, /* isPaced= */ false) / baselineP99);
         }
+        // Looks up the metric that was recorded above, so the title is ignored.
         double baselineP99 = env.synapMetric(ID + "alone.p99", "", "ms").median(server.name());
         try {
             replaceByFifos(env, hungFiles);
@@ -82,7 +86,7 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
             }
         } finally {
             for (Path fifo : hungFiles) {
-                // A writer lets the blocked readers continue, so that the server can stop.
+                // Opening the pipe for writing unblocks the server's readers, so that the server can stop.
                 try (var _ = new RandomAccessFile(fifo.toFile(), "rw")) {
                     Files.delete(fifo);
                 }
@@ -160,7 +164,10 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
         }
     }
 
-    /** Opening a FIFO that has no writer blocks, as a disk that hangs does. */
+    /**
+     * Simulates a hung disk by replacing the files with named pipes: opening a pipe for reading blocks until it has a
+     * writer.
+     */
     private static void replaceByFifos(BenchmarkEnvironment env, List<Path> files)
             throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("mkfifo"));

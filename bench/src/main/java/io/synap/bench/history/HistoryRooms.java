@@ -12,8 +12,14 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
-/** Shared setup and measurements of the suite {@code history}. Thread-safe, no state. */
+/**
+ * Shared setup and measurements of the suite {@code history}. A room is an event stream. When it exceeds its memory
+ * budget, its oldest events are sealed: moved to history files on disk. Thread-safe, no state.
+ */
 public final class HistoryRooms {
+    /** Enough batches to exceed the memory budget of a room. */
+    private static final int BATCHES_MIN = 100;
+
     /** The {@code memory_bytes} of a room. */
     public static final long MEMORY_BYTES = 16 << 20;
 
@@ -29,7 +35,7 @@ public final class HistoryRooms {
      * Returns {@code --keys} divided by the divisor, in whole batches, but at least enough events to trigger sealing.
      */
     static long events(BenchmarkEnvironment env, int divisor) {
-        return Math.max(env.settings().keys() / divisor / BATCH, 100) * BATCH;
+        return Math.max(env.settings().keys() / divisor / BATCH, BATCHES_MIN) * BATCH;
     }
 
     static BrokerDestination sealedRoom(BenchServer server, String name) {

@@ -51,7 +51,7 @@ public final class ClosedLoopGenerator {
         try (PipelinedLoadConnection connection = new PipelinedLoadConnection(port, LoadProtocol.KEYS)) {
             for (long key = first; key < last; ) {
                 for (int i = 0; i < LOAD_BATCH && key < last; i++) {
-                    connection.request(key++, true);
+                    connection.request(key++, /* write= */ true);
                 }
                 connection.flush();
             }

@@ -49,6 +49,7 @@ final class HttpResponseScanner {
     private void endLine(ByteBuffer rest) {
         if (!inHeaders) {
             if (!startsWith(SUCCESS)) {
+                // Extracts the error body for the message: the text between the blank line and the next response.
                 String[] parts = StandardCharsets.UTF_8.decode(rest).toString().split("\r\n\r\n|HTTP/1", 3);
                 String body = parts.length > 1 ? ": " + parts[1] : "";
                 throw new MeasurementException(

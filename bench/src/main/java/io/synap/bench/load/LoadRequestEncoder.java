@@ -98,6 +98,9 @@ public final class LoadRequestEncoder {
         out.put(digits);
     }
 
+    /**
+     * Derives a deterministic value from the key: each hash step yields eight letters from a to p, one per four bits.
+     */
     private void fillValue(long key) {
         long mixed = key;
         for (int i = 0; i < VALUE_BYTES; i++) {

@@ -90,6 +90,7 @@ public final class LoadThreads implements AutoCloseable {
         if (!await(() -> tasks.stream().allMatch(Future::isDone), timeout)) {
             throw new MeasurementException("the server did not answer within " + timeout.toSeconds() + " s");
         }
+        // Rethrows the failure of a task, if there was one.
         runFor(Duration.ZERO);
     }
 

@@ -62,7 +62,10 @@ public final class OpenLoopGenerator {
     private final Histogram latency = new Histogram(LATENCY_NANOS_MAX, 3);
     private final Histogram lateness = new Histogram(LATENCY_NANOS_MAX, 3);
     private final List<PipelinedLoadConnection> connections = new ArrayList<>();
+
+    /** The {@link System#nanoTime} at which the warm-up ended; {@code Long.MAX_VALUE} until then. */
     private long measuredFrom = Long.MAX_VALUE;
+
     private int nextConnection;
 
     public OpenLoopGenerator(Plan plan) {

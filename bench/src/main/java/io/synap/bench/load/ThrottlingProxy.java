@@ -38,11 +38,12 @@ public final class ThrottlingProxy implements AutoCloseable {
             while (true) {
                 Socket client = listener.accept();
                 Socket server = new Socket(InetAddress.getLoopbackAddress(), targetPort);
-                Thread.startVirtualThread(() -> forward(client, server, false));
-                Thread.startVirtualThread(() -> forward(server, client, true));
+                Thread.startVirtualThread(() -> forward(client, server, /* throttled= */ false));
+                Thread.startVirtualThread(() -> forward(server, client, /* throttled= */ true));
             }
         } catch (IOException e) {
-            // The measurement is over, or it fails because nothing is received.
+            // The listener was closed, or the target is unreachable. In the second case the benchmark fails because it
+            // receives no data.
         }
     }
 

@@ -48,20 +48,23 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
         Work eval = new Work("eval", "EVAL", key -> new String[] {"EVAL", SCRIPT, "1", "n" + key});
         measure(
                 env,
-                true,
+                /* undeclaredKeys= */ true,
                 List.of(
                         new Work("get", "GET", key -> new String[] {"GET", key}),
                         new Work("set", "SET", key -> new String[] {"SET", key, VALUE}),
                         new Work("incr", "INCR", key -> new String[] {"INCR", "n" + key}),
                         eval));
-        measure(env, false, List.of(new Work("declared", "EVAL, declared keys only", eval.load())));
+        measure(
+                env,
+                /* undeclaredKeys= */ false,
+                List.of(new Work("declared", "EVAL, declared keys only", eval.load())));
     }
 
     private void measure(BenchmarkEnvironment env, boolean undeclaredKeys, List<Work> workloads)
             throws IOException, InterruptedException {
         List<String> settings = new ArrayList<>(List.of(
                 "server.event_loops=" + loops,
-                // A snapshot would take a core.
+                // Raises the snapshot threshold so that no snapshot competes for the CPU.
                 "persistence.snapshot.log_bytes=64gb"));
         if (!undeclaredKeys) {
             settings.add("scripts.undeclared_keys=false");
@@ -110,6 +113,7 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
         var _ = threads.read();
         List<Long> cpuNanosPerLoop = threads.lastIntervalNanos(LOOP_THREAD);
         long loopNanos = cpuNanosPerLoop.stream().mapToLong(each -> each).sum();
+        // An event loop counts as loaded if it used more than a quarter of its even share of the CPU time.
         if (cpuNanosPerLoop.stream()
                         .filter(each -> each > loopNanos / (4L * activeLoops))
                         .count()

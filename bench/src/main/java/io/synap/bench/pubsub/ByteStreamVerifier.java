@@ -14,11 +14,18 @@ final class ByteStreamVerifier {
 
     private static final int EXCERPT_BYTES = 100;
 
-    private final ByteBuffer span;
+    /** The expected bytes: a whole number of cycles. */
+    private final ByteBuffer expected;
+
     private final int itemBytes;
     private final byte[] serverPing;
+
+    /** The offset of the next expected byte. */
     private int position;
+
+    /** The number of bytes of a server ping that have been matched so far; 0 outside a ping. */
     private int pingOffset;
+
     private long pingCount;
     private long bytes;
 
@@ -34,9 +41,9 @@ final class ByteStreamVerifier {
         this.itemBytes = itemBytes;
         this.serverPing = serverPing.clone();
         int times = Math.max(1, SPAN_BYTES / cycle.length);
-        span = ByteBuffer.allocateDirect(times * cycle.length);
+        expected = ByteBuffer.allocateDirect(times * cycle.length);
         for (int i = 0; i < times; i++) {
-            span.put(cycle);
+            expected.put(cycle);
         }
     }
 
@@ -62,18 +69,19 @@ final class ByteStreamVerifier {
     }
 
     private void compare(ByteBuffer in) {
-        int length = Math.min(in.remaining(), span.capacity() - position);
-        span.clear().limit(position + length).position(position);
-        int difference = in.mismatch(span);
+        int length = Math.min(in.remaining(), expected.capacity() - position);
+        expected.clear().limit(position + length).position(position);
+        int difference = in.mismatch(expected);
         int matchedBytes = difference < 0 ? length : Math.min(difference, length);
         in.position(in.position() + matchedBytes);
         bytes += matchedBytes;
-        position = (position + matchedBytes) % span.capacity();
+        position = (position + matchedBytes) % expected.capacity();
         if (matchedBytes < length) {
             handleMismatch(in);
         }
     }
 
+    /** Accepts a mismatch only if a server ping began at the start of the current item. */
     private void handleMismatch(ByteBuffer in) {
         int partial = position % itemBytes;
         if (partial >= serverPing.length
@@ -91,7 +99,7 @@ final class ByteStreamVerifier {
 
     private boolean matchesPingPrefix(int length) {
         for (int i = 0; i < length; i++) {
-            if (span.get(position - length + i) != serverPing[i]) {
+            if (expected.get(position - length + i) != serverPing[i]) {
                 return false;
             }
         }

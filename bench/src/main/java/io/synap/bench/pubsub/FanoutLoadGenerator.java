@@ -74,14 +74,14 @@ public final class FanoutLoadGenerator {
                 loadSubscribers.add(port);
             }
             try (PubSubConnection publisher = PubSubConnection.publisher(port, benchTraffic)) {
-                return measured(threads, () -> publish(publisher, benchTraffic, loadSubscribers), loadSubscribers);
+                return measure(threads, () -> publish(publisher, benchTraffic, loadSubscribers), loadSubscribers);
             } finally {
                 stopped = true;
             }
         }
     }
 
-    private Outcome measured(LoadThreads threads, LoadThreads.Task publisher, FanoutLoadSubscribers loadSubscribers)
+    private Outcome measure(LoadThreads threads, LoadThreads.Task publisher, FanoutLoadSubscribers loadSubscribers)
             throws IOException, InterruptedException {
         Future<?> receiving = threads.start(loadSubscribers::run);
         Future<?> sending = threads.start(publisher);
@@ -120,6 +120,8 @@ public final class FanoutLoadGenerator {
                 LockSupport.parkNanos(BACKPRESSURE_PAUSE_NANOS);
                 continue;
             }
+            // The buffer's limit marks the end of the previous batch. After the last batch, the first one is sent
+            // again.
             int from = requests.limit() == requests.capacity() ? 0 : requests.limit();
             publisher.send(requests.limit(from + batchBytes).position(from));
             batches++;

@@ -26,13 +26,13 @@ public record PubSubBenchTopology(List<String> channels, List<String> subscripti
 
     public static PubSubBenchTopology channels(int count) {
         List<String> names = names("channel.%05d", count);
-        return new PubSubBenchTopology(names, names, false, 0);
+        return new PubSubBenchTopology(names, names, /* patterns= */ false, 0);
     }
 
     /** Creates a topology with this many patterns, of which only the middle one matches the channel. */
     public static PubSubBenchTopology patterns(int count) {
         String channel = String.format(Locale.ROOT, "news.%05d.today", count / 2);
-        return new PubSubBenchTopology(List.of(channel), names("news.%05d.*", count), true, count / 2);
+        return new PubSubBenchTopology(List.of(channel), names("news.%05d.*", count), /* patterns= */ true, count / 2);
     }
 
     private static List<String> names(String format, int count) {

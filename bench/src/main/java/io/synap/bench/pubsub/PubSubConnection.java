@@ -28,6 +28,7 @@ final class PubSubConnection implements Closeable {
             if (subscribes) {
                 benchProtocol.subscribe(setup, benchTraffic.benchTopology());
             }
+            // Verifies any bytes that were buffered beyond the end of the handshake.
             verifier.receive(setup.ensureReadable(0));
         } catch (IOException | RuntimeException e) {
             channel.close();
@@ -36,11 +37,11 @@ final class PubSubConnection implements Closeable {
     }
     /** Opens a publisher connection, which counts batch replies as items. */
     static PubSubConnection publisher(int port, PubSubBenchTraffic benchTraffic) throws IOException {
-        return new PubSubConnection(port, benchTraffic, false);
+        return new PubSubConnection(port, benchTraffic, /* subscribes= */ false);
     }
     /** Opens a subscriber connection, which counts messages as items. */
     static PubSubConnection subscriber(int port, PubSubBenchTraffic benchTraffic) throws IOException {
-        return new PubSubConnection(port, benchTraffic, true);
+        return new PubSubConnection(port, benchTraffic, /* subscribes= */ true);
     }
 
     void register(Selector selector, Object attachment) throws IOException {

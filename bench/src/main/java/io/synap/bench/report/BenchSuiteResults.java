@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The results of one run. Immutable.
+ * The results of one run of a benchmark suite, with one row per scenario. Immutable.
  *
  * @param command the command line, so that the run can be repeated
  * @param earlierRuns the origin of each row that is not from this run
@@ -63,6 +63,8 @@ public record BenchSuiteResults(
         }
         Map<String, BenchScenarioResult> byName = new LinkedHashMap<>();
         rows.forEach(row -> byName.put(row.row(), row));
+        // A row named "ROW with PEER" records the failure of a compared server. It is obsolete once ROW is measured
+        // again.
         later.rows.forEach(row -> byName.keySet().removeIf(name -> name.startsWith(row.row() + " with ")));
         later.rows.forEach(row -> byName.put(row.row(), row));
         Map<String, Run> runs = new HashMap<>(later.earlierRuns);

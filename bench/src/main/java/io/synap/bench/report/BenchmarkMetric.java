@@ -3,10 +3,12 @@ package io.synap.bench.report;
 import java.util.OptionalDouble;
 
 /**
- * One metric of a row: the samples of Synap and of one other server. Immutable.
+ * One metric of a benchmark scenario: the samples of Synap ({@code ours}) and of one other server ({@code theirs}).
+ * Immutable.
  *
- * @param id stays the same across versions, because the guard and the chart use it
- * @param guarded whether the guard compares it; extreme values such as the longest pause vary too much for that
+ * @param id stays the same across versions, because regression checks and charts use it
+ * @param guarded whether it is checked for regressions; extreme values such as the longest pause vary too much for
+ *     that
  * @param peer the name of the other server, even if {@code theirs} is empty
  */
 public record BenchmarkMetric(

@@ -17,7 +17,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Reads and writes results with all samples as a JSON file, which the guard compares. Thread-safe, no state. */
+/**
+ * Reads and writes benchmark results, with all samples, as a JSON file. A row is the result of one scenario; "ours" is
+ * Synap and "theirs" the compared server. Thread-safe, no state.
+ */
 public final class BenchmarkResultsFile {
     private static final int FORMAT = 1;
     /** The peer assumed for files that do not record a peer name. */

@@ -11,7 +11,10 @@ import java.util.stream.IntStream;
  */
 record ChartAxisScale(List<Double> marks, boolean logarithmic) {
     private static final int STEPS_MAX = 6;
+
+    /** A logarithmic range counts as short if its maximum is less than this multiple of its minimum. */
     private static final int SHORT_RANGE = 500;
+
     private static final List<Integer> TICK_FACTORS = List.of(1, 2, 5);
 
     /** A linear scale includes zero. The values of a logarithmic one must be positive. */
@@ -31,11 +34,16 @@ record ChartAxisScale(List<Double> marks, boolean logarithmic) {
                 .boxed()
                 .flatMap(exponent -> factors.stream().map(factor -> factor * Math.pow(10, exponent)))
                 .toList();
+        // Keeps the ticks from the last one at or below the minimum to the first one at or above the maximum.
         int first = (int) all.stream().filter(mark -> mark <= min).count() - 1;
         int last = (int) all.stream().filter(mark -> mark < max).count();
         return all.subList(first, Math.max(first + 1, last) + 1);
     }
 
+    /**
+     * Returns evenly spaced ticks. The step is the smallest 1, 2 or 5 times a power of ten that spans the range in
+     * {@link #STEPS_MAX} steps.
+     */
     private static List<Double> linearTicks(double min, double max) {
         double stepMin = (max > min ? max - min : 1) / STEPS_MAX;
         double power = Math.pow(10, Math.floor(Math.log10(stepMin)));

@@ -12,7 +12,7 @@ public record LineChartData(String id, String title, Axis x, Axis y, List<Line> 
      * The x axis of time series. Console output omits these charts, because their samples were already printed as
      * progress.
      */
-    public static final Axis TIME = new Axis("time", "min", false);
+    public static final Axis TIME = new Axis("time", "min", /* logarithmic= */ false);
 
     /** A chart axis. @param logarithmic whether the scale is logarithmic, which hides points at or below zero */
     public record Axis(String title, String unit, boolean logarithmic) {

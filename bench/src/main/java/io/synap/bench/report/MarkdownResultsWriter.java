@@ -18,6 +18,7 @@ public final class MarkdownResultsWriter {
           and the pauses in the GC log. A faster server has done more work in the same time.
         """;
 
+    /** Matches a level-2 heading (group 1) and its text up to the next such heading. */
     private static final Pattern SECTION = Pattern.compile("(?m)^## (.*)(?s:.*?)(?=^## |\\z)");
 
     private MarkdownResultsWriter() {}
@@ -35,6 +36,8 @@ public final class MarkdownResultsWriter {
         Map<String, String> sections = new LinkedHashMap<>();
         SECTION.matcher(page).results().forEach(section -> sections.put(section.group(1), section.group()));
         sections.remove("Method");
+        // A section named "ROW with PEER" reports the failure of a compared server. It is obsolete once ROW is measured
+        // again.
         results.rows().forEach(row -> sections.keySet().removeIf(name -> name.startsWith(row.row() + " with ")));
         for (BenchScenarioResult row : results.rows()) {
             if (!(row instanceof BenchScenarioResult.Skipped && sections.containsKey(row.row()))) {
@@ -53,18 +56,20 @@ public final class MarkdownResultsWriter {
         StringBuilder text = new StringBuilder("## ").append(escape(row.row())).append("\n\n");
         switch (row) {
             case BenchScenarioResult.Measured measured -> {
-                table(text, BenchResultColumns.of(rowResults).pageTable(measured.figures()));
+                appendTable(text, BenchResultColumns.of(rowResults).pageTable(measured.figures()));
                 if (SvgBarChart.hasBars(rowResults)) {
-                    text.append("![Ratios: throughput and server CPU](%s)\n\n".formatted(file(chartFile, row.row())));
+                    text.append("![Ratios: throughput and server CPU](%s)\n\n"
+                            .formatted(chartFileName(chartFile, row.row())));
                 }
                 measured.notes()
                         .forEach(note -> text.append("- ").append(escape(note)).append('\n'));
                 text.append(measured.notes().isEmpty() ? "" : "\n");
                 for (LineChartData chartData : measured.curves()) {
-                    text.append("![%s](%s)\n\n".formatted(escape(chartData.title()), file(chartFile, chartData.id())));
-                    table(text, BenchResultTable.of(chartData));
+                    text.append("![%s](%s)\n\n"
+                            .formatted(escape(chartData.title()), chartFileName(chartFile, chartData.id())));
+                    appendTable(text, BenchResultTable.of(chartData));
                 }
-                table(text, BenchResultTable.of(measured.footprints()));
+                appendTable(text, BenchResultTable.of(measured.footprints()));
             }
             case BenchScenarioResult.Skipped skipped ->
                 text.append("Skipped: ").append(escape(skipped.reason())).append(".\n\n");
@@ -83,30 +88,31 @@ public final class MarkdownResultsWriter {
         Map<String, String> charts = new LinkedHashMap<>();
         for (BenchScenarioResult row : results.rows()) {
             if (SvgBarChart.hasBars(results.only(row))) {
-                charts.put(file(chartFile, row.row()), SvgBarChart.render(results.only(row)));
+                charts.put(chartFileName(chartFile, row.row()), SvgBarChart.render(results.only(row)));
             }
         }
         results.curves()
-                .forEach(chartData -> charts.put(file(chartFile, chartData.id()), SvgLineChart.render(chartData)));
+                .forEach(chartData ->
+                        charts.put(chartFileName(chartFile, chartData.id()), SvgLineChart.render(chartData)));
         return charts;
     }
 
-    private static String file(String chartFile, String id) {
+    private static String chartFileName(String chartFile, String id) {
         return chartFile.replaceFirst("\\.svg$", "") + "-" + id.replaceAll("[^A-Za-z0-9]+", "-") + ".svg";
     }
 
-    private static void table(StringBuilder text, BenchResultTable table) {
+    private static void appendTable(StringBuilder text, BenchResultTable table) {
         if (!table.lines().isEmpty()) {
-            line(text, table.header());
+            appendTableRow(text, table.header());
             text.append("|---".repeat(table.textColumns()))
                     .append("|--:".repeat(table.header().size() - table.textColumns()))
                     .append("|\n");
-            table.lines().forEach(cells -> line(text, cells));
+            table.lines().forEach(cells -> appendTableRow(text, cells));
             text.append('\n');
         }
     }
 
-    private static void line(StringBuilder text, List<String> cells) {
+    private static void appendTableRow(StringBuilder text, List<String> cells) {
         text.append(cells.stream().map(MarkdownResultsWriter::escape).collect(Collectors.joining(" | ", "| ", " |\n")));
     }
 

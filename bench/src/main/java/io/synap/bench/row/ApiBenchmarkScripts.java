@@ -14,7 +14,10 @@ import java.util.SplittableRandom;
 import java.util.StringJoiner;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The scripts of the smaller rows on an {@link ApiBenchmarkContext}. Thread-safe, no state. */
+/**
+ * Small benchmark scenarios that drive the HTTP API through an {@link ApiBenchmarkContext}. Round -1 is an unrecorded
+ * warm-up. "Mining" is the extraction of message patterns from log lines. Thread-safe, no state.
+ */
 public final class ApiBenchmarkScripts {
     private static final int FILE_LINES = 50_000;
     private static final int BATCH_RECORDS = 1_000;
@@ -98,6 +101,8 @@ public final class ApiBenchmarkScripts {
         for (int round = -1; round < run.rounds(); round++) {
             CpuStopwatch watch = run.stopwatch();
             run.inParallel(batches, _ -> run.api().post(project + "/requests", batch));
+            // The server's count of aggregated ("folded") records is cumulative, and round + 2 rounds have run,
+            // including the warm-up.
             run.await(
                     "folded records",
                     count * (round + 2),
@@ -205,6 +210,7 @@ public final class ApiBenchmarkScripts {
                 "lists.projects", "a page of " + formatCount(projects) + " projects", "/api/v1/projects", "/data/0");
     }
 
+    /** Generates lines of six random seven-letter words, so that nearly every line has a pattern of its own. */
     private static String dissimilarLines(int lines) {
         SplittableRandom random = new SplittableRandom(1);
         StringBuilder text = new StringBuilder();

@@ -19,7 +19,11 @@ import org.HdrHistogram.Histogram;
 
 /** Queues or streams: throughput, latency of confirms, and the server's CPU time. Confined to the measuring thread. */
 public final class BrokerThroughputBenchmark implements BenchmarkScenario {
+    /** Limits how far the publishers may run ahead of the consumers. */
+    private static final long BACKLOG_BATCHES_PER_CLIENT = 8L;
+
     private static final double NANOS_PER_MILLI = 1e6;
+
     /** The warm-up time of fresh connections before each measurement. */
     private static final Duration CONNECTION_WARM_UP = Duration.ofMillis(300);
 
@@ -28,6 +32,7 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
      *
      * @param title the title of its metrics
      * @param item the unit that is counted, as in {@code msg/s}
+     * @param takers the number of consumers
      * @param preload how many messages exist at the start
      */
     public record Spec(
@@ -136,7 +141,7 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
             BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target, int publishers, Duration measured)
             throws IOException, InterruptedException {
         BrokerDestination destination = destination(env, target);
-        long backlogMax = 8L * spec.batch() * Math.max(publishers, spec.takers());
+        long backlogMax = BACKLOG_BATCHES_PER_CLIENT * spec.batch() * Math.max(publishers, spec.takers());
         BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(
                 publishers, spec.takers(), spec.batch(), backlogMax, CONNECTION_WARM_UP, measured);
         BrokerLoadGenerator.Outcome outcome = new BrokerLoadGenerator(

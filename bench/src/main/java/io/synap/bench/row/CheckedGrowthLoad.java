@@ -21,8 +21,10 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Writes numbered keys, room events and pub/sub messages with the Java client, and checks them at the end. Confined to
- * the measuring thread; the writer's state is read only after its thread has ended.
+ * The load that runs while a cluster grows. Each step writes a key, appends an event to a stream (a "room") and
+ * publishes a pub/sub message, all with the step's sequence number. At the end, it checks that everything acknowledged
+ * was stored or delivered. Confined to the measuring thread; the writer's state is read only after its thread has
+ * ended.
  */
 final class CheckedGrowthLoad implements AutoCloseable {
     private static final int ROOMS = 16;

@@ -31,19 +31,19 @@ public final class ClientLibraryBenchmark implements BenchmarkScenario {
 
     private static final List<Side> LIBRARIES = List.of(
             new Side(SynapLauncher.NAME, server -> new SynapBenchDriver(server.httpPort())),
-            new Side("Lettuce", server -> new LettuceBenchDriver(server.port(), false)),
-            new Side("Lettuce flushed", server -> new LettuceBenchDriver(server.port(), true)));
+            new Side("Lettuce", server -> new LettuceBenchDriver(server.port(), /* flushedByCaller= */ false)),
+            new Side("Lettuce flushed", server -> new LettuceBenchDriver(server.port(), /* flushedByCaller= */ true)));
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         BenchServer server = env.startSynap(BenchPersistenceMode.EVERYSEC);
         for (Side library : LIBRARIES) {
             env.printProgress("warming %s", library.name());
-            run(env, library, server, false);
+            run(env, library, server, /* isRecorded= */ false);
         }
         for (int round = 0; round < env.rounds(); round++) {
             for (Side library : env.inRoundOrder(round, LIBRARIES, Side::name)) {
-                run(env, library, server, true);
+                run(env, library, server, /* isRecorded= */ true);
             }
         }
         env.note(
@@ -64,7 +64,8 @@ public final class ClientLibraryBenchmark implements BenchmarkScenario {
                     recordCost(env, library, writes ? "set" : "get", outcome);
                 }
             }
-            double sequentialMicros = new PipelinedCallLoad(new PipelinedCallLoad.Plan(false, KEYS, 1), driver)
+            double sequentialMicros = new PipelinedCallLoad(
+                            new PipelinedCallLoad.Plan(/* writes= */ false, KEYS, 1), driver)
                     .medianSequentialMicros(SINGLE_CALLS);
             if (isRecorded) {
                 env.versusPeers(PREFIX + "single.time", "GET, sequential", "µs").add(library.name(), sequentialMicros);

@@ -66,6 +66,7 @@ public final class ClusterGrowthBenchmark implements BenchmarkScenario {
         return (System.nanoTime() - beginNanos) / 1e9;
     }
 
+    /** Returns by how many percent the largest shard group's data exceeds the smallest's, and fails above the limit. */
     private static double checkedSpreadPercent(List<Long> bytes) {
         double percent = 100.0 * Collections.max(bytes) / Collections.min(bytes) - 100;
         if (percent > SPREAD_PERCENT_MAX) {

@@ -28,9 +28,9 @@ public final class ClusterKvBenchmark implements BenchmarkScenario {
     private record Work(String id, String title, String operation, long count, boolean besideWrites) {}
 
     private static final List<Work> WORKLOADS = List.of(
-            new Work("cluster.keys.set", "SET, pipeline 16", "SET", 1_000_000, false),
-            new Work("cluster.keys.get", "GET, pipeline 16", "GET", 3_000_000, false),
-            new Work("cluster.keys.mixed", "GET beside 10,000 SET/s", "GET", 3_000_000, true));
+            new Work("cluster.keys.set", "SET, pipeline 16", "SET", 1_000_000, /* besideWrites= */ false),
+            new Work("cluster.keys.get", "GET, pipeline 16", "GET", 3_000_000, /* besideWrites= */ false),
+            new Work("cluster.keys.mixed", "GET beside 10,000 SET/s", "GET", 3_000_000, /* besideWrites= */ true));
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {

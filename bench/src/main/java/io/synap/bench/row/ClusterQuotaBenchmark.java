@@ -28,8 +28,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Measures how many requests three grid members admit from one client with a cluster-wide rate limit of 1,000 per
- * second. Each member serves reads locally, and so sees only part of the traffic. Confined to the measuring thread.
+ * Measures how many requests three nodes admit from one client with a cluster-wide rate limit of 1,000 per second. The
+ * nodes coordinate through the "grid", an embedded Hazelcast cluster. Each node serves reads locally, and so sees only
+ * part of the traffic. Confined to the measuring thread.
  */
 public final class ClusterQuotaBenchmark implements BenchmarkScenario {
     private static final int QUOTA = 1_000;

@@ -19,8 +19,9 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * Measures the overhead of the grid: idle nodes in one and in three shard groups, with the grid off and on, and a
- * standalone server. Confined to the measuring thread.
+ * Measures the overhead of the "grid", the optional embedded Hazelcast cluster that connects all nodes. It compares
+ * idle nodes with the grid off and on, in one and in three shard groups of three nodes, and also measures a standalone
+ * server. Confined to the measuring thread.
  */
 public final class GridCostBenchmark implements BenchmarkScenario {
     private static final String ID = "cluster.grid.";
@@ -33,7 +34,7 @@ public final class GridCostBenchmark implements BenchmarkScenario {
 
     private static final Duration QUICK = Duration.ofSeconds(10);
 
-    /** The costs with one group, and with {@link #GROUPS}. */
+    /** The costs per node with three nodes (one shard group) and with nine ({@link #GROUPS} groups). */
     private record Costs(IdleNodeCost three, IdleNodeCost nine) {}
 
     @Override
@@ -105,7 +106,7 @@ public final class GridCostBenchmark implements BenchmarkScenario {
         IdleNodeCost three = observe(env, cluster);
         for (int group = 2; group <= GROUPS; group++) {
             var _ = cluster.addGroup();
-            // Owning one shard is enough to make the other groups depend on this one.
+            // Moves shard N to group N. One shard is enough to make the other groups communicate with this one.
             cluster.move(group, group);
         }
         Costs costs = new Costs(three, observe(env, cluster));
@@ -139,6 +140,7 @@ public final class GridCostBenchmark implements BenchmarkScenario {
             ToDoubleFunction<IdleNodeCost> cost) {
         double three = cost.applyAsDouble(costs.three());
         double nine = cost.applyAsDouble(costs.nine());
+        // Extrapolates linearly in the number of groups.
         double projected = three + Math.max(0, nine - three) / (GROUPS - 1) * (PROJECTED_GROUPS - 1);
         String variant = ", " + grid + " the grid";
         add(env, id + ".3." + grid, title + ", 3 nodes" + variant, unit, three);

@@ -78,14 +78,14 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
         Path folder = env.newFolder(env.synap());
         try {
             var _ = start(env, folder, "single", 1);
-            observe(env);
+            measureCurrentCluster(env);
             nodes.removeFirst().close();
             for (int group = 1; group <= GROUPS; group++) {
                 List<RestartableSynapNode> members = start(env, folder, "g" + group + "n", MEMBERS);
                 if (group > 1) {
                     join(members, group);
                 }
-                observe(env);
+                measureCurrentCluster(env);
             }
         } finally {
             nodes.forEach(RestartableSynapNode::close);
@@ -145,7 +145,7 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
         }
     }
 
-    private void observe(BenchmarkEnvironment env) throws IOException, InterruptedException {
+    private void measureCurrentCluster(BenchmarkEnvironment env) throws IOException, InterruptedException {
         Duration steady = env.settings().steady();
         IdleNodeCost idle = IdleNodeCost.measure(env.children(), List.of(nodes), steady, steady);
         Map<Cost, Double> costs = new EnumMap<>(Cost.class);
@@ -162,6 +162,8 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
         long beginNanos = System.nanoTime();
         publish();
         long sent = TcpSocketStats.of(env.children(), pids).sentSince(before);
+        // Estimates the background traffic during the publishing, in order to subtract it. Kilobytes per second times
+        // milliseconds gives bytes.
         double idleBytes = idle.kilobytesPerSecond() * nodes.size() * (System.nanoTime() - beginNanos) / 1e6;
         costs.put(Cost.PUBLISH, Math.max(0, sent - idleBytes) / MESSAGES);
         byNodes.put(nodes.size(), costs);
@@ -207,8 +209,8 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
         return new LineChartData(
                 cost.id(),
                 cost.title + " as the cluster grows",
-                new LineChartData.Axis("cluster", "nodes", false),
-                new LineChartData.Axis(cost.title, cost.unit, false),
+                new LineChartData.Axis("cluster", "nodes", /* logarithmic= */ false),
+                new LineChartData.Axis(cost.title, cost.unit, /* logarithmic= */ false),
                 List.of(new LineChartData.Line(SynapLauncher.NAME, points)));
     }
 }

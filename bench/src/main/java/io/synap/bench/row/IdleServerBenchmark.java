@@ -74,6 +74,8 @@ public record IdleServerBenchmark(String suite, boolean withPeers) implements Be
 
     private static double percentOfCore(CpuStopwatch watch) throws IOException {
         OperationCost cost = watch.costPerOperation(1);
+        // The whole interval counts as one operation, so the product is CPU microseconds per second. 10,000 of them are
+        // 1 % of a core.
         return cost.serverMicros() * cost.perSecond() / 1e4;
     }
 

@@ -35,9 +35,11 @@ public final class KeyspaceGrowthBenchmark implements BenchmarkScenario {
         }
     }
 
-    private static final Measure MEMORY = new Measure("memory", "RSS per key", "bytes", true);
-    private static final Measure GET = new Measure("get-cpu", "GET, pipeline 16", "µs CPU/op", false);
-    private static final Measure SET = new Measure("set-cpu", "SET, pipeline 16", "µs CPU/op", false);
+    private static final Measure MEMORY = new Measure("memory", "RSS per key", "bytes", /* logarithmic= */ true);
+    private static final Measure GET =
+            new Measure("get-cpu", "GET, pipeline 16", "µs CPU/op", /* logarithmic= */ false);
+    private static final Measure SET =
+            new Measure("set-cpu", "SET, pipeline 16", "µs CPU/op", /* logarithmic= */ false);
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
@@ -81,7 +83,7 @@ public final class KeyspaceGrowthBenchmark implements BenchmarkScenario {
         env.addChart(new LineChartData(
                 "growth." + measure.id(),
                 "As the data grows: " + measure.title(),
-                new LineChartData.Axis("stored", "keys", true),
+                new LineChartData.Axis("stored", "keys", /* logarithmic= */ true),
                 new LineChartData.Axis(measure.title(), measure.unit(), measure.logarithmic()),
                 lines));
     }

@@ -32,6 +32,8 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
     private static final int KEY_COUNT = 100_000;
     private static final int STREAM_COUNT = 8;
     private static final int WRITE_PERCENT = 20;
+
+    /** The duration of one measurement at one rate. */
     private static final Duration SLICE = Duration.ofMillis(400);
 
     /**
@@ -56,8 +58,8 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
         }
     }
 
-    /** A server and its results. */
-    private record Side(BenchServer server, Map<Double, Step> steps, List<MaxRateSearch> climbs) {
+    /** A server and its results: the latencies by offered rate, and one search for the maximum rate per round. */
+    private record Side(BenchServer server, Map<Double, Step> steps, List<MaxRateSearch> rateSearches) {
         String name() {
             return server.name();
         }
@@ -81,30 +83,30 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
         for (int round = 0; round < env.rounds(); round++) {
             searchMaxRates(env, sides);
         }
-        sides.forEach(side -> env.note("%s: %s", side.name(), describeBottleneck(side.climbs())));
+        sides.forEach(side -> env.note("%s: %s", side.name(), describeBottleneck(side.rateSearches())));
         PERCENTILES.forEach(each -> env.addChart(curve(each, sides)));
     }
 
     private void searchMaxRates(BenchmarkEnvironment env, List<Side> sides) throws IOException {
-        sides.forEach(side -> side.climbs().add(new MaxRateSearch(firstRate)));
+        sides.forEach(side -> side.rateSearches().add(new MaxRateSearch(firstRate)));
         List<Side> unfinished = sides;
         for (int turn = 0; !unfinished.isEmpty(); turn++) {
             for (Side side : env.inRoundOrder(turn, unfinished, Side::name)) {
-                step(env, side);
+                measureNextRate(env, side);
             }
             unfinished = sides.stream()
-                    .filter(side -> !side.climbs().getLast().isDone())
+                    .filter(side -> !side.rateSearches().getLast().isDone())
                     .toList();
         }
         for (Side side : sides) {
             env.versusRedis(id + ".sustained", title + ", highest sustained rate", "op/s")
                     .unguarded()
-                    .add(side.name(), side.climbs().getLast().sustained());
+                    .add(side.name(), side.rateSearches().getLast().sustained());
         }
     }
 
-    private void step(BenchmarkEnvironment env, Side side) throws IOException {
-        MaxRateSearch rateSearch = side.climbs().getLast();
+    private void measureNextRate(BenchmarkEnvironment env, Side side) throws IOException {
+        MaxRateSearch rateSearch = side.rateSearches().getLast();
         double rate = rateSearch.rate();
         OpenLoopGenerator.Outcome outcome = run(side.server(), rate, slice(rate));
         Histogram nanos = outcome.latencyNanos();
@@ -154,33 +156,33 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
         return outcome;
     }
 
-    private static String describeBottleneck(List<MaxRateSearch> climbs) {
-        if (climbs.stream().anyMatch(rateSearch -> rateSearch.sustained() == 0)) {
+    private static String describeBottleneck(List<MaxRateSearch> rateSearches) {
+        if (rateSearches.stream().anyMatch(rateSearch -> rateSearch.sustained() == 0)) {
             return "even the first rate was not always sustained; the machine may be busy";
         }
-        long generatorLimitedRounds = climbs.stream()
+        long generatorLimitedRounds = rateSearches.stream()
                 .filter(rateSearch -> rateSearch.limit() != MaxRateSearch.Limit.SERVER)
                 .count();
         return generatorLimitedRounds == 0
                 ? "the server was saturated, while the generator kept its schedule"
                 : "the generator was saturated first in %d of %d rounds, so the server may sustain more"
-                        .formatted(generatorLimitedRounds, climbs.size());
+                        .formatted(generatorLimitedRounds, rateSearches.size());
     }
 
-    private LineChartData curve(Percentile each, List<Side> sides) {
+    private LineChartData curve(Percentile percentile, List<Side> sides) {
         List<LineChartData.Line> lines = sides.stream()
                 .map(side -> new LineChartData.Line(
                         side.name(),
                         side.steps().values().stream()
-                                .map(step ->
-                                        new LineChartData.Point(step.medianThroughput(), each.millis(step.nanos())))
+                                .map(step -> new LineChartData.Point(
+                                        step.medianThroughput(), percentile.millis(step.nanos())))
                                 .toList()))
                 .toList();
         return new LineChartData(
-                id + "." + each.id(),
-                title + ": latency against throughput, " + each.title(),
-                new LineChartData.Axis("answered requests", "op/s", true),
-                new LineChartData.Axis(each.title(), "ms", true),
+                id + "." + percentile.id(),
+                title + ": latency against throughput, " + percentile.title(),
+                new LineChartData.Axis("answered requests", "op/s", /* logarithmic= */ true),
+                new LineChartData.Axis(percentile.title(), "ms", /* logarithmic= */ true),
                 lines);
     }
 }

@@ -35,6 +35,7 @@ public final class LiveTailBenchmark {
                     "line to tail just after the start, p99",
                     "ms",
                     millis(round(run, project, events, batches), 99));
+            // The two negative rounds are an unrecorded warm-up.
             for (int round = -2; round < run.rounds(); round++) {
                 Histogram nanos = round(run, project, events, batches);
                 if (round >= 0) {

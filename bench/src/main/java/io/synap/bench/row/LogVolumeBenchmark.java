@@ -202,6 +202,8 @@ public final class LogVolumeBenchmark {
             }
             OperationCost cost = watch.costPerOperation(rows);
             double megabytesPerSecond = cost.perSecond() * bytes / rows / 1e6;
+            // A full export must have all lines. An export of the last hour has about 1/24 of them, so 1/25 is
+            // required.
             ApiBenchmarkContext.require(
                     rows >= (request.endsWith("from=0") ? lines : lines / 25), request + " has " + rows + " rows");
             run.add("logs.export." + id + ".throughput", "export as " + title, "MB/s", megabytesPerSecond);

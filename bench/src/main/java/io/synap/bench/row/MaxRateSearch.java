@@ -64,6 +64,7 @@ final class MaxRateSearch {
             // quarter of the latency.
             limit = outcome.latenessNanos().getValueAtPercentile(50) > median / 4 ? Limit.GENERATOR : Limit.SERVER;
         }
+        // Bisection uses the geometric mean, so three steps narrow a factor of 2 to 2^(1/8), about 1.09.
         rate = isDoubling() ? rate * 2 : Math.sqrt(sustained * lowestFailedRate);
     }
 

@@ -25,6 +25,9 @@ import java.util.List;
  * larger population, and then measures that population. Confined to the measuring thread.
  */
 public final class MemorySizingBenchmark implements BenchmarkScenario {
+    /** The kinds of connection that are opened: RESP, HTTP and WebSocket. */
+    private static final int CONNECTION_KINDS = 3;
+
     private static final int SAMPLE_COUNT = 500;
     private static final int SAMPLE_KEYS = 250_000;
 
@@ -43,7 +46,7 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
         void add(int from, int to) throws IOException, InterruptedException;
     }
 
-    private record ResourceKind(String id, String title, int few, Adder adder) {}
+    private record ResourceKind(String id, String title, int sampleCount, Adder adder) {}
 
     /** The live heap and the data memory, in bytes. */
     private record Memory(double heap, double data) {
@@ -61,11 +64,12 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         int factor = scaleFactor(env);
-        int files = 3 * SAMPLE_COUNT * factor + RESERVED_DESCRIPTORS;
+        int files = CONNECTION_KINDS * SAMPLE_COUNT * factor + RESERVED_DESCRIPTORS;
         env.assume(ProcFsReader.openFilesMax() >= files, "it needs ulimit -n " + files);
         ServerLaunchOptions options = ServerLaunchOptions.of(BenchPersistenceMode.NONE, env.newFolder(env.synap()))
                 .withSettings(
-                        "http.connections_max=" + 3 * SAMPLE_COUNT * SCALE_FACTOR, "http.idle_timeout_seconds=600");
+                        "http.connections_max=" + CONNECTION_KINDS * SAMPLE_COUNT * SCALE_FACTOR,
+                        "http.idle_timeout_seconds=600");
         try (RestartableSynapNode node = ((SynapLauncher) env.synap())
                         .createNodes(options, "n", 1)
                         .getFirst();
@@ -84,6 +88,10 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
                 SAMPLE_KEYS * factor, SAMPLE_COUNT * factor, factor == SCALE_FACTOR ? "tenth" : "third");
     }
 
+    /**
+     * Creates each kind of resource in three stages: half a sample as warm-up, one sample whose memory growth is
+     * measured, and the rest of the full population, whose memory is compared with the prediction.
+     */
     private void predict(
             BenchmarkEnvironment env,
             RestartableSynapNode server,
@@ -92,24 +100,25 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
             throws IOException, InterruptedException {
         // A warm-up excludes one-time costs, such as class loading and table initialization.
         for (ResourceKind kind : kinds) {
-            kind.adder().add(0, kind.few() / 2);
+            kind.adder().add(0, kind.sampleCount() / 2);
         }
         Memory before = memory(env, server);
         Memory predicted = before;
         for (ResourceKind kind : kinds) {
-            kind.adder().add(kind.few() / 2, kind.few() * 3 / 2);
+            kind.adder().add(kind.sampleCount() / 2, kind.sampleCount() * 3 / 2);
             Memory after = memory(env, server);
             Memory growth = after.plus(before, -1);
-            add(env, kind.id() + ".heap", kind.title() + ", heap", "B each", growth.heap() / kind.few());
+            add(env, kind.id() + ".heap", kind.title() + ", heap", "B each", growth.heap() / kind.sampleCount());
             if (growth.data() > 0) {
-                add(env, kind.id() + ".data", kind.title() + ", data", "B each", growth.data() / kind.few());
+                add(env, kind.id() + ".data", kind.title() + ", data", "B each", growth.data() / kind.sampleCount());
             }
+            // The starting value already includes the half sample of the warm-up.
             predicted = predicted.plus(growth, scaleFactor(env) - 0.5);
             before = after;
             webSockets.runFor(Duration.ZERO);
         }
         for (ResourceKind kind : kinds) {
-            kind.adder().add(kind.few() * 3 / 2, kind.few() * scaleFactor(env));
+            kind.adder().add(kind.sampleCount() * 3 / 2, kind.sampleCount() * scaleFactor(env));
             webSockets.runFor(Duration.ZERO);
         }
         Memory measured = memory(env, server);

@@ -47,7 +47,7 @@ public final class QueueDepthBenchmark implements BenchmarkScenario {
         long messages = env.settings().keys();
         Path folder = env.newFolder(env.synap());
         // The restarts of a growing queue: with half of the messages, then with all.
-        double shallow = measureRecovery(env, folder, SHALLOW, 0, SHALLOW_MESSAGES);
+        double shallowMillis = measureRecovery(env, folder, SHALLOW, 0, SHALLOW_MESSAGES);
         double halfDepthMillis = measureRecovery(env, folder, DEEP, 0, messages / 2);
         double fullDepthMillis = measureRecovery(env, folder, DEEP, messages / 2, messages);
         measureRates(env, folder);
@@ -56,13 +56,13 @@ public final class QueueDepthBenchmark implements BenchmarkScenario {
         compare(env, "publish", "publish" + deep, "msg/s", Rates::publish).higherIsBetter();
         compare(env, "take", "receive, ack" + deep, "msg/s", Rates::take).higherIsBetter();
         compare(env, "cpu", "publish, receive, ack" + deep, "µs CPU/msg", Rates::cpuMicros);
-        env.synapMetric("queue.depth.restart.shallow", "restart, shallow", "ms").add(shallow);
+        env.synapMetric("queue.depth.restart.shallow", "restart, shallow", "ms").add(shallowMillis);
         env.synapMetric("queue.depth.restart.deep", "restart" + deep, "ms").add(fullDepthMillis);
         env.synapMetric("queue.depth.restart.each", "restart" + deep, "µs/msg").add(fullDepthMillis * 1e3 / messages);
-        if (halfDepthMillis - shallow >= GROWTH_MILLIS_MIN) {
+        if (halfDepthMillis - shallowMillis >= GROWTH_MILLIS_MIN) {
             env.synapMetric("queue.depth.restart.growth", "restart, second half of the messages / first half", "×")
                     .unguarded()
-                    .add((fullDepthMillis - halfDepthMillis) / (halfDepthMillis - shallow));
+                    .add((fullDepthMillis - halfDepthMillis) / (halfDepthMillis - shallowMillis));
         }
         env.note(
                 "deep: %,d messages, shallow: %,d; turns of %,d messages in batches of %d",
@@ -93,6 +93,7 @@ public final class QueueDepthBenchmark implements BenchmarkScenario {
             if (from == 0) {
                 destination.create();
             }
+            // Nine tenths of the added messages go into the snapshot. The rest is replayed from the write-ahead log.
             long beforeSnapshot = from + (to - from) / 10 * 9;
             destination.fill(beforeSnapshot - from, BrokerDestination.FILL_BATCH);
             BenchmarkSnapshotTrigger.take(server);

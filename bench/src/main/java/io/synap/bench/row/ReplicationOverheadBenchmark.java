@@ -26,6 +26,7 @@ public final class ReplicationOverheadBenchmark implements BenchmarkScenario {
             try (ReplicaUnderTest replica = new ReplicaUnderTest(env, serverProvider)) {
                 replica.follow(primary.port());
                 replica.awaitFullSync();
+                // Negative rounds are an unrecorded warm-up. Synap gets more of them for its JIT compiler.
                 for (int round = serverProvider.equals(env.synap()) ? -WARM_ROUNDS : -1;
                         round < env.rounds();
                         round++) {

@@ -70,6 +70,7 @@ public final class RestartBenchmark implements BenchmarkScenario {
 
     private static void fill(BenchmarkEnvironment env, BenchServer server) throws IOException, InterruptedException {
         long keys = env.settings().keys();
+        // Synap recovers nine tenths of the keys from a snapshot, and the rest from its write-ahead log.
         long beforeSnapshot = isPeer(server.name()) ? keys : keys / 10 * 9;
         try (server) {
             server.awaitReady(BenchmarkEnvironment.READY_TIMEOUT);

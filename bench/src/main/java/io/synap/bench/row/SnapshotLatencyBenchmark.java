@@ -56,7 +56,7 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
         }
     }
 
-    /** Only the median is steady enough for the guard. */
+    /** Returns the collector of one percentile. Only the median is stable enough to be checked for regressions. */
     private static BenchSampleCollector metric(
             BenchmarkEnvironment env, String phase, String percentile, String title, String unit) {
         String label = percentile.equals("p999") ? "p99.9" : percentile;

@@ -26,7 +26,7 @@ public record ThroughputBenchmark(String name, BenchPersistenceMode persistence,
     private static final int LOAD_CONNECTIONS = 4;
     /** The requests per client and pipeline slot in the first run, when the server's speed is still unknown. */
     private static final int FIRST_REQUESTS = 20;
-    /** A slice lasts the steady-load duration divided by this number. */
+    /** One timed run of redis-benchmark (a "slice") lasts the steady-load duration divided by this number. */
     private static final int SLICES = 3;
     /** The CPU usage, in percent of a core, at which the generator counts as the bottleneck. */
     private static final double GENERATOR_SATURATED_PERCENT = 90;

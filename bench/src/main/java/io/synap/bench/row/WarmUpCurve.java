@@ -10,6 +10,9 @@ import java.util.List;
 
 /** The throughput of a fresh server over time. Confined to the measuring thread. */
 final class WarmUpCurve {
+    /** The fraction of the steady throughput at which the server counts as warm. */
+    private static final double WARM_FRACTION = 0.8;
+
     private static final Duration WINDOW = Duration.ofMillis(4_500);
     private static final int EARLY_SECONDS = 30;
     private static final int STEADY_WINDOWS = 5;
@@ -35,7 +38,8 @@ final class WarmUpCurve {
         if (points.isEmpty()) {
             return;
         }
-        // The measured rounds share the machine with idle peers, so they can be slower than the last windows.
+        // The steady throughput is the higher of the benchmark's result and the median of the last windows. The result
+        // can be lower, because the compared servers are running by then.
         BenchSamples last = new BenchSamples(points.reversed().stream()
                 .limit(STEADY_WINDOWS)
                 .map(LineChartData.Point::y)
@@ -49,7 +53,7 @@ final class WarmUpCurve {
                         .unguarded()
                         .add(100 * point.y() / steady));
         points.stream()
-                .filter(point -> point.y() >= 0.8 * steady)
+                .filter(point -> point.y() >= WARM_FRACTION * steady)
                 .findFirst()
                 .ifPresent(point -> env.synapMetric(id + ".time", "warm-up: time to 80 % of steady throughput", "s")
                         .unguarded()
@@ -57,8 +61,8 @@ final class WarmUpCurve {
         env.addChart(new LineChartData(
                 id,
                 "Warm-up",
-                new LineChartData.Axis("time under load", "s", false),
-                new LineChartData.Axis("throughput", "op/s", false),
+                new LineChartData.Axis("time under load", "s", /* logarithmic= */ false),
+                new LineChartData.Axis("throughput", "op/s", /* logarithmic= */ false),
                 List.of(new LineChartData.Line(env.synap().name(), points))));
     }
 }

@@ -96,7 +96,7 @@ public final class CompetitorSelection {
                 BaselineClusterLauncher.NAME,
                 "a build",
                 () -> Optional.of(home),
-                false,
+                /* resp= */ false,
                 (children, _, members) ->
                         new BaselineClusterLauncher(new SynapClusterLauncher(children, home, settings, members)));
         Map<String, Choice> extended = new LinkedHashMap<>(chosen);

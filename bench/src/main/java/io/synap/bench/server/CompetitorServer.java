@@ -48,15 +48,16 @@ record CompetitorServer(String id, String needs, Supplier<Optional<Path>> finder
                 id,
                 program,
                 () -> ExecutableFinder.find(program),
-                true,
+                /* resp= */ true,
                 (children, path, _) -> new RedisLauncher(children, id, path));
     }
 
     private static CompetitorServer jars(String id, Factory factory) {
-        return new CompetitorServer(id, JarServerLauncher.NEEDS, () -> JarServerLauncher.find(id), false, factory);
+        return new CompetitorServer(
+                id, JarServerLauncher.NEEDS, () -> JarServerLauncher.find(id), /* resp= */ false, factory);
     }
 
     private static CompetitorServer program(String id, String program, Factory factory) {
-        return new CompetitorServer(id, program, () -> ExecutableFinder.find(program), false, factory);
+        return new CompetitorServer(id, program, () -> ExecutableFinder.find(program), /* resp= */ false, factory);
     }
 }

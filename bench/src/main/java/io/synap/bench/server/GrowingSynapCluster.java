@@ -15,10 +15,14 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * A cluster that grows by one three-member shard group at a time. With the grid, a group joins through seed addresses.
- * Without it, a group is bootstrapped and then added by an admin command. Confined to the measuring thread.
+ * A cluster that grows by one three-member shard group at a time. With the "grid" (an embedded Hazelcast cluster for
+ * node discovery), a group joins through seed addresses. Without it, a group is bootstrapped and then added by an admin
+ * command. Confined to the measuring thread.
  */
 public final class GrowingSynapCluster implements AutoCloseable {
+    /** Each node has a Raft, a grid, a RESP and an HTTP port. */
+    private static final int PORTS_PER_NODE = 4;
+
     public static final int MEMBERS = 3;
 
     /** Disables C2, which would saturate the cores for minutes with nine JVMs. */
@@ -48,11 +52,11 @@ public final class GrowingSynapCluster implements AutoCloseable {
     /** Creates a cluster that uses the grid. @param settings settings for all nodes, as {@code path=value} */
     public static GrowingSynapCluster withGrid(BenchServerProvider synap, Path folder, String... settings)
             throws IOException {
-        return new GrowingSynapCluster(synap, folder, true, settings);
+        return new GrowingSynapCluster(synap, folder, /* grid= */ true, settings);
     }
 
     public static GrowingSynapCluster withoutGrid(BenchServerProvider synap, Path folder) throws IOException {
-        return new GrowingSynapCluster(synap, folder, false);
+        return new GrowingSynapCluster(synap, folder, /* grid= */ false);
     }
 
     /** Starts three nodes, and waits until they have a leader and are a group of the cluster. */
@@ -77,7 +81,7 @@ public final class GrowingSynapCluster implements AutoCloseable {
     }
 
     private List<RestartableSynapNode> gridNodes(int number, String prefix) throws IOException {
-        Iterator<Integer> ports = FreePort.find(4 * MEMBERS).iterator();
+        Iterator<Integer> ports = FreePort.find(PORTS_PER_NODE * MEMBERS).iterator();
         List<String> members = new ArrayList<>();
         List<Integer> gridPorts = new ArrayList<>();
         for (int i = 0; i < MEMBERS; i++) {

@@ -73,7 +73,7 @@ abstract class JarServerLauncher implements BenchServerProvider {
     @Override
     public String version() throws IOException, InterruptedException {
         if (!Files.exists(folder)) {
-            resolve();
+            downloadJars();
         }
         if (!Files.isDirectory(folder)) {
             throw new MeasurementException(name + " needs the folder of its jars, but " + folder + " is a file");
@@ -99,6 +99,7 @@ abstract class JarServerLauncher implements BenchServerProvider {
     /** A command for the JVM that runs the benchmarks, with G1 as the collector. */
     ProcessBuilder javaCommand(List<String> javaOptions, String... mainAndArguments)
             throws IOException, InterruptedException {
+        // Downloads the jars if they are missing.
         var _ = version();
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -117,7 +118,7 @@ abstract class JarServerLauncher implements BenchServerProvider {
      * Downloads the jars and renames the folder atomically, so that Ctrl-C or a concurrent run cannot leave it
      * incomplete.
      */
-    private void resolve() throws IOException, InterruptedException {
+    private void downloadJars() throws IOException, InterruptedException {
         Path work = Files.createTempDirectory(Files.createDirectories(folder.resolveSibling("")), "partial-");
         try {
             Path pom = Files.writeString(work.resolve("pom.xml"), resource(name + ".xml"));

@@ -43,6 +43,7 @@ public record NatsLauncher(ChildProcessRegistry children, Path program, int memb
 
     @Override
     public boolean hasFsyncPolicy() throws IOException, InterruptedException {
+        // Versions 2.0 to 2.9 have no sync_interval setting.
         return !version().matches("NATS 2\\.\\d\\..*");
     }
 

@@ -18,6 +18,9 @@ import java.util.stream.Stream;
  */
 public record SynapLauncher(ChildProcessRegistry children, Path home, List<String> settings)
         implements BenchServerProvider {
+    /** Each node has a Raft, a RESP and an HTTP port. */
+    private static final int PORTS_PER_NODE = 3;
+
     public static final String NAME = "synap";
 
     /** Returns a single-node launcher with the build and settings of the given Synap provider. */
@@ -52,7 +55,7 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
      */
     public List<RestartableSynapNode> createNodes(ServerLaunchOptions options, String prefix, int count)
             throws IOException {
-        Iterator<Integer> ports = FreePort.find(3 * count).iterator();
+        Iterator<Integer> ports = FreePort.find(PORTS_PER_NODE * count).iterator();
         List<String> members = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             members.add(prefix + i + "@127.0.0.1:" + ports.next());

@@ -134,7 +134,10 @@ final class AckedWriteVerifier {
         }
     }
 
-    /** Excuses the writes between two consecutive deliveries, because the consumer was notified of the gap. */
+    /**
+     * Exempts the writes with numbers strictly between {@code after} and {@code before} from the loss check, because
+     * the consumer was notified of the gap.
+     */
     synchronized void excuseGap(long after, long before) {
         Map<Long, Entry> skipped = unverified.subMap(after, false, Math.max(after, before), false);
         skipped.forEach((_, _) -> findings.add(Kind.EXCUSED));
@@ -142,8 +145,9 @@ final class AckedWriteVerifier {
     }
 
     /**
-     * Marks writes as missing if they were acknowledged before this time and the consumer is at least {@code leadMin}
-     * writes past them. Age alone proves nothing during an outage or consumer lag.
+     * Marks a write as missing if it was acknowledged before this time, and a write whose number is at least
+     * {@code leadMin} higher has been verified. Age alone does not prove a loss, because the consumer may be
+     * disconnected or lagging.
      */
     synchronized void markMissingBefore(long nanos, int leadMin) {
         for (Map.Entry<Long, Entry> first = unverified.firstEntry();

@@ -71,6 +71,7 @@ final class ApiMonitoringLoad implements SoakLoad {
             records.add("{\"method\":\"GET\",\"path\":\"/part%d/%d\",\"status\":%d,\"duration_ms\":%d,\"time_ms\":%d}"
                     .formatted(i % ENDPOINTS, now % 10_000, i < failing ? 500 : 200, 1 + (now + i * 37L) % 300, now));
         }
+        // The batch counts as unanswered unless it is acknowledged, or was never sent because connecting failed.
         Sent sent = new Sent(0, count);
         try {
             push.send(records.toString());
@@ -85,7 +86,8 @@ final class ApiMonitoringLoad implements SoakLoad {
 
     @Override
     public void finish() throws IOException, InterruptedException {
-        // The batches are rolled up in order, so this minute is complete last.
+        // The server aggregates batches in order. Once it has counted this final batch, the counts of all earlier
+        // minutes are complete.
         send(BATCH, 1);
         long last = sentByMinute.lastKey();
         long end = last + MINUTE_MILLIS;
@@ -105,7 +107,10 @@ final class ApiMonitoringLoad implements SoakLoad {
         }
     }
 
-    /** Returns how many acknowledged requests are confirmed. */
+    /**
+     * Checks that the server's count for the time range includes all acknowledged records, and at most the unanswered
+     * ones in addition. Returns the number of acknowledged records, or 0 after reporting a fault.
+     */
     private long check(long from, long to) {
         Sent sent = sent(from, to);
         long counted = sum.between(from, to);

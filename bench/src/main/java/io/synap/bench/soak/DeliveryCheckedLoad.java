@@ -4,12 +4,18 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/** A load whose writes a consumer must receive and pass to the verifier. Confined to its runner's thread. */
+/**
+ * A soak test load whose writes are verified by delivery: a consumer must receive each write and pass it to the
+ * verifier. Confined to its runner's thread.
+ */
 record DeliveryCheckedLoad(AckedWriteVerifier writeVerifier, AckedWriteVerifier.Write write) implements SoakLoad {
     /** The time allowed for a delivery. It exceeds a restart, and all leases and retries of a message. */
     static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(90);
 
-    /** The consumer's required lead over a write, which leaves time for retries after an outage. */
+    /**
+     * An undelivered write counts as lost only after the consumer has received one that is this many writes newer. This
+     * leaves time for redeliveries after an outage.
+     */
     private static final int CONSUMER_LEAD_MIN = 500;
 
     private static final Duration PAUSE = Duration.ofMillis(100);

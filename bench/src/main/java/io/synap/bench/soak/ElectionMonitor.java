@@ -4,8 +4,8 @@ import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
 
 /**
- * Polls the Raft term to record leader elections without a kill, which happen when the machine stalls. Confined to its
- * runner's thread.
+ * Polls the Raft term during a soak test, and records leader elections that no deliberate server kill explains. They
+ * happen when the machine stalls. Confined to its runner's thread.
  */
 final class ElectionMonitor implements SoakLoad {
     static final double STEPS_PER_SECOND = 0.5;

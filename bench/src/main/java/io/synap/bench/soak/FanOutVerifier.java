@@ -9,7 +9,10 @@ import java.util.List;
  * @param subscribers one verifier per subscriber, all expecting the same values
  */
 record FanOutVerifier(List<AckedWriteVerifier> subscribers) {
-    /** Sends the write once, nested through all verifiers so that each tracks it. */
+    /**
+     * Sends one write that all verifiers track. Each verifier's send action calls the next verifier, and only the
+     * innermost one sends to the server.
+     */
     void write(AckedWriteVerifier.Write write) throws IOException, InterruptedException {
         AckedWriteVerifier.Write nested = write;
         for (AckedWriteVerifier subscriber : subscribers.subList(1, subscribers.size())) {

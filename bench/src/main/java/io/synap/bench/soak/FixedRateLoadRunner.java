@@ -10,9 +10,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs the steps of one load on a fixed schedule. A late step starts at once, and its latency counts from the scheduled
- * time. Confined to the thread that runs it.
+ * Runs the steps of one soak test load on a fixed schedule. A late step starts at once, and its latency counts from the
+ * scheduled time. The test kills servers on purpose, and steps may fail around such a kill. Confined to the thread that
+ * runs it.
  *
+ * @param family the name of the workload
  * @param timed whether step latencies are recorded
  */
 record FixedRateLoadRunner(String family, double stepsPerSecond, boolean timed, SoakLoad load) {
@@ -21,7 +23,10 @@ record FixedRateLoadRunner(String family, double stepsPerSecond, boolean timed, 
      */
     private static final long LAG_NANOS_MAX = Duration.ofSeconds(2).toNanos();
 
-    /** On a busy machine, this many steps and a hundredth of all may fail without a kill. */
+    /**
+     * With {@code --busy-machine}, this many failures plus 1 % of the successful steps are tolerated outside server
+     * kills.
+     */
     private static final int FAILURES_TOLERATED = 3;
 
     /** Runs until the latch opens, and then checks the remaining writes. */

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The samples of a run, and their drift. Confined to the measuring thread. */
+/**
+ * Collects the gauge samples of a soak test, and computes each gauge's drift: its growth over time, which can indicate
+ * a leak. Confined to the measuring thread.
+ */
 final class GaugeDriftTracker {
     /**
      * The gauge values of a node, or of the clients, at one moment.
@@ -57,7 +60,7 @@ final class GaugeDriftTracker {
                 "soak." + gauge.id(),
                 gauge.title() + " over time",
                 LineChartData.TIME,
-                new LineChartData.Axis(gauge.title(), gauge.unit(), false),
+                new LineChartData.Axis(gauge.title(), gauge.unit(), /* logarithmic= */ false),
                 lines.entrySet().stream()
                         .map(line -> new LineChartData.Line(line.getKey(), line.getValue()))
                         .toList());

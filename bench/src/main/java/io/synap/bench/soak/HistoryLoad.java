@@ -19,8 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A room whose events are sealed into history files, read from disk, and deleted by retention. Thread-safe; each of
- * its two loads is confined to its runner.
+ * The soak test load for stream history. It writes to a stream (a "room") whose older events are sealed (moved from
+ * memory to history files), read back from disk, and finally deleted by retention. Thread-safe; each of its two loads
+ * is confined to its runner.
  */
 final class HistoryLoad {
     static final String ROOM = "history";
@@ -31,8 +32,8 @@ final class HistoryLoad {
     static final int PADDING_MAX = 24_000;
 
     /**
-     * Replays rotate over three members, often enough that each member's replays of the last {@link #READ_BACK} events
-     * overlap.
+     * A replay reads the last {@link #READ_BACK} events, which span 90 seconds. With one replay every 20 seconds, each
+     * of three nodes gets one per minute, so every event is replayed on every node.
      */
     static final double REPLAYS_PER_SECOND = 1 / 20.0;
 

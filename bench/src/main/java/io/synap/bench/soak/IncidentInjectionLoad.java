@@ -7,11 +7,18 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * A background load with injected incidents. The rule's alert must fire and resolve exactly once per incident, and must
- * not fire between incidents. Thread-safe, for one runner.
+ * Tests an alert rule during a soak test. It runs a background load, and periodically injects an incident: a burst of
+ * load that triggers the rule. The alert must fire and resolve exactly once per incident, and must not fire between
+ * incidents.
+ *
+ * <p>The state goes from QUIET to PLANTED (injected, alert awaited), to FIRING, and back to QUIET. Thread-safe, for one
+ * runner.
  */
 final class IncidentInjectionLoad implements SoakLoad {
-    /** With a kill every four minutes, every third incident begins two seconds before the leader is killed. */
+    /**
+     * Incidents start at 78 s, 238 s, 398 s and so on. If the test kills a server every 240 s, every third incident
+     * starts two seconds before a kill, which tests alerting across a failover.
+     */
     static final Duration FIRST_INCIDENT_DELAY = Duration.ofSeconds(78);
 
     static final Duration INCIDENT_INTERVAL = Duration.ofSeconds(160);
@@ -30,11 +37,13 @@ final class IncidentInjectionLoad implements SoakLoad {
     private final SoakLoad burst;
     private final InstantSource clock;
     private final SoakFindings findings;
+
+    /** No incident starts after this time, so that its alert can resolve before the run ends. */
     private final Instant lastStart;
 
-    private Instant due;
+    private Instant nextIncidentAt;
     private Instant injectedAt;
-    private boolean acknowledged = true;
+    private boolean burstAcknowledged = true;
     private State state = State.QUIET;
 
     /** Creates the load. @param burst a load that triggers the rule with a single step */
@@ -51,7 +60,7 @@ final class IncidentInjectionLoad implements SoakLoad {
         this.clock = clock;
         this.findings = findings;
         injectedAt = clock.instant();
-        due = injectedAt.plus(FIRST_INCIDENT_DELAY);
+        nextIncidentAt = injectedAt.plus(FIRST_INCIDENT_DELAY);
         lastStart = injectedAt.plus(length).minus(ALERT_MAX);
     }
 
@@ -64,30 +73,33 @@ final class IncidentInjectionLoad implements SoakLoad {
         background.step();
     }
 
-    /** An unacknowledged burst is resent, unless its alert has already fired. */
+    /**
+     * Starts the next incident if it is due, and reports an overdue alert. Returns whether a burst must be sent: it is
+     * repeated until it is acknowledged or its alert fires.
+     */
     private synchronized boolean needsBurst() {
         Instant now = clock.instant();
-        if (acknowledged && now.isAfter(injectedAt.plus(ALERT_MAX).plus(DeliveryCheckedLoad.DELIVERY_TIMEOUT))) {
+        if (burstAcknowledged && now.isAfter(injectedAt.plus(ALERT_MAX).plus(DeliveryCheckedLoad.DELIVERY_TIMEOUT))) {
             failIfUnresolved();
         }
-        if (state == State.QUIET && !now.isBefore(due) && now.isBefore(lastStart)) {
+        if (state == State.QUIET && !now.isBefore(nextIncidentAt) && now.isBefore(lastStart)) {
             state = State.PLANTED;
-            acknowledged = false;
+            burstAcknowledged = false;
             injectedAt = now;
-            due = due.plus(INCIDENT_INTERVAL);
+            nextIncidentAt = nextIncidentAt.plus(INCIDENT_INTERVAL);
         }
-        return !acknowledged;
+        return !burstAcknowledged;
     }
 
     private synchronized void markInjected() {
-        acknowledged = true;
+        burstAcknowledged = true;
     }
 
     /** Handles an alert notification. Must be called once per notification id, in order. */
     synchronized void onNotification(boolean firing) {
         if (firing && state == State.PLANTED) {
             state = State.FIRING;
-            acknowledged = true;
+            burstAcknowledged = true;
         } else if (!firing && state == State.FIRING) {
             state = State.QUIET;
             findings.add(Kind.INCIDENT);

@@ -95,8 +95,8 @@ final class JobsAndAlertsLoad implements AutoCloseable {
         }
         ApiMonitoringLoad monitoringLoad = requests(http);
         return List.of(
-                new FixedRateLoadRunner("jobs", JOBS_PER_SECOND, true, jobs),
-                new FixedRateLoadRunner("schedule", 1, false, ticks),
+                new FixedRateLoadRunner("jobs", JOBS_PER_SECOND, /* timed= */ true, jobs),
+                new FixedRateLoadRunner("schedule", 1, /* timed= */ false, ticks),
                 incidentRunner("errors", () -> log(LINES, 1), () -> log(BURST_LINES, BURST_LINES)),
                 incidentRunner("failing", monitoringLoad, () -> monitoringLoad.send(BURST_REQUESTS, BURST_REQUESTS)));
     }
@@ -148,7 +148,7 @@ final class JobsAndAlertsLoad implements AutoCloseable {
                             HttpRequest.newBuilder(uri)
                                     .timeout(SoakContext.DEADLINE)
                                     .POST(HttpRequest.BodyPublishers.ofString(records)),
-                            false);
+                            /* mayBeMissing= */ false);
                 },
                 (from, to) -> call(
                                 "monitor.get_aggregate",
@@ -177,7 +177,7 @@ final class JobsAndAlertsLoad implements AutoCloseable {
         IncidentInjectionLoad load =
                 new IncidentInjectionLoad(rule, background, burst, run.plan().length(), CLOCK, run.findings());
         incidents.put(rule, load);
-        return new FixedRateLoadRunner(rule, BATCHES_PER_SECOND, false, load);
+        return new FixedRateLoadRunner(rule, BATCHES_PER_SECOND, /* timed= */ false, load);
     }
 
     /** Handles a webhook call. Notifications are deduplicated by id, because they can be redelivered after a kill. */

@@ -2,7 +2,10 @@ package io.synap.bench.soak;
 
 import java.util.Locale;
 
-/** A sampled gauge and its allowed growth after the warm-up: absolute or relative, whichever is more. */
+/**
+ * A metric that the soak test samples to detect leaks. The two numbers of each constant are its allowed growth after
+ * the warm-up: an amount in its unit, and a fraction of its initial level. The larger allowance applies.
+ */
 enum LeakGauge {
     /** The JIT compiler and the allocators take memory in steps, for minutes. */
     RESIDENT("resident memory", "MiB", 32, 0.10),

@@ -30,8 +30,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The loads with a publisher and a consumer, on separate connections: a queue, a shared group, a followed room and a
- * channel. Closing the clients ends the consumers. Confined to the thread that sets up the run.
+ * Creates the soak test loads with a publisher and a consumer: a queue, a consumer group, a subscription to a stream (a
+ * "room"), and a pub/sub channel. The test kills servers on purpose while these loads run. Closing the clients ends the
+ * consumers. Confined to the thread that sets up the run.
  */
 final class MessagingSoakLoads {
     static final Duration LEASE = Duration.ofSeconds(3);
@@ -184,7 +185,8 @@ final class MessagingSoakLoads {
                 checkOrder(subscriber, last.getAndSet(number), number);
                 verifier.onDelivery(message.payload());
             } else if (item instanceof PubSubItem.Reconnected && run.plan().busyMachine()) {
-                // A member that has stepped down reloads its data, which can take long after the election.
+                // A leader that steps down disconnects its subscribers while it reloads its data, possibly long after
+                // the election. The messages missed until the reconnect do not count as lost.
                 hasReconnected.set(true);
             }
         });

@@ -26,6 +26,8 @@ final class RoomSequenceCheck implements Consumer<RoomItem<String>> {
         if (item instanceof RoomItem.Event<String> event) {
             checkEvent(event.event().offset(), event.event().value());
         } else if (item instanceof RoomItem.NotRecovered<String> && !run.plan().syncsWrites()) {
+            // Without fsync, a killed server can lose events and fail to resume the subscription, so the order check
+            // starts over.
             lastOffset = -1;
             lastNumber = -1;
         } else if (run.plan().syncsWrites()) {
@@ -35,8 +37,8 @@ final class RoomSequenceCheck implements Consumer<RoomItem<String>> {
 
     void checkEvent(long offset, String value) {
         long number = AckedWriteVerifier.number(value);
-        // A duplicated write has two offsets. That is allowed without fsync, because a kill can lose the idempotency
-        // session.
+        // A retried write can be stored twice, at two offsets. This is allowed only without fsync, because a killed
+        // server can then lose the idempotency state that detects the retry.
         if (offset <= lastOffset || (number <= lastNumber && run.plan().syncsWrites())) {
             String text = "%s: received write %d at offset %d after write %d at offset %d"
                     .formatted(name, number, offset, lastNumber, lastOffset);

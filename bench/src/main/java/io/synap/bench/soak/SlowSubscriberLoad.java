@@ -62,6 +62,7 @@ final class SlowSubscriberLoad implements SoakLoad, AutoCloseable {
         if (stalled.size() == SOCKETS) {
             stalled.removeFirst().close();
         }
+        // The protocols rotate: 0 is RESP, 1 is SSE, and 2 is WebSocket.
         int kind = (int) (socketIndex % SOCKETS);
         int port = kind == 0
                 ? run.node(socketIndex / SOCKETS).port()

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
-/** All clients of a run. Confined to the measuring thread; each runner has a thread of its own. */
+/**
+ * Creates and runs all clients of a soak test. A runner repeats the step of one workload (typically a write, and the
+ * check of an earlier write) at a fixed rate on its own thread. Confined to the measuring thread.
+ */
 final class SoakClients implements AutoCloseable {
     /**
      * The maximum rate of one set of runners. A runner blocks on each response, which takes milliseconds with fsync, so
@@ -80,21 +83,27 @@ final class SoakClients implements AutoCloseable {
         }
     }
 
-    /** Adds one set of runners. @param percent one percent of this set's steps per second */
-    private void addSet(int set, double percent) {
+    /**
+     * Adds one set of runners, whose shares of the rate add up to 100 %.
+     *
+     * @param onePercentRate one percent of this set's steps per second
+     */
+    private void addSet(int set, double onePercentRate) {
         SynapClient writer = connect(set);
         MessagingSoakLoads soakLoads = new MessagingSoakLoads(run, writer, connect(set + 1));
         int parts = run.nodes().size() > 1 && run.plan().loadScale() == 1 ? CLUSTER_STORE_RUNNERS : 1;
         for (int part = 0; part < parts; part++) {
-            addStores(set * parts + part, percent / parts, writer);
+            addStores(set * parts + part, onePercentRate / parts, writer);
         }
-        runners.add(new FixedRateLoadRunner("queue", 12 * percent, true, soakLoads.queue("queue-" + set)));
-        runners.add(new FixedRateLoadRunner("group", 8 * percent, true, soakLoads.group("group-" + set)));
-        runners.add(new FixedRateLoadRunner("follow", 8 * percent, true, soakLoads.follow("follow-" + set)));
+        runners.add(new FixedRateLoadRunner("queue", 12 * onePercentRate, true, soakLoads.queue("queue-" + set)));
+        runners.add(new FixedRateLoadRunner("group", 8 * onePercentRate, true, soakLoads.group("group-" + set)));
+        runners.add(new FixedRateLoadRunner("follow", 8 * onePercentRate, true, soakLoads.follow("follow-" + set)));
+        runners.add(new FixedRateLoadRunner(
+                "pubsub", 10 * onePercentRate, true, channel("channel-" + set, writer, soakLoads)));
+        runners.add(new FixedRateLoadRunner(
+                "logs", onePercentRate, false, StorageSoakLoads.logs(run, "logs-" + set, writer)));
         runners.add(
-                new FixedRateLoadRunner("pubsub", 10 * percent, true, channel("channel-" + set, writer, soakLoads)));
-        runners.add(new FixedRateLoadRunner("logs", percent, false, StorageSoakLoads.logs(run, "logs-" + set, writer)));
-        runners.add(new FixedRateLoadRunner("churn", percent, false, new ResourceChurnLoad(run, "churn-" + set)));
+                new FixedRateLoadRunner("churn", onePercentRate, false, new ResourceChurnLoad(run, "churn-" + set)));
     }
 
     /** Creates the pub/sub load, with one subscriber that fails over and one pinned to each node. */
@@ -120,17 +129,20 @@ final class SoakClients implements AutoCloseable {
         }
     }
 
-    private void addStores(int number, double percent, SynapClient writer) {
+    private void addStores(int number, double onePercentRate, SynapClient writer) {
         StorageSoakLoads.Resp resp = new StorageSoakLoads.Resp(run, number + 2);
         respConnections.add(resp);
         runners.add(new FixedRateLoadRunner(
-                "keys", 20 * percent, true, StorageSoakLoads.keys(run, "keys-" + number, writer)));
+                "keys", 20 * onePercentRate, true, StorageSoakLoads.keys(run, "keys-" + number, writer)));
         runners.add(new FixedRateLoadRunner(
-                "collections", 20 * percent, true, StorageSoakLoads.collections(run, "collections-" + number, resp)));
+                "collections",
+                20 * onePercentRate,
+                true,
+                StorageSoakLoads.collections(run, "collections-" + number, resp)));
         runners.add(new FixedRateLoadRunner(
-                "http", 10 * percent, true, StorageSoakLoads.http(run, "http-" + number, http)));
+                "http", 10 * onePercentRate, true, StorageSoakLoads.http(run, "http-" + number, http)));
         runners.add(new FixedRateLoadRunner(
-                "room", 10 * percent, true, StorageSoakLoads.room(run, "room-" + number, writer)));
+                "room", 10 * onePercentRate, true, StorageSoakLoads.room(run, "room-" + number, writer)));
     }
 
     private SynapClient connect(int nodeIndex) {

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** The counters of a run's clients, and the first fault messages of each kind. Thread-safe. */
+/**
+ * The counters of a soak test, and its first fault messages of each kind. A step is one iteration of a client's
+ * workload, a kill is a deliberate SIGKILL, and a fault is a finding that fails the test. Thread-safe.
+ */
 final class SoakFindings {
     private static final int MESSAGES_PER_KIND_MAX = 20;
 
@@ -17,7 +20,7 @@ final class SoakFindings {
         SKIPPED,
         /** An acknowledged write that was read back or delivered. */
         VERIFIED,
-        /** An acknowledged write that a kill was allowed to lose. */
+        /** An acknowledged write whose loss is permitted, for example because it was not fsynced before a kill. */
         EXCUSED,
         /** A step that failed because of a kill. */
         INTERRUPTED,

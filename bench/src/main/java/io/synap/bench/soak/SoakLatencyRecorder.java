@@ -11,7 +11,10 @@ final class SoakLatencyRecorder {
     private final Map<String, Histogram> byWorkload = new LinkedHashMap<>();
     private Histogram recent = new Histogram(DIGITS);
     private boolean paused;
+
+    /** The number of sampling intervals that have begun since the warm-up ended. */
     private int warmSamples;
+
     private long resumedNanos = System.nanoTime();
     private long outageLatencyMicrosMax;
 

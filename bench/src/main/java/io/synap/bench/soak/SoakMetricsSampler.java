@@ -50,7 +50,8 @@ final class SoakMetricsSampler {
         Histogram latency = run.latencies().pause();
         boolean warm = elapsedNanos >= run.plan().warmUp().toNanos();
         for (RestartableSynapNode node : run.nodes()) {
-            // A data folder outlasts its processes, so it also shows what each kill leaves behind.
+            // Disk samples are compared across restarts of a node, so they also reveal files that killed processes
+            // leave behind.
             Map<LeakGauge, Double> disk = DataFolderUsage.of(node.folder());
             driftTracker.add(new GaugeDriftTracker.Sample(
                     minutes, node.name(), Optional.of(node.name()).filter(_ -> warm), disk));
@@ -97,6 +98,8 @@ final class SoakMetricsSampler {
         boolean settled = now - server.startedNanos() >= run.plan().warmUp().toNanos()
                 && !run.outages().overlapsOutage(now, now);
         String role = run.nodes().size() == 1 ? "" : node.isLeader() ? " as leader" : " as follower";
+        // Leak detection compares only samples of the same process in the same role (a "period"). An empty period
+        // excludes the sample.
         Optional<String> period =
                 Optional.of(node.name() + role + " (process " + pid + ")").filter(_ -> settled);
         Map<LeakGauge, Double> values = new EnumMap<>(LeakGauge.class);
@@ -110,6 +113,7 @@ final class SoakMetricsSampler {
         CpuReading cpu = new CpuReading(pid, System.nanoTime(), server.cpuMicros());
         CpuReading before = lastCpu.put(node.name(), cpu);
         if (before != null && before.pid() == pid) {
+            // The factor converts microseconds to nanoseconds (1,000), and the fraction of a core to percent (100).
             values.put(LeakGauge.CPU, 1e5 * (cpu.cpuMicros() - before.cpuMicros()) / (cpu.nanos() - before.nanos()));
         }
         LiveHeapHistogram heap = LiveHeapHistogram.of(children, pid);
@@ -122,6 +126,7 @@ final class SoakMetricsSampler {
         return new GaugeDriftTracker.Sample(minutes, node.name(), period, values);
     }
 
+    /** Returns the heap bytes without byte arrays and Ratis objects, which hold the Raft log cache. */
     private static long objectBytes(LiveHeapHistogram heap) {
         return heap.bytesByClass().entrySet().stream()
                 .filter(each -> !each.getKey().equals("[B") && !each.getKey().contains("org.apache.ratis."))

@@ -6,13 +6,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A soak run's load and timing. Immutable.
+ * The load and timing of a soak test, which looks for lost writes and leaks while it kills and restarts servers.
+ * Immutable.
  *
  * @param stepsPerSecond the total rate of all workloads; a step is one write and the verification of an earlier one
- * @param killEvery zero for no kills; empty for kills in the last quarter only
+ * @param killEvery the interval between server kills; zero for none; empty for kills in the last quarter of the run
+ *     only
  * @param syncsWrites whether every acknowledged write must survive a kill; otherwise the last second of writes may
  *     be lost
- * @param night whether the load includes jobs, a schedule, request records and incidents
+ * @param night whether the overnight workloads are added: jobs, a cron schedule, API monitoring and alerts
  * @param busyMachine whether other processes may stall the servers, so that latency is reported but not checked
  */
 public record SoakPlan(
@@ -44,8 +46,9 @@ public record SoakPlan(
     }
 
     /**
-     * A factor that drops below 1 at low rates. It scales down the fixed loads that would dominate the CPU, and the
-     * retention limits that would not fill within the warm-up.
+     * A factor from 0 to 1, proportional to the rate below {@link #LOW_RATE}. It scales down the fixed-rate workloads,
+     * which would otherwise dominate the CPU time, and the retention limits, which would otherwise not be reached
+     * during the warm-up.
      */
     double loadScale() {
         return Math.min(1, stepsPerSecond / LOW_RATE);
@@ -55,14 +58,17 @@ public record SoakPlan(
         return Duration.ofMillis(Math.clamp(length.toMillis() / SAMPLES, SAMPLE_MILLIS_MIN, SAMPLE_MILLIS_MAX));
     }
 
-    /** Whether one member is never killed. If kills go on all the time, only such a member can show a leak. */
+    /**
+     * Whether one cluster member is exempt from kills. A restart frees leaked resources, so with periodic kills only an
+     * exempt member runs long enough to show a leak.
+     */
     boolean sparesMember() {
         return nodes > 1 && killEvery.isPresent();
     }
 
     /**
-     * Whether a gauge with too few samples fails the run. True if the run yields enough samples even when half are
-     * excluded.
+     * Whether the test fails if a leak metric has too few samples to be evaluated. This applies if one member is never
+     * killed, and the run is long enough for four times the minimum number of samples.
      */
     boolean requiresAllGauges() {
         return sparesMember() && length.minus(warmUp).dividedBy(sampleInterval()) >= 4L * GaugeDrift.SAMPLES_MIN;
@@ -74,13 +80,16 @@ public record SoakPlan(
      */
     boolean killsLeader(int index) {
         Duration half = length.dividedBy(2);
-        long before = requiresAllGauges()
+        long initialFollowerKills = requiresAllGauges()
                 ? killTimes().stream().filter(at -> at.compareTo(half) < 0).count()
                 : 0;
-        return index >= before && (index - before) % 2 == 0;
+        return index >= initialFollowerKills && (index - initialFollowerKills) % 2 == 0;
     }
 
-    /** The times of the kills, from the start of the load. A kill hides a leak, so by default they come last. */
+    /**
+     * The times of the kills, from the start of the load. A restart frees leaked resources and so hides a leak; by
+     * default, kills therefore happen only in the last quarter.
+     */
     List<Duration> killTimes() {
         Duration quarter = length.dividedBy(4);
         Duration every =

@@ -85,7 +85,7 @@ public final class SoakRunner {
         SoakRunner soak = new SoakRunner(run, children, progress);
         try {
             RestartableSynapNode.start(nodes);
-            soak.load();
+            soak.runLoad();
         } catch (MeasurementException | SynapClientException | CompletionException | IOException e) {
             run.findings().fault(Kind.END, "the run has ended early: " + e);
         } finally {
@@ -97,7 +97,7 @@ public final class SoakRunner {
         return new SoakVerdict(run, soak.driftTracker, soak.sampler::grownClasses).rows();
     }
 
-    private void load() throws IOException, InterruptedException {
+    private void runLoad() throws IOException, InterruptedException {
         RestartableSynapNode firstLeader = RestartableSynapNode.awaitLeader(run.nodes());
         Optional<RestartableSynapNode> spared =
                 Optional.of(firstLeader).filter(_ -> run.plan().sparesMember());
@@ -119,10 +119,12 @@ public final class SoakRunner {
         long length = run.plan().length().toNanos();
         long intervalNanos = run.plan().sampleInterval().toNanos();
         ArrayDeque<Duration> kills = new ArrayDeque<>(run.plan().killTimes());
-        for (long sample = intervalNanos; System.nanoTime() - begin < length; ) {
-            long kill = kills.isEmpty() ? Long.MAX_VALUE : kills.getFirst().toNanos();
-            TimeUnit.NANOSECONDS.sleep(Math.min(Math.min(sample, kill), length) - (System.nanoTime() - begin));
-            if (kill < sample) {
+        for (long nextSampleNanos = intervalNanos; System.nanoTime() - begin < length; ) {
+            long nextKillNanos =
+                    kills.isEmpty() ? Long.MAX_VALUE : kills.getFirst().toNanos();
+            TimeUnit.NANOSECONDS.sleep(
+                    Math.min(Math.min(nextSampleNanos, nextKillNanos), length) - (System.nanoTime() - begin));
+            if (nextKillNanos < nextSampleNanos) {
                 kills.removeFirst();
                 kill(spared);
             } else {
@@ -130,7 +132,8 @@ public final class SoakRunner {
                 report(elapsed, sampler.sample(elapsed));
                 run.nodes().forEach(this::checkLog);
                 // Leaves at least half an interval between samples, even after a slow sample or restart.
-                sample = Math.max(sample + intervalNanos, System.nanoTime() - begin + intervalNanos / 2);
+                nextSampleNanos =
+                        Math.max(nextSampleNanos + intervalNanos, System.nanoTime() - begin + intervalNanos / 2);
             }
         }
     }
@@ -172,6 +175,10 @@ public final class SoakRunner {
         return run.plan().killsLeader((int) run.findings().count(Kind.SERVER_KILL));
     }
 
+    /**
+     * Chooses the node to kill. The spared node is never killed, so that leaks can accumulate in it. If it leads when a
+     * leader is to be killed, leadership is transferred first.
+     */
     private RestartableSynapNode chooseVictim(Optional<RestartableSynapNode> spared) throws IOException {
         RestartableSynapNode leader = RestartableSynapNode.awaitLeader(run.nodes());
         List<RestartableSynapNode> candidates = run.nodes().stream()
@@ -183,12 +190,12 @@ public final class SoakRunner {
             return followers.get(random.nextInt(followers.size()));
         }
         if (!candidates.contains(leader)) {
-            drain(leader);
+            transferLeadership(leader);
         }
         return RestartableSynapNode.awaitLeader(candidates);
     }
 
-    private void drain(RestartableSynapNode leader) {
+    private void transferLeadership(RestartableSynapNode leader) {
         try (SynapClient client = run.connect(run.nodes().indexOf(leader))) {
             client.command("cluster.drain", Arguments.none().text("node", leader.name()))
                     .toCompletableFuture()

@@ -17,19 +17,21 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Evaluates a finished soak run, and builds its report rows. Confined to the measuring thread.
+ * Evaluates a finished soak test, and builds two report rows: "load" with counters and latencies, and "drift" with the
+ * growth of each gauge over time, which indicates leaks. Growth is evaluated per period, such as the time of one
+ * process in one role. Confined to the measuring thread.
  *
  * @param grownClasses returns the classes whose heap usage grew in a period
  */
 record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<String, List<String>> grownClasses) {
     /**
-     * The absolute p99 limit. Runners skip steps at twice this lag, so an overloaded server's latency would plateau and
-     * pass the drift check.
+     * The limit for the p99 latency. Clients skip steps that are two seconds late, so an overloaded server's latency
+     * stops growing there, and the check for growth alone would miss the overload.
      */
     private static final double P99_MILLIS_MAX = 1_000;
 
     List<BenchScenarioResult> rows() {
-        List<BenchScenarioResult> rows = new ArrayList<>(List.of(loadRow(), drift()));
+        List<BenchScenarioResult> rows = new ArrayList<>(List.of(loadRow(), driftRow()));
         List<String> faults = run.findings().faults();
         if (!faults.isEmpty()) {
             rows.add(new BenchScenarioResult.Failed("soak", String.join("; ", faults)));
@@ -85,7 +87,7 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
         return metric(workload + ".p99", "step of " + workload + ", p99", "ms", p99Millis);
     }
 
-    private BenchScenarioResult drift() {
+    private BenchScenarioResult driftRow() {
         List<BenchmarkMetric> metrics = new ArrayList<>();
         Set<String> periods = new LinkedHashSet<>();
         List<String> undersampled = new ArrayList<>();
@@ -165,7 +167,7 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
                 unit,
                 metricDirection,
                 target,
-                false,
+                /* guarded= */ false,
                 BenchSamples.of((double) run.findings().count(kind)),
                 "",
                 BenchSamples.NONE);
@@ -178,7 +180,7 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
                 unit,
                 MetricDirection.LOWER,
                 PerformanceTarget.none(),
-                false,
+                /* guarded= */ false,
                 BenchSamples.of(value),
                 "",
                 BenchSamples.NONE);

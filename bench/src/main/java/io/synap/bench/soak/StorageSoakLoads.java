@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * confined to its runner.
  */
 final class StorageSoakLoads {
-    /** The writes retained per load. */
-    private static final int SIZE = 500;
+    /** The number of writes that a load retains. Each write is read back this many steps later. */
+    private static final int RETAINED_WRITES = 500;
 
     private static final int LOG_BATCHES = 20;
     private static final int LOG_LINES = 20;
@@ -40,10 +40,11 @@ final class StorageSoakLoads {
         BlockingKv<String> kv = client.kv().blocking();
         return new WriteReadBackLoad(
                 run.verifier(name),
-                SIZE,
+                RETAINED_WRITES,
                 (number, value) ->
                         kv.get(slotKey(name, number)).filter(value::equals).isPresent(),
                 (number, value) -> {
+                    // Multiplying by a prime spreads the TTLs over their range.
                     kv.set(name + ":expiring:" + number, value, Duration.ofMillis(1 + number * 37 % TTL_MILLIS_MAX));
                     kv.set(slotKey(name, number), value);
                 });
@@ -53,16 +54,19 @@ final class StorageSoakLoads {
     static SoakLoad http(SoakContext run, String name, HttpClient http) {
         return new WriteReadBackLoad(
                 run.verifier(name),
-                SIZE,
+                RETAINED_WRITES,
                 (number, value) -> value.equals(
-                        send(http, request(run, name, number, "?raw=true").GET(), true)),
+                        send(http, request(run, name, number, "?raw=true").GET(), /* mayBeMissing= */ true)),
                 (number, value) -> send(
-                        http, request(run, name, number, "").PUT(HttpRequest.BodyPublishers.ofString(value)), false));
+                        http,
+                        request(run, name, number, "").PUT(HttpRequest.BodyPublishers.ofString(value)),
+                        /* mayBeMissing= */ false));
     }
 
     private static HttpRequest.Builder request(SoakContext run, String name, long number, String query) {
-        // SIZE is not a multiple of three, so a key is read on a different member than the one that wrote it.
-        long nodeIndex = query.isEmpty() ? number : number + SIZE;
+        // Only reads have a query string. RETAINED_WRITES is not a multiple of three, so adding it sends the read to a
+        // different node than the write.
+        long nodeIndex = query.isEmpty() ? number : number + RETAINED_WRITES;
         return HttpRequest.newBuilder(URI.create("http://127.0.0.1:"
                         + run.node(nodeIndex).httpPort() + "/api/v1/kv/" + slotKey(name, number) + query))
                 .timeout(SoakContext.DEADLINE);
@@ -81,10 +85,10 @@ final class StorageSoakLoads {
     static SoakLoad collections(SoakContext run, String name, Resp resp) {
         return new WriteReadBackLoad(
                 run.verifier(name),
-                SIZE,
+                RETAINED_WRITES,
                 (number, value) -> switch ((int) (number % 4)) {
                     case 0 ->
-                        resp.call("HGET", name + ":hash", "f" + number % SIZE)
+                        resp.call("HGET", name + ":hash", "f" + number % RETAINED_WRITES)
                                 .text()
                                 .equals(value);
                     case 1 -> !resp.call("LPOS", name + ":list", value).isNil();
@@ -97,17 +101,21 @@ final class StorageSoakLoads {
                 },
                 (number, value) -> {
                     switch ((int) (number % 4)) {
-                        case 0 -> resp.call("HSET", name + ":hash", "f" + number % SIZE, value);
+                        case 0 -> resp.call("HSET", name + ":hash", "f" + number % RETAINED_WRITES, value);
                         case 1 -> {
-                            resp.call("LTRIM", name + ":list", "0", Integer.toString(SIZE / 4));
+                            resp.call("LTRIM", name + ":list", "0", Integer.toString(RETAINED_WRITES / 4));
                             resp.call("LPUSH", name + ":list", value);
                         }
                         case 2 -> {
-                            resp.call("ZREMRANGEBYSCORE", name + ":sorted", "-inf", Long.toString(number - SIZE));
+                            resp.call(
+                                    "ZREMRANGEBYSCORE",
+                                    name + ":sorted",
+                                    "-inf",
+                                    Long.toString(number - RETAINED_WRITES));
                             resp.call("ZADD", name + ":sorted", Long.toString(number), value);
                         }
                         default -> {
-                            resp.call("DEL", setKey(name, number + SIZE));
+                            resp.call("DEL", setKey(name, number + RETAINED_WRITES));
                             resp.call("SADD", setKey(name, number), value);
                         }
                     }
@@ -119,20 +127,20 @@ final class StorageSoakLoads {
      * deleted.
      */
     private static String setKey(String name, long number) {
-        return name + ":set:" + number / SIZE % 3;
+        return name + ":set:" + number / RETAINED_WRITES % 3;
     }
 
     /** A room with retention, whose events are read by their offsets. */
     static SoakLoad room(SoakContext run, String name, SynapClient client) {
         BlockingRooms<String> rooms = client.rooms().blocking();
-        rooms.create(name, RoomSettings.unchanged().keepEvents(2 * SIZE));
-        long[] offsets = new long[SIZE];
+        rooms.create(name, RoomSettings.unchanged().keepEvents(2 * RETAINED_WRITES));
+        long[] offsets = new long[RETAINED_WRITES];
         AckedWriteVerifier verifier = run.verifier(name);
         return new WriteReadBackLoad(
                 verifier,
-                SIZE,
-                (number, value) -> hasEvent(rooms, name, offsets[(int) (number % SIZE)], value),
-                (number, value) -> offsets[(int) (number % SIZE)] =
+                RETAINED_WRITES,
+                (number, value) -> hasEvent(rooms, name, offsets[(int) (number % RETAINED_WRITES)], value),
+                (number, value) -> offsets[(int) (number % RETAINED_WRITES)] =
                         rooms.publish(name, value).offset());
     }
 
@@ -184,7 +192,7 @@ final class StorageSoakLoads {
     }
 
     private static String slotKey(String name, long number) {
-        return name + ":" + number % SIZE;
+        return name + ":" + number % RETAINED_WRITES;
     }
 
     /** A RESP connection that fails over to the next node after an error. */

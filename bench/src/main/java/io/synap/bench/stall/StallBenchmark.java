@@ -40,9 +40,9 @@ public final class StallBenchmark implements BenchmarkScenario {
                         .withRedisOptions("--auto-aof-rewrite-percentage", "0"));
         for (BenchServer server : env.inRoundOrder(0, servers)) {
             if (server.name().equals(SynapLauncher.NAME)) {
-                run(env, server, WARM_UP_ITEMS, false);
+                run(env, server, WARM_UP_ITEMS, /* isRecorded= */ false);
             }
-            run(env, server, items, true);
+            run(env, server, items, /* isRecorded= */ true);
         }
         env.note("%,d keys, members or messages; one sample; one event loop; fsync each second", items);
     }
@@ -55,6 +55,7 @@ public final class StallBenchmark implements BenchmarkScenario {
             StallStep.Executor executor = new StallStep.Executor(server, client, items);
             boolean applies = true;
             for (String line : script()) {
+                // Such a line starts a section of the script, which runs on an empty server.
                 if (line.startsWith("==")) {
                     applies = isSynap || !line.endsWith("only Synap");
                     var _ = client.text("FLUSHALL");

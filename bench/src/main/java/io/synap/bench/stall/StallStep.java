@@ -15,16 +15,21 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A line of the script of {@link StallBenchmark}: {@code [TITLE |] [OPTION=N ...] COMMAND}. A step without a title is not measured.
+ * A line of the script of {@link StallBenchmark}: {@code [TITLE |] [OPTION=N ...] COMMAND}. A step without a title is
+ * not measured.
  *
- * <p>The words between {@code [} and {@code ]} are repeated for each item, with its number in place of {@code #}. {@code $N} is the number
- * of items, and {@code $DUMP} the last reply of DUMP. A command with a path is an HTTP request.
- * The Java client sends one with a dot over a WebSocket; its arguments are {@code NAME=TEXT}, or a list with commas. The options:
+ * <p>An item is one of the keys, members or messages of the data set. In a command, the words between literal {@code [}
+ * and {@code ]} are repeated for each item, with its number in place of {@code #}. {@code $N} is the number of items,
+ * {@code $HALF} half of it, and {@code $DUMP} the last reply of DUMP.
+ *
+ * <p>A command whose second word is a path is an HTTP request. A command with a dot in its name is sent over a
+ * WebSocket; its arguments are {@code NAME=TEXT}, where commas separate list elements. All others use RESP. The
+ * options:
  *
  * <ul>
- *   <li>{@code share}: divides the number of items
- *   <li>{@code batch}: sends one command for each so many items
- *   <li>{@code until}: repeats the command until it returns at most this number
+ * <li>{@code share=N}: uses only 1/N of the items
+ * <li>{@code batch=N}: sends one command per N items
+ * <li>{@code until=N}: repeats the command until it returns at most N
  * </ul>
  */
 record StallStep(String title, Map<String, Integer> options, List<String> words) {
@@ -116,7 +121,7 @@ record StallStep(String title, Map<String, Integer> options, List<String> words)
             for (int first = 0; first < count; ) {
                 int commands = 0;
                 for (int end = Math.min(count, first + PIPELINED_ITEMS); first < end; first += batch, commands++) {
-                    add(words, first, batch);
+                    encode(words, first, batch);
                 }
                 client.send();
                 for (; commands > 0; commands--) {
@@ -125,19 +130,20 @@ record StallStep(String title, Map<String, Integer> options, List<String> words)
             }
         }
 
-        private void add(List<String> words, int first, int batch) {
+        private void encode(List<String> words, int first, int batch) {
             int open = words.indexOf("[");
             int close = words.indexOf("]");
             BenchRespRequest request = client.request();
+            // The argument count excludes the two brackets, and includes the words between them once per item.
             request.begin(open < 0 ? words.size() : words.size() - 2 + (close - open - 1) * (batch - 1));
-            add(request, words.subList(0, Math.max(0, open)), first);
+            encode(request, words.subList(0, Math.max(0, open)), first);
             for (int item = first; open >= 0 && item < first + batch; item++) {
-                add(request, words.subList(open + 1, close), item);
+                encode(request, words.subList(open + 1, close), item);
             }
-            add(request, words.subList(close + 1, words.size()), first);
+            encode(request, words.subList(close + 1, words.size()), first);
         }
 
-        private void add(BenchRespRequest request, List<String> words, int item) {
+        private void encode(BenchRespRequest request, List<String> words, int item) {
             for (String word : words) {
                 request.argument(
                         switch (word) {

@@ -93,8 +93,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The registry of all suites and their rows, for {@code --suite} and the subcommands. To add a suite, add an entry here
- * and its methodology in {@link BenchmarkSuite}. Thread-safe, no state.
+ * The registry of all benchmark suites, for {@code --suite} and the subcommands. A suite consists of rows, each one
+ * benchmark scenario; a peer is a server that Synap is compared with. To add a suite, add an entry here and its
+ * methodology in {@link BenchmarkSuite}. Thread-safe, no state.
  */
 public final class BenchSuiteRegistry {
     /**
@@ -129,7 +130,10 @@ public final class BenchSuiteRegistry {
         }
     }
 
-    /** A suite's defaults for the sizes in {@link BenchRunSettings}. */
+    /**
+     * A suite's default key count and measurement duration (see {@link BenchRunSettings}); 0 if the suite does not use
+     * the value.
+     */
     public record Sizes(long keys, int seconds) {}
 
     private static final int MEMBERS = 3;
@@ -297,10 +301,11 @@ public final class BenchSuiteRegistry {
         }
         throughput(plan, "aof", BenchPersistenceMode.EVERYSEC, new Work("SET", 16), new Work("SET", 64));
         throughput(plan, "always", BenchPersistenceMode.ALWAYS, new Work("SET", 1));
-        List<BenchmarkTarget<Store>> stores = withRedis(plan, new Store(Protocol.RESP, false));
-        plan.peer("memcached").ifPresent(addTo(stores, "memcached", new Store(Protocol.MEMCACHED, false)));
-        plan.peer("hazelcast").ifPresent(addTo(stores, "Hazelcast", new Store(Protocol.HAZELCAST, true)));
-        plan.peer("infinispan").ifPresent(addTo(stores, "Infinispan", new Store(Protocol.RESP, true)));
+        List<BenchmarkTarget<Store>> stores = withRedis(plan, new Store(Protocol.RESP, /* onHeap= */ false));
+        plan.peer("memcached")
+                .ifPresent(addTo(stores, "memcached", new Store(Protocol.MEMCACHED, /* onHeap= */ false)));
+        plan.peer("hazelcast").ifPresent(addTo(stores, "Hazelcast", new Store(Protocol.HAZELCAST, /* onHeap= */ true)));
+        plan.peer("infinispan").ifPresent(addTo(stores, "Infinispan", new Store(Protocol.RESP, /* onHeap= */ true)));
         plan.compareWithRedis()
                 .add("memory", new KeyMemoryBenchmark())
                 .add("stores", new KvStoresBenchmark(stores))
@@ -458,7 +463,7 @@ public final class BenchSuiteRegistry {
                 .add("subscribers", new ClusterFanoutBenchmark())
                 .add("keys", new ClusterKvBenchmark())
                 .add("quota", new ClusterQuotaBenchmark())
-                .add("idle", new IdleServerBenchmark("cluster", false))
+                .add("idle", new IdleServerBenchmark("cluster", /* withPeers= */ false))
                 .add("growth", new ClusterGrowthBenchmark())
                 .add("grid", new GridCostBenchmark());
     }
@@ -477,7 +482,7 @@ public final class BenchSuiteRegistry {
         FeatureOverheadBenchmark.ALL.forEach(row -> plan.add(row.name(), row));
         plan.compareWithRedis()
                 .add("lists", ApiBenchmarkContext.row(ApiBenchmarkScripts::lists))
-                .add("idle", new IdleServerBenchmark("features", true));
+                .add("idle", new IdleServerBenchmark("features", /* withPeers= */ true));
     }
 
     /** Returns targets for Synap and the Redis-compatible peers, all with the same client. */

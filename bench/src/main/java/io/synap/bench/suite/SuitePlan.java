@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Collects the rows of a suite and the servers that they need. Confined to the measuring thread. */
+/**
+ * Collects the scenarios ("rows") of a benchmark suite, and the servers that they compare Synap with ("peers").
+ * Confined to the measuring thread.
+ */
 public final class SuitePlan {
     /** A factory for Synap's server provider. */
     public interface Ours {

@@ -63,6 +63,7 @@ public final class ProcFsReader {
     static long parseChildrenTicks(String stat) {
         // The command name is in parentheses and may itself contain spaces and parentheses.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+        // These are cutime and cstime, fields 16 and 17 in proc(5). The array starts at field 3.
         return Long.parseLong(fields[13]) + Long.parseLong(fields[14]);
     }
 

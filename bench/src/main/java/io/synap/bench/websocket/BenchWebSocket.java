@@ -42,7 +42,7 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
     /** RFC 6455 requires unpredictable masks for security, which is not needed here. */
     private final SplittableRandom masks;
 
-    /** Data that the socket did not accept yet; empty when flipped. */
+    /** The data that the socket has not accepted yet, from index 0 to the buffer's position. */
     private ByteBuffer unsent = ByteBuffer.allocate(0);
 
     private @Nullable SelectionKey key;
@@ -106,9 +106,9 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
         sendFrame(FINAL_TEXT, bytes, 0, length);
     }
 
-    private void sendFrame(int first, byte[] bytes, int from, int length) {
+    private void sendFrame(int finAndOpcode, byte[] bytes, int from, int length) {
         ByteBuffer out = ensureCapacity(HEADER_BYTES_MAX + length);
-        out.put((byte) first);
+        out.put((byte) finAndOpcode);
         if (length <= SHORT_MAX) {
             out.put((byte) (MASKED | length));
         } else if (length <= LENGTH_16_MAX) {
@@ -121,6 +121,7 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
         int at = out.position();
         out.put(bytes, from, length);
         int end = out.position();
+        // Masks the payload (RFC 6455, section 5.3) four bytes at a time, and then the remaining bytes one by one.
         for (; at + Integer.BYTES <= end; at += Integer.BYTES) {
             out.putInt(at, out.getInt(at) ^ mask);
         }

@@ -29,7 +29,8 @@ public final class CheckedSubscriber implements BenchWebSocket.Listener {
     public static Totals check(List<CheckedSubscriber> subscribers, BitSet acknowledged) {
         BitSet expected = (BitSet) acknowledged.clone();
         subscribers.forEach(subscriber -> subscriber.addReceivedTo(expected));
-        Totals totals = new Totals(0, 0, 0, 0, 0);
+        Totals totals = new Totals(
+                /* deliveries= */ 0, /* disconnected= */ 0, /* lost= */ 0, /* repeated= */ 0, /* reordered= */ 0);
         for (CheckedSubscriber subscriber : subscribers) {
             totals = subscriber.addTo(totals, expected.cardinality());
         }
@@ -60,6 +61,7 @@ public final class CheckedSubscriber implements BenchWebSocket.Listener {
         if (numberAt < 0) {
             return;
         }
+        // An event's cursor has the form EPOCH-OFFSET.
         int epochAt = JsonByteScanner.find(CURSOR, bytes, from, to) + CURSOR.length;
         long eventOffset = JsonByteScanner.parseNumber(bytes, JsonByteScanner.find(HYPHEN, bytes, epochAt, to) + 1, to);
         int number = Math.toIntExact(JsonByteScanner.parseNumber(bytes, numberAt + NUMBER.length, to));

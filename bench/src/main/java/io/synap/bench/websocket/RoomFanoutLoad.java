@@ -24,7 +24,7 @@ public final class RoomFanoutLoad implements AutoCloseable {
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(15);
     private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
 
-    private static final byte[] MARK = BenchRespClient.ascii("@event ");
+    private static final byte[] PAYLOAD_PREFIX = BenchRespClient.ascii("@event ");
     private static final byte[] CONNECTED = BenchRespClient.ascii("\"type\":\"connected\"");
     private static final int NUMBER_DIGITS = 10;
     private static final int NANOS_DIGITS = 19;
@@ -69,22 +69,23 @@ public final class RoomFanoutLoad implements AutoCloseable {
     /** Checks that one WebSocket receives all events once and in order. Confined to the loop's thread. */
     private final class Watcher implements BenchWebSocket.Listener {
         private long next;
-        /** The last position of the mark, which is usually the same in the next frame. */
-        private int mark;
+        /** The offset of the payload prefix in the previous frame. It is tried first, because it rarely changes. */
+        private int prefixOffset;
 
         @Override
         public void message(BenchWebSocket socket, byte[] bytes, int from, int length) {
             long now = System.nanoTime();
             int to = from + length;
-            if (from + mark + MARK.length > to || !JsonByteScanner.isAt(MARK, bytes, from + mark)) {
-                int markIndex = JsonByteScanner.find(MARK, bytes, from, to);
-                if (markIndex < 0) {
+            if (from + prefixOffset + PAYLOAD_PREFIX.length > to
+                    || !JsonByteScanner.isAt(PAYLOAD_PREFIX, bytes, from + prefixOffset)) {
+                int prefixIndex = JsonByteScanner.find(PAYLOAD_PREFIX, bytes, from, to);
+                if (prefixIndex < 0) {
                     handleNonEvent(bytes, from, length);
                     return;
                 }
-                mark = markIndex - from;
+                prefixOffset = prefixIndex - from;
             }
-            int at = from + mark + MARK.length;
+            int at = from + prefixOffset + PAYLOAD_PREFIX.length;
             long number = JsonByteScanner.parseNumber(bytes, at, at + NUMBER_DIGITS);
             if (number < next) {
                 throw new MeasurementException("event " + number + " was received twice or out of order");
@@ -148,6 +149,7 @@ public final class RoomFanoutLoad implements AutoCloseable {
             }
             appender.append(data(appended, due));
             appended++;
+            // Rethrows a failure of the reader thread, if there was one.
             loop.runFor(Duration.ZERO);
         }
     }

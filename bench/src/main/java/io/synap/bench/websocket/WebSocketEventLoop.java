@@ -25,6 +25,10 @@ import java.util.function.BooleanSupplier;
  */
 public final class WebSocketEventLoop implements AutoCloseable {
     private static final int READ_BYTES = 1 << 17;
+
+    /**
+     * Connections rotate over this many loopback source addresses, because each has only about 28,000 ephemeral ports.
+     */
     private static final int SOURCE_ADDRESSES = 8;
     /**
      * The pause between polls, so that one poll reads many frames; otherwise the server would wake this thread for each
@@ -32,6 +36,12 @@ public final class WebSocketEventLoop implements AutoCloseable {
      */
     private static final Duration PAUSE = Duration.ofNanos(500_000);
 
+    /**
+     * An opened socket for the reader thread to register.
+     *
+     * @param rest the data that arrived after the handshake response
+     * @param first the first message to send; empty for none
+     */
     private record PendingRegistration(BenchWebSocket link, String rest, String first) {}
 
     private final int port;

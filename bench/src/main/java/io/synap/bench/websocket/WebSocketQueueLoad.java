@@ -44,6 +44,7 @@ public final class WebSocketQueueLoad {
             CpuStopwatch watch = new CpuStopwatch(cpu);
             var _ = loop.open(plan.path(), subscribe(), session);
             while (acked.getAcquire() < count) {
+                // The cap keeps the wait satisfiable if the last ack arrives just after the loop condition was checked.
                 long seen = Math.min(acked.getAcquire(), count - 1);
                 if (!loop.await(() -> acked.getAcquire() > seen, IDLE_TIMEOUT)) {
                     throw new MeasurementException("no more messages arrived after %d of %d".formatted(seen, count));

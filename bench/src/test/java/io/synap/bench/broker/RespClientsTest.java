@@ -28,7 +28,7 @@ class RespClientsTest {
     }
 
     @Test
-    void synapAcksAllReceiptsOfABatchAtOnce() throws IOException, InterruptedException {
+    void synapConsumerAcksAReceivedBatchWithOneQackCommand() throws IOException, InterruptedException {
         try (ScriptedServer server =
                         new ScriptedServer(words -> words.getFirst().equals("QRECEIVE")
                                 ? "*2\r\n" + message("7-1", 1) + message("8-1", 1)
@@ -95,7 +95,7 @@ class RespClientsTest {
     }
 
     @Test
-    void aReaderContinuesAfterTheLastEventAndRestartsAtTheEnd() throws IOException, InterruptedException {
+    void streamConsumerReadsAfterLastEventIdAndRewindsAtEndOfStream() throws IOException, InterruptedException {
         try (ScriptedServer server = new ScriptedServer(words ->
                         words.get(2).equals("-") ? "*2\r\n" + event("1-1") + event("1-2") : "*1\r\n" + event("2-1"));
                 BenchConsumer reader = new RespStreamBenchClient().consumer(server.port(), "room", 2)) {

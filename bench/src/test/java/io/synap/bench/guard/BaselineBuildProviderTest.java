@@ -47,7 +47,7 @@ class BaselineBuildProviderTest {
     }
 
     @Test
-    void thePreviousCommitIsBuiltOnce() throws Exception {
+    void baselineDefaultsToPreviousCommitAndItsBuildIsCached() throws Exception {
         commit(SOURCE, "two");
 
         BaselineBuildProvider.Build build = builds.of(Optional.empty());
@@ -65,7 +65,7 @@ class BaselineBuildProviderTest {
     }
 
     @Test
-    void equalSourcesAreNotBuiltAgain() throws Exception {
+    void currentBuildIsReusedWhenBaselineCommitHasIdenticalSources() throws Exception {
         commit("README.md", "words");
 
         assertThat(builds.of(Optional.empty()).home()).isEqualTo(home);

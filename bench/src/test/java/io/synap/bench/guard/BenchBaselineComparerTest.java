@@ -23,7 +23,7 @@ class BenchBaselineComparerTest {
     private static final MachineInfo MACHINE = new MachineInfo("CPU", 2, "Linux", "25", "Redis", "ext4", "2026-01-02");
 
     @Test
-    void severityGrowsWithTimePerOperation() {
+    void largerThroughputDropYieldsHigherRegressionSeverity() {
         assertThat(throughput(100, 84)).isEqualTo(RegressionSeverity.FINE);
         assertThat(throughput(100, 83)).isEqualTo(RegressionSeverity.WARNING);
         assertThat(throughput(100, 80)).isEqualTo(RegressionSeverity.FAILURE);
@@ -46,7 +46,7 @@ class BenchBaselineComparerTest {
     }
 
     @Test
-    void aSlowerMachineWithTheSameRatioIsNotARegression() {
+    void throughputDropIsNoRegressionIfCompetitorDropsByTheSameFactor() {
         BenchSuiteResults before = results(figure("x", MetricDirection.HIGHER, 200, BenchSamples.of(100)));
         BenchSuiteResults now = results(figure("x", MetricDirection.HIGHER, 100, BenchSamples.of(50)));
 

@@ -30,7 +30,7 @@ class PairedRunTest {
     }
 
     @Test
-    void thirtyPercentMoreCpuIsAFailure() throws Exception {
+    void thirtyPercentMoreCpuThanBaselineIsRatedAFailingRegression() throws Exception {
         CostRatioEstimate cpu = compare(server(1.3, 0, 0)).cpu();
 
         assertThat(cpu.factor()).as("seed %d", SEED).isCloseTo(1.3, within(0.05));

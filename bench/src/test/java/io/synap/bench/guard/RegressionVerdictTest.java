@@ -29,7 +29,7 @@ class RegressionVerdictTest {
     }
 
     @Test
-    void driftAgainstDissimilarRedisWorkloadOnlyWarnsInFullSuite() {
+    void httpWebSocketAndLogSlowdownVersusRedisWarnsInFullSuiteAndIsIgnoredInShortSuite() {
         RegressionVerdict.Rules brief =
                 new RegressionVerdict.Rules(3, RegressionSeverity.CRITICAL, RegressionSeverity.WARNING);
         RegressionVerdict.Rules full =
@@ -73,7 +73,7 @@ class RegressionVerdictTest {
     }
 
     @Test
-    void baselineDriftSeverityIsCappedByTheConfiguredMaximum() {
+    void severityOfSlowdownVersusStoredBaselineIsCappedAtConfiguredMaximum() {
         RegressionTrialResult drifted = run(1, 1, 1.3);
 
         assertThat(verdict(RegressionSeverity.WARNING, drifted).isUndecided()).isFalse();
@@ -85,7 +85,7 @@ class RegressionVerdictTest {
     }
 
     @Test
-    void twoCandidateErrorsFailButBaselineErrorsExitAsNotCompared() {
+    void twoFailedRunsOfNewBuildFailTheCheckButFailedBaselineRunsExitAsNotCompared() {
         RegressionTrialResult other = new RegressionTrialResult.Failed(false, "unknown command");
         RegressionTrialResult fine = run(1, 1, 1);
 
@@ -110,7 +110,7 @@ class RegressionVerdictTest {
     }
 
     @Test
-    void theBaselineKeepsRatiosForEachSuiteAndVersion(@TempDir Path folder) throws IOException {
+    void baselineFileStoresMedianCpuRatiosPerSuiteAndCompetitorVersion(@TempDir Path folder) throws IOException {
         Path file = folder.resolve("baseline.json");
         RegressionVerdict three = verdict(RegressionSeverity.FINE, run(1, 1, 0.4), run(1, 1, 0.9), run(1, 1, 0.5));
         CpuRatioBaseline.read(file, "short").update(List.of(three), MACHINE, VERSIONS);

@@ -30,7 +30,7 @@ class BenchSampleCollectorTest {
     }
 
     @Test
-    void withoutPeersOnlySynapIsShown() {
+    void metricHasOnlySynapSamplesWhenNoCompetitorWasMeasured() {
         BenchSampleCollector samples = new BenchSampleCollector(
                 "queue.durable.throughput", "through", "msg/s", BenchSampleCollector.Comparison.PEERS);
         samples.add(SynapLauncher.NAME, 500);

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class LongQueueTest {
     @Test
-    void orderSurvivesWrappingAndGrowing() {
+    void fifoOrderIsPreservedWhenRingBufferWrapsAndGrows() {
         LongQueue queue = new LongQueue();
         long added = 0;
         long removed = 0;

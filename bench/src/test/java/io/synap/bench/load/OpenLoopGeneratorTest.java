@@ -77,7 +77,7 @@ class OpenLoopGeneratorTest {
     }
 
     @Test
-    void aMissingKeyEndsTheMeasurement() throws IOException {
+    void nilReplyFailsTheMeasurementWithMissingKeyError() throws IOException {
         try (FakeRespServer server = FakeRespServer.answering("$-1\r\n")) {
             assertThatThrownBy(() -> run(server, Duration.ZERO)).hasMessageContaining("missing");
         }

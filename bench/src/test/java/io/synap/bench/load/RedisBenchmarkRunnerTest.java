@@ -12,7 +12,7 @@ class RedisBenchmarkRunnerTest {
             "\"test\",\"rps\",\"avg_latency_ms\",\"min_latency_ms\",\"p50_latency_ms\",\"p95_latency_ms\"";
 
     @Test
-    void rateIsTheSecondColumn() {
+    void parsesRequestsPerSecondFromSecondCsvColumn() {
         List<String> output = List.of(HEADER, "\"GET\",\"666666.69\",\"0.778\",\"0.272\",\"0.783\",\"1.135\"");
 
         assertThat(RedisBenchmarkRunner.parseRate(output, "GET")).isEqualTo(666_666.69);
@@ -25,7 +25,7 @@ class RedisBenchmarkRunnerTest {
     }
 
     @Test
-    void aHeaderAloneIsNotAResult() {
+    void csvOutputWithOnlyAHeaderLineIsRejected() {
         assertThatThrownBy(() -> RedisBenchmarkRunner.parseRate(List.of(HEADER), "SET"))
                 .isInstanceOf(MeasurementException.class)
                 .hasMessageContaining("no rate");

@@ -19,7 +19,7 @@ class WrkRunnerTest {
         """;
 
     @Test
-    void requestsAndRateAreRead() {
+    void parsesRequestCountAndRateFromWrkOutput() {
         assertThat(WrkRunner.parse(OUTPUT.lines().toList())).isEqualTo(new WrkRunner.Run(1435, 1432.92));
     }
 

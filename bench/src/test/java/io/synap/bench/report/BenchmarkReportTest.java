@@ -66,7 +66,7 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void theIndexAlsoShowsTheSuitesOfEarlierRuns() throws IOException {
+    void indexHtmlIncludesSuitesWrittenByEarlierRuns() throws IOException {
         report(BenchmarkSuite.QUEUE, ExampleResults.amongSeveral()).writeFolder(folder);
         report(BenchmarkSuite.KV, ExampleResults.results()).writeFolder(folder);
 

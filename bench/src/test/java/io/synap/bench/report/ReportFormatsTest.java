@@ -63,7 +63,7 @@ class ReportFormatsTest {
     }
 
     @Test
-    void withoutPeersThereIsNoChart() {
+    void markdownOmitsChartWhenThereAreNoCompetitorResults() {
         BenchSuiteResults alone = new BenchSuiteResults(
                 ExampleResults.results().machine(),
                 "./synap bench ws",
@@ -83,7 +83,7 @@ class ReportFormatsTest {
     }
 
     @Test
-    void olderResultsWithOnePeerCanBeRead(@TempDir Path folder) throws IOException {
+    void legacyResultsFileWithRedisAsOnlyCompetitorIsReadable(@TempDir Path folder) throws IOException {
         Path file = folder.resolve("results.json");
         BenchmarkResultsFile.write(ExampleResults.results(), file);
         String older = Files.readString(file)

@@ -47,7 +47,7 @@ class MaxRateSearchTest {
     }
 
     @Test
-    void searchEndsIfNoRateOrEachRateIsSustained() {
+    void searchTerminatesWhenServerSustainsNoneOrAllOfTheTriedRates() {
         assertThat(climb(9_000, PLENTY).sustained()).isZero();
         assertThat(climb(PLENTY, PLENTY).limit()).isEqualTo(MaxRateSearch.Limit.NONE);
     }

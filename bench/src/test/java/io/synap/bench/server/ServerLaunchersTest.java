@@ -49,7 +49,7 @@ class ServerLaunchersTest {
     }
 
     @Test
-    void anotherBuildReadsItsOwnConfigFile() throws IOException {
+    void synapIsLaunchedWithTheConfigFileOfItsInstallDirectory() throws IOException {
         Path config = Files.createFile(folder.resolve("config.yml"));
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             assertThat(new SynapLauncher(children, folder, List.of())

@@ -99,14 +99,14 @@ class AckedWriteVerifierTest {
     }
 
     @Test
-    void changedValueIsAnError() {
+    void deliveredValueDifferingFromWrittenValueIsAnError() {
         writeVerifier.onDelivery(writeVerifier.value(0) + "x");
 
         assertThat(findings.count(Kind.ERROR)).isEqualTo(1);
     }
 
     @Test
-    void killExemptsOnlyOperationsInsideItsOutageWindow() {
+    void failuresAreToleratedOnlyForOperationsOverlappingAServerKillOutage() {
         SoakOutageWindows outages = new SoakOutageWindows();
         outages.begin(100 * SECOND);
         assertThat(outages.overlapsOutage(500 * SECOND, 501 * SECOND)).isTrue();

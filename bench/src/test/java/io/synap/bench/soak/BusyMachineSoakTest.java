@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the verdict for a one-hour soak run on three nodes with a kill every three minutes. */
 class BusyMachineSoakTest {
     @Test
-    void eachGaugeThatGrowsIsAFaultExceptLatencyOnABusyMachine() {
+    void steadilyGrowingMetricFailsTheRunExceptLatencyOnABusyMachine() {
         for (LeakGauge gauge : LeakGauge.values()) {
             assertThat(faultsWithGrowing(gauge, false))
                     .singleElement()
@@ -31,7 +31,7 @@ class BusyMachineSoakTest {
     }
 
     @Test
-    void longRunWithoutEnoughSamplesIsAFault() {
+    void longRunFailsIfItHasTooFewSamplesForLeakDetection() {
         assertThat(faults(hour(true), new GaugeDriftTracker()))
                 .singleElement()
                 .asString()
@@ -39,7 +39,7 @@ class BusyMachineSoakTest {
     }
 
     @Test
-    void runThatSkipsMostStepsIsAFault() {
+    void runFailsIfMostScheduledOperationsWereSkipped() {
         SoakContext run = hour(true);
         run.findings().add(Kind.STEP, 10);
         run.findings().add(Kind.SKIPPED, 11);

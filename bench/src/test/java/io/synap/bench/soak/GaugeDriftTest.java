@@ -58,7 +58,7 @@ class GaugeDriftTest {
     }
 
     @Test
-    void logThatGrowsUntilEachSnapshotIsNoLeak() {
+    void sawtoothDiskUsageFromWalTruncationIsNotALeak() {
         assertThat(grows(LeakGauge.DISK, i -> 50 + 20 * (i % 7))).isFalse();
     }
 

@@ -21,7 +21,7 @@ class JobsAndAlertsLoadTest {
     private int bursts;
 
     @Test
-    void scheduleTickMayBeRedeliveredButNotDuplicatedOrSkipped() {
+    void scheduledJobMessageMayBeRedeliveredButNotPublishedTwiceOrSkipped() {
         ScheduleTickVerifier ticks = new ScheduleTickVerifier(now, () -> now, findings);
         ticks.received("tick@1970-01-01T00:01:00Z", 1);
         ticks.received("tick@1970-01-01T00:01:00Z", 1);
@@ -73,7 +73,7 @@ class JobsAndAlertsLoadTest {
     }
 
     @Test
-    void alertWithoutIncidentOrDuplicateAlertIsAFault() throws Exception {
+    void soakRunFailsIfAlertFiresTwiceOrWithoutAnInjectedIncident() throws Exception {
         IncidentInjectionLoad incidents = incidents(Duration.ofHours(1));
         incidents.onNotification(true);
         incidents.onNotification(false);
@@ -89,7 +89,7 @@ class JobsAndAlertsLoadTest {
     }
 
     @Test
-    void alertThatDoesNotFireOrDoesNotEndIsAFault() throws Exception {
+    void soakRunFailsIfAlertForInjectedIncidentNeverFiresOrNeverResolves() throws Exception {
         IncidentInjectionLoad incidents = incidents(Duration.ofHours(1));
         stepAfter(incidents, IncidentInjectionLoad.FIRST_INCIDENT_DELAY);
         stepAfter(incidents, Duration.ofMinutes(4));

@@ -21,7 +21,7 @@ class SoakSubscribersTest {
     private final RoomSequenceCheck check = new RoomSequenceCheck(run, "n0", verifier);
 
     @Test
-    void eventThatOneSubscriberMissesIsLost() throws Exception {
+    void eventMissedByOneOfThreeSubscribersIsReportedAsLost() throws Exception {
         List<AckedWriteVerifier> all = List.of(verifier, subscriber("n1"), subscriber("n2"));
         FanOutVerifier fanOut = new FanOutVerifier(all);
         List<Long> sent = new ArrayList<>();
@@ -39,7 +39,7 @@ class SoakSubscribersTest {
     }
 
     @Test
-    void eventThatAReplayOmitsIsLost() {
+    void ackedEventMissingFromStreamReplayIsReportedAsLost() {
         List.of(5L, 6L, 7L).forEach(verifier::expect);
         check.checkEvent(5, verifier.value(5));
         check.checkEvent(7, verifier.value(7));
@@ -62,7 +62,7 @@ class SoakSubscribersTest {
     }
 
     @Test
-    void gapOrLostCursorIsAFault() {
+    void streamGapOrFailedSubscriptionResumeIsCountedAsAnError() {
         check.accept(new RoomItem.Gap<>("room", 3, 4, "1-4"));
         check.accept(new RoomItem.NotRecovered<>("room", 1, 0));
 
@@ -70,7 +70,7 @@ class SoakSubscribersTest {
     }
 
     @Test
-    void leaderElectionExemptsOnlyPubSubMessagesSentAroundIt() {
+    void pubSubMessageLossIsToleratedOnlyAroundALeaderElection() {
         run.outages().recordElection(100 * SECOND, 102 * SECOND);
 
         assertThat(run.outages().mayBeUndelivered(99 * SECOND, 99 * SECOND)).isTrue();

@@ -28,7 +28,7 @@ class SoakVerdictTest {
     }
 
     @Test
-    void lateStepsAreNoFaultInTheWarmUpOrAroundAKillOrIfTheyAreRare() {
+    void slowOperationsAreToleratedDuringWarmUpAroundServerKillsOrWhenRare() {
         steps("keys", 100, 1_900, false);
         samples(GaugeDrift.SAMPLES_MIN);
         steps("keys", 100, 1_900, true);
@@ -39,7 +39,7 @@ class SoakVerdictTest {
     }
 
     @Test
-    void lateStepsAreIgnoredWhenRunHasTooFewSamples() {
+    void slowOperationsDoNotFailARunWithTooFewMetricSamples() {
         samples(GaugeDrift.SAMPLES_MIN - 1);
         steps("keys", 100, 1_900, false);
 
@@ -47,7 +47,7 @@ class SoakVerdictTest {
     }
 
     @Test
-    void skippedStepsAreRecordedInTheLatencyHistogram() {
+    void operationsSkippedAfterAStallAreRecordedInTheLatencyHistogram() {
         samples(1);
         CountDownLatch end = new CountDownLatch(1);
         Duration stall = Duration.ofMillis(2_200);

@@ -23,7 +23,7 @@ class BenchSuiteRegistryTest {
     }
 
     @Test
-    void optionalScenarioIsSelectedByPrefixOrWhenItsDefaultSuiteIsExcluded() {
+    void sharedScenarioRunsInKvSuiteIfNamedWithKvPrefixOrOnlyKvSuiteIsSelected() {
         assertThat(chosen(BenchSuiteRegistry.ALL, false, "kv.snapshot")).containsExactly("kv.snapshot");
         assertThat(chosen(KV, false, "snapshot")).containsExactly("kv.snapshot");
     }

@@ -16,7 +16,7 @@ class CpuPinningTest {
     private static final List<List<Integer>> TWO_CORES = List.of(List.of(0), List.of(1));
 
     @Test
-    void aSmallMachineIsPinnedOnlyOnRequest() {
+    void twoCoreMachineUsesCpuPinningOnlyWhenExplicitlyEnabled() {
         assertThat(CpuPinning.split(TWO_CORES, null)).isEqualTo(CpuPinning.NONE);
         assertThat(CpuPinning.split(TWO_CORES, true).describe()).isEqualTo("servers on CPUs 1 and the generator on 0");
         assertThatThrownBy(() -> CpuPinning.split(List.of(List.of(0, 1)), true)).hasMessageContaining("a core each");

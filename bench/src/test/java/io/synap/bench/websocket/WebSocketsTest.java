@@ -67,7 +67,7 @@ class WebSocketsTest {
     }
 
     @Test
-    void eventsHaveAHundredBytes() {
+    void benchmarkEventPayloadIsPaddedTo100Bytes() {
         assertThat(RoomFanoutLoad.data(12, 3_456)).hasSize(100).startsWith("@event 0000000012 0000000000000003456 ");
     }
 

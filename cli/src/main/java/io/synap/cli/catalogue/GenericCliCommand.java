@@ -63,7 +63,8 @@ public final class GenericCliCommand {
                     "following; press Ctrl-C to stop",
                     (_, event) -> event.type() + "  "
                             + PlainTextFormatter.escaped(
-                                    JsonValueFormatter.of(new Value.Structure(event.members())), true));
+                                    JsonValueFormatter.of(new Value.Structure(event.members())),
+                                    /* keepLines= */ true));
         }
         // Always uses the WebSocket, because HTTP routes cannot carry every argument type.
         Value reply = CliInvocation.await(run.client().command(name, request.build()));

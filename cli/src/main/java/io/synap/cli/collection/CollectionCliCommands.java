@@ -79,6 +79,7 @@ public final class CollectionCliCommands {
             if (mapping.name().startsWith(family + ".")) {
                 String verb = mapping.name().substring(family.length() + 1).replace('_', '-');
                 if (command != null && previous != null && previous.steps().equals(mapping.steps())) {
+                    // Consecutive mappings with identical definitions are names for the same command.
                     command.alias(verb);
                 } else {
                     command = group.command(verb, "Run the Redis command " + mapping.redisName() + ".");
@@ -96,6 +97,7 @@ public final class CollectionCliCommands {
         for (int i = 0; i < fields.size(); i++) {
             Argument field = fields.get(i);
             String label = field.name().toUpperCase(Locale.ROOT);
+            // A repeated field can be a variadic positional argument only if no required or repeated field follows it.
             boolean isLast = fields.subList(i + 1, fields.size()).stream()
                     .noneMatch(later -> later.required() || REPEATED.contains(later.type()));
             if (REPEATED.contains(field.type()) && isLast && !hasVariadicArgument) {
@@ -111,6 +113,7 @@ public final class CollectionCliCommands {
                 command.with(field.required() ? parameter(option, field).required() : parameter(option, field));
             }
         }
+        // The blocking commands (such as BLPOP, BZPOPMIN and BLMOVE) get the --wait option.
         if (mapping.redisName().matches("B[LRZ](POP.*|MOVE)")) {
             command.with(CliInvocation.WAIT);
         }

@@ -33,6 +33,8 @@ public final class CliCommand implements CliCommandNode {
     private final List<CliParameter<?>> parameters;
     private Consumer<UsageMessageSpec> usage = _ -> {};
     private Action action = _ -> ExitCodes.OK;
+
+    /** The confirmation prompt; empty if the command needs no confirmation. */
     private String question = "";
 
     public CliCommand(String name, String description, CliParameter<?>... parameters) {

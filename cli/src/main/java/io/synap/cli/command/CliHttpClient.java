@@ -202,7 +202,9 @@ public final class CliHttpClient {
                     null);
         }
         if (status >= 502 && !body.startsWith("{")) {
-            // A proxy may have forwarded the request before it lost the server.
+            // A gateway error without a JSON body comes from a proxy, which may already have forwarded the request. The
+            // outcome of a write is therefore unknown (CONNECTION_LOST), whereas a GET is safe to repeat
+            // (NOT_CONNECTED).
             return SynapClientException.of(
                     method.equals("GET") ? ClientFault.NOT_CONNECTED : ClientFault.CONNECTION_LOST,
                     "a proxy answers " + status + " instead of the server",
@@ -240,6 +242,7 @@ public final class CliHttpClient {
         } catch (ProtocolException e) {
             throw SynapClientException.of(ClientFault.NOT_CONNECTED, address + " does not speak HTTP", e);
         } catch (IOException e) {
+            // If the TLS handshake failed, or the port does not speak TLS, the request was never sent.
             boolean isUnsent = e instanceof SSLHandshakeException
                     || String.valueOf(e.getMessage()).contains("SSL message");
             throw SynapClientException.of(

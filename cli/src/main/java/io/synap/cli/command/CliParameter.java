@@ -29,7 +29,7 @@ public record CliParameter<T>(
         boolean isRequired) {
 
     static <T> CliParameter<T> of(String synopsis, CliParameterType<T> type, String field, String description) {
-        return new CliParameter<>(synopsis, type, field, description, Optional.empty(), false);
+        return new CliParameter<>(synopsis, type, field, description, Optional.empty(), /* isRequired= */ false);
     }
 
     public static CliParameter<Boolean> flag(String synopsis, String field, String description) {
@@ -136,7 +136,7 @@ public record CliParameter<T>(
     }
 
     public CliParameter<T> required() {
-        return new CliParameter<>(synopsis, type, field, description, defaultValue, true);
+        return new CliParameter<>(synopsis, type, field, description, defaultValue, /* isRequired= */ true);
     }
 
     /** Whether the value may start with a minus sign. */

@@ -43,6 +43,7 @@ public final class CliSubscriptionPrinter {
             }
             output.styledEvent(valueOf(event), format.text(output.style(), event));
             output.flush();
+            // A gap only reports missed events, so it does not count toward --count.
             return !event.type().equals("gap");
         });
     }

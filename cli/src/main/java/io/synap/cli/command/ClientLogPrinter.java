@@ -28,8 +28,8 @@ public final class ClientLogPrinter extends Handler {
     @Override
     public void publish(LogRecord line) {
         String text = new SimpleFormatter().formatMessage(line);
-        // The command's own error reports these causes. After a permission change (4401), the client reauthenticates or
-        // fails.
+        // Two messages are suppressed, because the command reports its own error if they matter: a failed connect, and
+        // WebSocket close code 4401, after which the client authenticates again or fails.
         if (!text.startsWith("cannot connect") && !text.contains("closed by the server: 4401")) {
             err.println("note: " + text + (line.getThrown() == null ? "" : ": " + line.getThrown()));
         }

@@ -88,13 +88,15 @@ public record DeadLetterCliActions(String redriveCommand, String stateCommand, S
         }
         Value redrivenImmediately = started.get("redriven_at_once");
         if (!started.get("active").flag() && !redrivenImmediately.isNull()) {
-            // The other fields may be about an earlier redrive.
+            // The redrive completed within the request. Only its count is printed, because the other fields of the
+            // response may describe an earlier background redrive.
             Value done = new CliResultBuilder()
                     .value("redriven", redrivenImmediately)
                     .flag("halted", false)
                     .build();
             return CliResultPrinter.count("redriven", "Redrove", "message").print(run, done);
         }
+        // With a filter, the total for the progress bar is unknown, which 0 stands for.
         long total = hasFilter(run)
                 ? 0
                 : run.find(LIMIT).map(limit -> Math.min(limit, deadLetterCount)).orElse(deadLetterCount);

@@ -59,6 +59,8 @@ public final class InputLineReader {
         int octet = in.read();
         while (octet >= 0) {
             line.write(octet);
+            // Detects the encoding again after each of the first few bytes, because it determines the bytes of the line
+            // terminator.
             if (lineNumber == 1 && line.size() <= TextEncoding.START_BYTES && !isEncodingKnown) {
                 encoding = TextEncoding.of(line.toByteArray());
                 lineEnd = "\n".getBytes(encoding.charset());

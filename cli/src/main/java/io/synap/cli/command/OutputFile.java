@@ -123,6 +123,7 @@ public final class OutputFile {
             out.flush();
             return result;
         };
+        // The replacement of an existing file stays private until it gets that file's permissions.
         return replace(
                 file, isFile ? Access.OWNER : access, buffered, (tempFile, target) -> move(tempFile, target, access));
     }

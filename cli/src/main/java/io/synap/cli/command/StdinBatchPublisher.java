@@ -81,6 +81,8 @@ public record StdinBatchPublisher(boolean isJson, long size, InputEncoding encod
             while (line.isPresent()) {
                 lines.add(parseLine(line.get(), input.lineNumber(), content));
                 defaults.accept(lines.getLast());
+                // When no more input is available, a partial batch is sent and awaited, so that a slow producer's lines
+                // are not delayed.
                 boolean isInputIdle = !input.isReady();
                 if (lines.size() == size || isInputIdle) {
                     flightLimiter.add(sender.apply(lines), lines.size());

@@ -13,7 +13,8 @@ import java.util.function.IntSupplier;
  * @param columns returns the current width; 0 if it is unknown
  */
 public record TerminalInfo(boolean in, boolean out, boolean err, IntSupplier columns) {
-    public static final TerminalInfo NONE = new TerminalInfo(false, false, false, () -> 0);
+    public static final TerminalInfo NONE =
+            new TerminalInfo(/* in= */ false, /* out= */ false, /* err= */ false, () -> 0);
 
     /**
      * Reads the variables that the launcher script sets: {@code SYNAP_TTY} lists the streams, and {@code COLUMNS} is

@@ -94,6 +94,7 @@ final class LogAnalysisCliCommands {
     private static int watch(CliInvocation run) {
         CliOutput output = run.output();
         AtomicBoolean hasFailed = new AtomicBoolean();
+        // Stops after one counted event. The handler counts only the final event, not progress updates.
         int code = CliSubscriptionReader.run(
                 run.client().events("logs.subscribe_analyses", run.request().build()), 1, Optional.empty(), event -> {
                     if (event.get("status").isNull()) {
@@ -120,6 +121,8 @@ final class LogAnalysisCliCommands {
         if (result.isNull() || run.output().isJson()) {
             return CliResultPrinter.result().print(run, analysis);
         }
+        // If the first anomaly has a "change" field, it is printed above the tables as the probable cause of an
+        // incident.
         result.get("anomalies").elements().stream()
                 .limit(1)
                 .filter(each -> !each.get("change").isNull())

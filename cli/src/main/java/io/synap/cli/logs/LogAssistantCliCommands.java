@@ -21,10 +21,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The commands that explain logs and chat about them. Stateless. */
+/** The commands that ask a language model to explain logs or to answer questions about them. Stateless. */
 final class LogAssistantCliCommands {
 
-    /** Allows for several fallback providers timing out in turn. */
+    /**
+     * The default deadline of an answer. It is long, because the server may wait for several model providers to time
+     * out in turn.
+     */
     static final Duration DEADLINE = Duration.ofMinutes(5);
 
     /** The maximum length of the chat history. Older messages are dropped. */
@@ -118,25 +121,28 @@ final class LogAssistantCliCommands {
                     prompt.get("system").text() + "\n\n" + prompt.get("message").text());
             return "";
         }
-        Value done = CliHttpClient.streamEvents(
+        Value finalResult = CliHttpClient.streamEvents(
                 run, path, request.flag("stream", true), run.deadlineOr(DEADLINE), (type, data) -> {
                     if (!output.isJson()) {
                         String text = type.equals("reset")
                                 ? "\n[The model's answer was interrupted.]\n\n"
                                 : data.get("text").textIfAny().orElse("");
-                        output.raw(PlainTextFormatter.escaped(text, true).getBytes(StandardCharsets.UTF_8));
+                        output.raw(PlainTextFormatter.escaped(text, /* keepLines= */ true)
+                                .getBytes(StandardCharsets.UTF_8));
                         output.flush();
                     }
                 });
-        output.value(done, "");
-        if (!output.isJson() && done.get("answered_by").text().equals("model")) {
+        output.value(finalResult, "");
+        if (!output.isJson() && finalResult.get("answered_by").text().equals("model")) {
             output.note(PlainTextFormatter.escaped(
-                            "Answered by " + done.get("provider").text() + ", "
-                                    + done.get("model").text(),
-                            false)
-                    + (done.get("cached").flag() ? ", from the cache" : "")
-                    + (done.get("truncated").flag() ? ". The answer was truncated; raise --answer-tokens." : "."));
+                            "Answered by " + finalResult.get("provider").text() + ", "
+                                    + finalResult.get("model").text(),
+                            /* keepLines= */ false)
+                    + (finalResult.get("cached").flag() ? ", from the cache" : "")
+                    + (finalResult.get("truncated").flag()
+                            ? ". The answer was truncated; raise --answer-tokens."
+                            : "."));
         }
-        return done.get("answer").text();
+        return finalResult.get("answer").text();
     }
 }

@@ -60,14 +60,14 @@ final class LogBatchSender {
             } catch (UnavailableException | IndeterminateException e) {
                 long now = System.nanoTime();
                 firstFailureNanos = isFirst ? now : firstFailureNanos;
-                boolean isInDoubt = e instanceof IndeterminateException;
+                boolean isOutcomeUnknown = e instanceof IndeterminateException;
                 if (e.is(ClientFault.INTERRUPTED)
                         || e.is(ClientFault.CLIENT_CLOSED)
                         || now - firstFailureNanos >= retryNanos
-                        || (isInDoubt && resends == RESENDS_MAX)) {
+                        || (isOutcomeUnknown && resends == RESENDS_MAX)) {
                     throw e;
                 }
-                if (isInDoubt) {
+                if (isOutcomeUnknown) {
                     resends++;
                     totals.merge("resent", (long) lines.size(), Long::sum);
                     run.output().note(e.code() + "; lines resent (duplicates are possible): " + lines.size());
@@ -79,7 +79,10 @@ final class LogBatchSender {
         }
     }
 
-    /** Waits while the backlog of the project is full. */
+    /**
+     * Sends one batch. While the server rejects it because the project's ingest backlog is full, retries without a time
+     * limit.
+     */
     private void sendWithBackpressure(List<String> lines) {
         for (boolean isFirst = true; ; isFirst = false) {
             try {

@@ -77,7 +77,7 @@ final class LogExportCliCommand {
             return ExitCodes.OK;
         }
         long bytes = OutputFile.write(file, OutputFile.Access.OWNER, out -> download(run, path, out));
-        // The target can be standard output under another name.
+        // A path such as /dev/stdout gets no confirmation message, which would be mixed into the exported data.
         if (Files.isRegularFile(file) && !OutputFile.isDescriptor(file)) {
             run.output()
                     .done(

@@ -75,6 +75,10 @@ final class LogFormatCliCommands {
         return LogProjectCliCommands.print(run, preview, List.of(Map.entry("entries", entries)));
     }
 
+    /**
+     * Returns the start of the file, decompressed and decoded. If the sample limit cuts a line, that line is dropped,
+     * unless it is the only one.
+     */
     private static String readSample(CliInvocation run) throws IOException {
         try (InputStream file = new BufferedInputStream(
                 CliValueReader.open(run.get(FILE), run.context().in()))) {
@@ -84,7 +88,8 @@ final class LogFormatCliCommands {
             byte[] start = (isGzip ? new GZIPInputStream(file) : file).readNBytes(SAMPLE_BYTES);
             Charset charset = TextEncoding.of(start).charset();
             String text = new String(start, charset);
-            // Ignores an invalid last character, because the sample limit can split a UTF-8 sequence.
+            // Invalid UTF-8 falls back to windows-1252. An invalid last character does not count, because the sample
+            // limit can split a UTF-8 sequence.
             int invalid = text.indexOf('\uFFFD');
             if (charset.equals(UTF_8) && invalid >= 0 && invalid < text.length() - 1) {
                 text = new String(start, Charset.forName("windows-1252"));

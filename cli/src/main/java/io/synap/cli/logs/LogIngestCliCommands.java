@@ -72,6 +72,7 @@ final class LogIngestCliCommands {
     private static int upload(CliInvocation run) throws IOException {
         Path file = run.get(FILE);
         boolean isStdin = file.toString().equals(CliValueReader.STDIO_NAME);
+        // A size of 0 means unknown: the input is then streamed to its end, without a Content-Length.
         long size = !isStdin && Files.isRegularFile(file) ? Files.size(file) : 0;
         String name = run.find(NAME).orElse(isStdin ? "stdin" : String.valueOf(file.getFileName()));
         String path = "/api/v1/projects/" + urlEncode(run.get(LogProjectCliCommands.PROJECT)) + "/files?wait="

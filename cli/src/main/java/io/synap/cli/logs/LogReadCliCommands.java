@@ -99,6 +99,8 @@ final class LogReadCliCommands {
     private static int read(CliInvocation run) {
         CliOutput output = run.output();
         Instant now = Instant.now();
+        // A limit of 0 means all records, which are streamed oldest first. To print only the latest records, they are
+        // fetched newest first and reversed.
         boolean ascending = run.has(FIRST) || run.get(CliPageFetcher.LIMIT) == 0;
         Consumer<Value> print = record -> print(run, output, record, record);
         List<Value> newestFirst = new ArrayList<>();
@@ -158,7 +160,7 @@ final class LogReadCliCommands {
                         switch (level.strip()) {
                             case "error", "fatal" -> style.red(level);
                             case "warn" -> style.yellow(level);
-                            default -> PlainTextFormatter.escaped(level, false);
+                            default -> PlainTextFormatter.escaped(level, /* keepLines= */ false);
                         })
                 .name(
                         run.has(ANY_PROJECT) || run.has(LogProjectCliCommands.PROJECT)
@@ -166,7 +168,7 @@ final class LogReadCliCommands {
                                 : record.get("project"))
                 .name(record.get("source"))
                 // Continuation lines are indented, so that they cannot be mistaken for records.
-                .word(PlainTextFormatter.escaped(body, true).replace("\n", "\n    "));
+                .word(PlainTextFormatter.escaped(body, /* keepLines= */ true).replace("\n", "\n    "));
         output.styledEvent(jsonOutput, line.toString());
     }
 }

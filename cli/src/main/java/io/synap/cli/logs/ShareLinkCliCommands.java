@@ -64,7 +64,8 @@ final class ShareLinkCliCommands {
                 new LinkedHashMap<>(run.call("logs.create_share", request).members());
         String url = new Value.Structure(link).get("url").text();
         if (url.startsWith("/")) {
-            // The server has no public address.
+            // A server without a configured public address returns only a path, so prepend the address that this CLI
+            // connects to.
             url = ServerAddress.firstListening(run.servers()).http(url).toString();
             link.put("url", new Value.Text(url));
         }

@@ -7,7 +7,10 @@ import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CliResultPrinter;
 import io.synap.cli.output.TableColumns;
 
-/** The CLI commands for tickets and for LLM context summaries. Stateless. */
+/**
+ * The CLI commands for issue tickets about log findings, and for analysis summaries that fit the context of a language
+ * model. Stateless.
+ */
 final class TicketCliCommands {
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
     private static final CliParameter<String> SEVERITY = CliParameter.choice(

@@ -48,12 +48,15 @@ public final class CliEventLineBuilder {
     public CliEventLineBuilder detail(String label, Value value) {
         return value.isNull()
                 ? this
-                : word(style.faint(PlainTextFormatter.escaped(label, false) + "=") + PlainTextFormatter.cell(value));
+                : word(style.faint(PlainTextFormatter.escaped(label, /* keepLines= */ false) + "=")
+                        + PlainTextFormatter.cell(value));
     }
 
     /** Adds the content, unless it is null. */
     public CliEventLineBuilder content(Value value) {
-        return value.isNull() ? this : word(PlainTextFormatter.escaped(PlainTextFormatter.of(value), false));
+        return value.isNull()
+                ? this
+                : word(PlainTextFormatter.escaped(PlainTextFormatter.of(value), /* keepLines= */ false));
     }
 
     public CliEventLineBuilder word(String word) {

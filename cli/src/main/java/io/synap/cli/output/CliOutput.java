@@ -167,7 +167,8 @@ public final class CliOutput {
             if (value instanceof Value.Structure(var inner) && !inner.isEmpty()) {
                 flatten(prefix + name + ".", inner, pairs);
             } else {
-                pairs.add(new String[] {PlainTextFormatter.escaped(prefix + name, false), PlainTextFormatter.cell(value)
+                pairs.add(new String[] {
+                    PlainTextFormatter.escaped(prefix + name, /* keepLines= */ false), PlainTextFormatter.cell(value)
                 });
             }
         });
@@ -180,7 +181,7 @@ public final class CliOutput {
     }
 
     private String escapeForTerminal(String text) {
-        return settings.terminal() ? PlainTextFormatter.escaped(text, true) : text;
+        return settings.terminal() ? PlainTextFormatter.escaped(text, /* keepLines= */ true) : text;
     }
 
     private void printLine(String text) {

@@ -36,7 +36,7 @@ public final class PlainTextFormatter {
     public static String cell(Value value) {
         boolean looksLikeBytes = value instanceof Value.Text(var string) && string.startsWith(BASE64_MARK);
         String text = looksLikeBytes ? base64(value.bytes()) : of(value);
-        return text.isEmpty() ? "-" : escaped(text, false);
+        return text.isEmpty() ? "-" : escaped(text, /* keepLines= */ false);
     }
 
     /** Escapes control characters, which a terminal could interpret. */

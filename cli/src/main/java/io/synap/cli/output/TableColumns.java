@@ -21,7 +21,7 @@ public final class TableColumns {
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSX").withZone(ZoneOffset.UTC);
 
     private final List<Column> columns = new ArrayList<>();
-    private final List<String> flags = new ArrayList<>();
+    private final List<String> booleanColumns = new ArrayList<>();
 
     /** Creates a column for each member, with the member's name as its header. */
     public TableColumns(String... members) {
@@ -57,7 +57,7 @@ public final class TableColumns {
 
     /** Adds a boolean column that is hidden unless it is true in at least one row. */
     public TableColumns flag(String member) {
-        flags.add(member);
+        booleanColumns.add(member);
         return column(member);
     }
 
@@ -67,7 +67,7 @@ public final class TableColumns {
         List<String> headers = columns.stream()
                 .map(Column::header)
                 .filter(header -> output.isJson()
-                        || !flags.contains(header)
+                        || !booleanColumns.contains(header)
                         || displayRows.stream()
                                 .map(row -> row.get(header))
                                 .anyMatch(cell -> !cell.isNull() && cell.flag()))

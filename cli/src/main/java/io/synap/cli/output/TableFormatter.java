@@ -54,7 +54,7 @@ final class TableFormatter {
         List<String> lines = new ArrayList<>();
         for (String[] pair : pairs) {
             int valueWidth = width == 0 ? Integer.MAX_VALUE : Math.max(COLUMN_MIN, width - nameWidth - GAP.length());
-            lines.add(style.cyan(padded(pair[0], nameWidth, false)) + GAP + truncate(pair[1], valueWidth));
+            lines.add(style.cyan(padded(pair[0], nameWidth, /* right= */ false)) + GAP + truncate(pair[1], valueWidth));
         }
         return lines;
     }
@@ -108,6 +108,7 @@ final class TableFormatter {
             return text;
         }
         StringBuilder truncated = new StringBuilder();
+        // One column is reserved for the ellipsis.
         int used = 1;
         for (int point : text.codePoints().toArray()) {
             used += Math.max(0, WCWidth.wcwidth(point));

@@ -42,7 +42,9 @@ public final class QueueCliCommands {
             CliParameter.flag("--raw", "", "Print only the payload, unchanged.");
     private static final CliParameter<Boolean> NAMES_ONLY = CliParameter.flag("--names", "", "Print names only.");
 
+    /** The maximum number of pipelined {@code queue.stats} requests while listing queues. */
     private static final int STATS_CALLS_MAX = 64;
+
     private static final TableColumns QUEUES = new TableColumns("queue", "depth", "ready", "delayed")
             .column("in flight", "in_flight")
             .column("dead letters", "dead_letters")

@@ -85,7 +85,7 @@ final class QueueReceiveCliCommands {
         return new CliCommand("tail", "Print and acknowledge messages as they arrive, as consume --follow does.")
                 .with(QueueCliCommands.QUEUE)
                 .with(CONSUMER, LEASE, RAW, COUNT, FOLLOW)
-                .runs(run -> new QueueReceiveCliCommands(run, true).consumeAll());
+                .runs(run -> new QueueReceiveCliCommands(run, /* isFollowing= */ true).consumeAll());
     }
 
     private static int printReceived(CliInvocation run, List<Value> messages) {

@@ -11,7 +11,11 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** One primary of the source: its link, its applier and their lag. Confined to the thread of the {@link RedisFollower}. */
+/**
+ * One Redis primary that {@code import redis --follow} replicates from. It holds the link that receives the replication
+ * stream and the applier that writes it to Synap, and measures the replication lag by polling INFO. Confined to the
+ * thread of the {@link RedisFollower}.
+ */
 final class FollowedPrimary implements AutoCloseable {
 
     private static final int SAMPLES_MAX = 100_000;
@@ -30,7 +34,7 @@ final class FollowedPrimary implements AutoCloseable {
     private final Deque<Sample> samples = new ArrayDeque<>();
 
     /** The connection that polls the primary; null while the primary is unreachable. */
-    private @Nullable Node control;
+    private @Nullable Node pollConnection;
 
     private long offset;
     private boolean isCurrent;
@@ -42,11 +46,11 @@ final class FollowedPrimary implements AutoCloseable {
             SuspendedExpiry expiry,
             CliOutput output) {
         this.initialNode = node;
-        this.control = node;
+        this.pollConnection = node;
         this.settings = settings;
         synap = settings.synap().get();
         link = new PrimaryLink(node.address, settings, output);
-        applier = new ReplicationApplier(link, RedisImportTarget.of(synap, true), expiry, ownKeys);
+        applier = new ReplicationApplier(link, RedisImportTarget.of(synap, /* replaces= */ true), expiry, ownKeys);
     }
 
     /** Reads the primary's replication offset, and runs an additional check on the same connection. */
@@ -54,10 +58,10 @@ final class FollowedPrimary implements AutoCloseable {
         isCurrent = false;
         long now = System.nanoTime();
         try {
-            Node node = control != null
-                    ? control
+            Node node = pollConnection != null
+                    ? pollConnection
                     : new Node(initialNode.address, settings.source().apply(initialNode.address));
-            control = node;
+            pollConnection = node;
             Map<String, String> info = node.info("replication");
             if (!"master".equals(info.get("role"))) {
                 throw new FollowException("Redis at " + node.address + " has become a replica");
@@ -70,7 +74,7 @@ final class FollowedPrimary implements AutoCloseable {
         } catch (SynapClientException e) {
             // The status line reports the failed poll. The replication link stops the import if it cannot reconnect
             // either.
-            closeControl();
+            closePollConnection();
         }
         if (samples.size() < SAMPLES_MAX && (samples.isEmpty() || samples.getLast().offset < offset)) {
             samples.addLast(new Sample(offset, now));
@@ -99,16 +103,16 @@ final class FollowedPrimary implements AutoCloseable {
         return samples.isEmpty() ? 0 : System.nanoTime() - samples.getFirst().nanos;
     }
 
-    private void closeControl() {
-        if (control != null) {
-            control.connection.close();
+    private void closePollConnection() {
+        if (pollConnection != null) {
+            pollConnection.connection.close();
         }
-        control = null;
+        pollConnection = null;
     }
 
     @Override
     public void close() {
-        closeControl();
+        closePollConnection();
         link.close();
         synap.close();
     }

@@ -10,7 +10,11 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 
-/** An open-addressing hash set of 128-bit key fingerprints in a memory-mapped file. Confined to its owner. */
+/**
+ * Remembers which keys an export has written, without using heap memory. It is an open-addressing hash set in a
+ * memory-mapped temporary file. Each slot holds a fingerprint: 128 bits of the SHA-256 of the database number and key
+ * name. Confined to its owner.
+ */
 final class KeyFingerprints implements AutoCloseable {
 
     private static final long SLOTS_MIN = 1 << 10;
@@ -42,18 +46,24 @@ final class KeyFingerprints implements AutoCloseable {
 
     /** Adds a key. Returns false if it was already present. */
     boolean add(long database, byte[] name) {
+        // Keeps the load factor at about 75% or less.
         if (count * SLOT_BYTES > table.byteSize() / 4 * 3) {
             grow();
         }
         hash.update((byte) database);
         ByteBuffer digest = ByteBuffer.wrap(hash.digest(name));
+        // Setting the lowest bit keeps the first half from being 0, which marks a free slot.
         boolean isAdded = put(digest.getLong() | 1, digest.getLong());
         count += isAdded ? 1 : 0;
         return isAdded;
     }
 
-    /** Linear probing; a first half of 0 marks a free slot. */
+    /**
+     * Inserts the two halves of a fingerprint with linear probing. Returns false if it was already present. A slot is
+     * free if its first half is 0.
+     */
     private boolean put(long first, long second) {
+        // Both sizes are powers of two, so this mask wraps an offset around and aligns it to a slot.
         long mask = table.byteSize() - SLOT_BYTES;
         for (long slotOffset = second & mask; ; slotOffset = (slotOffset + SLOT_BYTES) & mask) {
             long present = table.get(ValueLayout.JAVA_LONG, slotOffset);
@@ -70,6 +80,7 @@ final class KeyFingerprints implements AutoCloseable {
 
     private void grow() {
         MemorySegment old = table;
+        // Closing the previous arena unmaps the old table after its entries are copied.
         try (Arena _ = arena) {
             arena = Arena.ofConfined();
             table = map(2 * old.byteSize());

@@ -25,22 +25,27 @@ final class LargeKeyImporter {
     private final RedisImportTarget target;
     private final ImportedKey key;
     private final Node node;
-    private final byte[] temporary;
+    private final byte[] temporaryKey;
 
     /** Whether the key already exists and must not be replaced, so the chunks are only compared with it. */
     private final boolean keepsExistingKey;
 
     private final ValueDigest digest = new ValueDigest();
     private final List<List<Object>> commands = new ArrayList<>();
-    private boolean hasEvents;
+    private boolean hasStreamEntries;
     private boolean hasStarted;
+
+    /**
+     * Whether a consumer group's pending entry could not be recreated, because XCLAIM ignores IDs whose stream entry
+     * was deleted.
+     */
     private boolean hasLostPending;
 
     LargeKeyImporter(RedisImportTarget target, ImportedKey key) {
         this.target = target;
         this.key = key;
         node = target.nodes().nodeFor(key.name());
-        temporary = temporaryName(key.name());
+        temporaryKey = temporaryName(key.name());
         keepsExistingKey = !target.replaces() && target.has(key);
     }
 
@@ -69,7 +74,7 @@ final class LargeKeyImporter {
         }
         try {
             if (!hasStarted) {
-                var _ = target.select(key).connection.call("UNLINK", temporary);
+                var _ = target.select(key).connection.call("UNLINK", temporaryKey);
                 hasStarted = true;
             }
         } catch (SynapClientException e) {
@@ -114,20 +119,28 @@ final class LargeKeyImporter {
                 appendArguments("ZADD", Double.toString(scored.score()).replace("Infinity", "inf"), scored.name());
             case RdbValueElement.Field field -> appendArguments("HSET", field.name(), field.value());
             case RdbValueElement.Event event -> {
-                addCommand("XADD", temporary, event.id()).addAll(event.fields());
-                hasEvents = true;
+                addCommand("XADD", temporaryKey, event.id()).addAll(event.fields());
+                hasStreamEntries = true;
             }
             case RdbValueElement.Counters part
-            when hasEvents ->
+            when hasStreamEntries ->
                 addCommand(
-                        "XSETID", temporary, part.last(), "ENTRIESADDED", part.added(), "MAXDELETEDID", part.removed());
-            case RdbValueElement.Counters _ -> addCommand("RESTORE", temporary, 0, DumpPayloadWriter.of(List.of(item)));
+                        "XSETID",
+                        temporaryKey,
+                        part.last(),
+                        "ENTRIESADDED",
+                        part.added(),
+                        "MAXDELETEDID",
+                        part.removed());
+            // XSETID needs an existing stream, so a stream without entries is created with RESTORE.
+            case RdbValueElement.Counters _ ->
+                addCommand("RESTORE", temporaryKey, 0, DumpPayloadWriter.of(List.of(item)));
             case RdbValueElement.Group part ->
-                addCommand("XGROUP", "CREATE", temporary, part.name(), part.last(), "ENTRIESREAD", part.read());
+                addCommand("XGROUP", "CREATE", temporaryKey, part.name(), part.last(), "ENTRIESREAD", part.read());
             case RdbValueElement.Reader part ->
-                addCommand("XGROUP", "CREATECONSUMER", temporary, part.group(), part.name());
+                addCommand("XGROUP", "CREATECONSUMER", temporaryKey, part.group(), part.name());
             case RdbValueElement.Pending part ->
-                addCommand("XCLAIM", temporary, part.group(), part.reader(), 0, part.id(), "FORCE", "JUSTID")
+                addCommand("XCLAIM", temporaryKey, part.group(), part.reader(), 0, part.id(), "FORCE", "JUSTID")
                         .addAll(List.of("TIME", part.deliveredAt(), "RETRYCOUNT", part.deliveries()));
             case RdbValueElement.Text _, RdbValueElement.Unsupported _ ->
                 throw new IllegalStateException("not a piece of a collection");
@@ -136,13 +149,14 @@ final class LargeKeyImporter {
 
     private void addFieldExpiry(RdbValueElement item) {
         if (item instanceof RdbValueElement.Field field && field.deadline() != 0) {
-            addCommand("HPEXPIREAT", temporary, field.deadline(), "FIELDS", 1, field.name());
+            addCommand("HPEXPIREAT", temporaryKey, field.deadline(), "FIELDS", 1, field.name());
         }
     }
 
+    /** Appends the arguments to the last buffered command, or starts another command if that one is full. */
     private void appendArguments(String name, Object... words) {
         if (commands.isEmpty() || commands.getLast().size() > COMMAND_WORDS) {
-            addCommand(name, temporary);
+            addCommand(name, temporaryKey);
         }
         commands.getLast().addAll(List.of(words));
     }
@@ -160,11 +174,12 @@ final class LargeKeyImporter {
         }
         try {
             if (key.deadline() != 0) {
-                var _ = node.connection.call("PEXPIREAT", temporary, key.deadline());
+                var _ = node.connection.call("PEXPIREAT", temporaryKey, key.deadline());
             }
-            Value renamed = node.connection.call(target.replaces() ? "RENAME" : "RENAMENX", temporary, key.name());
+            Value renamed = node.connection.call(target.replaces() ? "RENAME" : "RENAMENX", temporaryKey, key.name());
             return renamed.equals(new Value.Whole(0)) ? RedisImportTarget.EXISTS : "";
         } catch (SynapClientException e) {
+            // PEXPIREAT with a time in the past deletes the temporary key, so the rename fails. That counts as success.
             boolean hasExpired = key.deadline() != 0 && e.detail().equals("no such key");
             return hasExpired ? "" : RedisImportTarget.refusalReason(e);
         }
@@ -173,7 +188,7 @@ final class LargeKeyImporter {
     /** Deletes the temporary key, if it still exists. */
     void discard() {
         if (hasStarted) {
-            var _ = node.connection.call("UNLINK", temporary);
+            var _ = node.connection.call("UNLINK", temporaryKey);
         }
     }
 

@@ -19,7 +19,10 @@ import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** A running Redis, read with SCAN and DUMP. A position is a node, a database and a cursor. Confined to one run. */
+/**
+ * Reads the keys of a running Redis with SCAN and DUMP. The position from which an interrupted import resumes consists
+ * of the node index, the database number and the SCAN cursor, separated by spaces. Confined to one run.
+ */
 final class LiveRedisImportSource implements RedisImportSource {
 
     private static final int PAGE_KEYS = 500;
@@ -28,12 +31,13 @@ final class LiveRedisImportSource implements RedisImportSource {
      * The approximate total size of the keys in one DUMP pipeline. It is bounded because Redis buffers the replies in
      * memory.
      */
-    private static final long GROUP_BYTES = 4 << 20;
+    private static final long PIPELINE_BYTES = 4 << 20;
 
     private static final int DATABASES_DEFAULT = 16;
     private static final Pattern RUN_ID = Pattern.compile("run_id:(\\w+)");
     private static final Pattern DATABASE = Pattern.compile("(?m)^db(\\d+):");
 
+    /** A logical database to scan. {@code index} identifies its node, and {@code number} is the argument of SELECT. */
     private record Database(int index, Node node, long number) {}
 
     private final RedisNodeConnections nodes;
@@ -118,6 +122,8 @@ final class LiveRedisImportSource implements RedisImportSource {
             readLibraries(importer);
         }
         for (Database each : databases) {
+            // Skips the databases before the resume position. The database at that position continues at the saved
+            // cursor.
             int order = Integer.compare(each.index, Integer.parseInt(start[0]));
             order = order != 0 ? order : Long.compare(each.number, Long.parseLong(start[1]));
             if (order >= 0) {
@@ -173,26 +179,27 @@ final class LiveRedisImportSource implements RedisImportSource {
             redis.send(List.of(supportsExpireTime ? "PEXPIRETIME" : "PTTL", name));
             redis.send(List.of("MEMORY", "USAGE", name));
         }
-        List<List<ImportedKey>> groups = new ArrayList<>();
-        long bytes = GROUP_BYTES;
+        List<List<ImportedKey>> pipelines = new ArrayList<>();
+        long bytes = PIPELINE_BYTES;
         for (byte[] name : names) {
             ImportedKey key = receiveExpiry(database, name, importer);
+            // If MEMORY USAGE gives no size, the assumed size allows 16 such keys per pipeline.
             long size = RedisNodeConnections.unlessRefused(redis::receive)
                     .filter(value -> !value.isNull())
                     .map(Value::integer)
-                    .orElse(GROUP_BYTES / 16);
-            if (bytes + size > GROUP_BYTES || groups.isEmpty()) {
-                groups.add(new ArrayList<>());
+                    .orElse(PIPELINE_BYTES / 16);
+            if (bytes + size > PIPELINE_BYTES || pipelines.isEmpty()) {
+                pipelines.add(new ArrayList<>());
                 bytes = 0;
             }
             if (key != null) {
-                groups.getLast().add(key);
+                pipelines.getLast().add(key);
                 bytes += size;
             }
         }
-        for (List<ImportedKey> group : groups) {
-            group.forEach(key -> redis.send(List.of("DUMP", key.name())));
-            group.forEach(key -> importer.importKey(key, items -> receiveValue(redis, items)));
+        for (List<ImportedKey> pipeline : pipelines) {
+            pipeline.forEach(key -> redis.send(List.of("DUMP", key.name())));
+            pipeline.forEach(key -> importer.importKey(key, items -> receiveValue(redis, items)));
         }
     }
 
@@ -204,7 +211,8 @@ final class LiveRedisImportSource implements RedisImportSource {
         try {
             long time = database.node.connection.receive().integer();
             long deadline = supportsExpireTime || time < 0 ? time : System.currentTimeMillis() + time;
-            // -1 means no TTL, and -2 means that the key no longer exists.
+            // Redis returns -1 for no TTL, which becomes 0. It returns -2 for a deleted key, which becomes 1: a time in
+            // the past, so that the key counts as expired.
             return new ImportedKey(database.number, name, deadline == -1 ? 0 : Math.max(1, deadline));
         } catch (SynapClientException e) {
             RdbValueElement refusal = refusal(e);
@@ -233,6 +241,10 @@ final class LiveRedisImportSource implements RedisImportSource {
                 "Redis refuses it: " + failure.detail().replaceFirst(", with args.*", ""));
     }
 
+    /**
+     * Returns the raw bytes of a reply. The connection decodes replies as ISO 8859-1, which maps each byte to one
+     * character.
+     */
     static byte[] bytes(Value reply) {
         return reply.text().getBytes(StandardCharsets.ISO_8859_1);
     }

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Reads a key that is too large for DUMP with the commands of its type, in pages. Confined to one run. */
+/**
+ * Reads a Synap key that is too large for DUMP in pages (LRANGE, ZRANGE, SSCAN, HSCAN, XRANGE), and emits its elements
+ * for an RDB export. Confined to one run.
+ */
 final class PagedKeyReader {
 
     private static final long PAGE_BYTES = 2 << 20;
@@ -56,7 +59,10 @@ final class PagedKeyReader {
         items.accept(item);
     }
 
-    /** The number of items for the next page, from the size of the last one. */
+    /**
+     * Returns the item count of the next page. It scales the previous count so that a page has about
+     * {@link #PAGE_BYTES}, but at most doubles it.
+     */
     private int nextPageSize() {
         pageSize =
                 Math.clamp(pageSize * PAGE_BYTES / Math.max(1, pageBytes), 1, Math.min(2 * pageSize, PAGE_ITEMS_MAX));
@@ -120,10 +126,11 @@ final class PagedKeyReader {
      */
     private void readStream() {
         List<Value> groups = synap.call("XINFO", "GROUPS", name).elements();
-        Map<String, Value> info = pairs(synap.call("XINFO", "STREAM", name));
-        Value last = field(info, "last-generated-id");
-        for (String from = "-"; !from.equals("(" + last.text()); ) {
-            List<Value> page = synap.call("XRANGE", name, from, last.text(), "COUNT", nextPageSize())
+        Map<String, Value> info = toMap(synap.call("XINFO", "STREAM", name));
+        Value lastId = field(info, "last-generated-id");
+        // In a stream range, "-" is the lowest ID and "(" makes the start exclusive. The loop ends after the last ID.
+        for (String from = "-"; !from.equals("(" + lastId.text()); ) {
+            List<Value> page = synap.call("XRANGE", name, from, lastId.text(), "COUNT", nextPageSize())
                     .elements();
             for (Value event : page) {
                 List<Value> fields = event.elements().get(1).elements();
@@ -131,50 +138,52 @@ final class PagedKeyReader {
                         id(event.elements().get(0)),
                         fields.stream().map(PagedKeyReader::bytes).toList()));
             }
-            from = "(" + (page.isEmpty() ? last : page.getLast().elements().get(0)).text();
+            from = "(" + (page.isEmpty() ? lastId : page.getLast().elements().get(0)).text();
         }
         emit(new RdbValueElement.Counters(
-                id(last), field(info, "entries-added").integer(), id(field(info, "max-deleted-entry-id"))));
-        groups.forEach(group -> readConsumerGroup(pairs(group), last.text()));
+                id(lastId), field(info, "entries-added").integer(), id(field(info, "max-deleted-entry-id"))));
+        groups.forEach(group -> readConsumerGroup(toMap(group), lastId.text()));
     }
 
-    private void readConsumerGroup(Map<String, Value> info, String last) {
+    private void readConsumerGroup(Map<String, Value> info, String lastId) {
         byte[] group = bytes(field(info, "name"));
         long pendingMax = Runtime.getRuntime().maxMemory() / PENDING_BYTES;
         if (field(info, "pending").integer() > pendingMax) {
             items.accept(new RdbValueElement.Unsupported("a group has more than " + pendingMax + " pending entries"));
         }
-        Value read = field(info, "entries-read");
+        Value entriesRead = field(info, "entries-read");
         Value delivered = field(info, "last-delivered-id");
-        emit(new RdbValueElement.Group(group, id(delivered), read.isNull() ? -1 : read.integer()));
+        emit(new RdbValueElement.Group(group, id(delivered), entriesRead.isNull() ? -1 : entriesRead.integer()));
         Map<String, List<RdbValueElement>> byConsumer = new LinkedHashMap<>();
         for (Value each : synap.call("XINFO", "CONSUMERS", name, group).elements()) {
-            Map<String, Value> consumer = pairs(each);
-            Value reader = field(consumer, "name");
+            Map<String, Value> consumer = toMap(each);
+            Value consumerName = field(consumer, "name");
             RdbValueElement first =
-                    new RdbValueElement.Reader(group, bytes(reader), idleToTimestamp(field(consumer, "idle")));
-            byConsumer.put(reader.text(), new ArrayList<>(List.of(first)));
+                    new RdbValueElement.Reader(group, bytes(consumerName), idleToTimestamp(field(consumer, "idle")));
+            byConsumer.put(consumerName.text(), new ArrayList<>(List.of(first)));
         }
-        for (String from = "-"; !from.equals("(" + last); ) {
-            List<Value> page = synap.call("XPENDING", name, group, from, last, PAGE_ITEMS_MAX)
+        for (String from = "-"; !from.equals("(" + lastId); ) {
+            List<Value> page = synap.call("XPENDING", name, group, from, lastId, PAGE_ITEMS_MAX)
                     .elements();
             for (Value each : page) {
                 List<Value> entry = each.elements();
                 Value holder = entry.get(1).isNull() ? new Value.Text("") : entry.get(1);
-                byte[] reader = bytes(holder);
+                byte[] consumerName = bytes(holder);
                 byConsumer
                         .computeIfAbsent(
                                 holder.text(),
-                                _ -> new ArrayList<>(List.of(new RdbValueElement.Reader(group, reader, 0))))
+                                _ -> new ArrayList<>(List.of(new RdbValueElement.Reader(group, consumerName, 0))))
                         .add(new RdbValueElement.Pending(
                                 group,
-                                reader,
+                                consumerName,
                                 id(entry.get(0)),
                                 idleToTimestamp(entry.get(2)),
                                 entry.get(3).integer()));
             }
             from = "("
-                    + (page.isEmpty() ? last : page.getLast().elements().get(0).text());
+                    + (page.isEmpty()
+                            ? lastId
+                            : page.getLast().elements().get(0).text());
         }
         byConsumer.values().forEach(all -> all.forEach(items));
     }
@@ -183,7 +192,7 @@ final class PagedKeyReader {
         return System.currentTimeMillis() - millis.integer();
     }
 
-    private static Map<String, Value> pairs(Value flat) {
+    private static Map<String, Value> toMap(Value flat) {
         Map<String, Value> pairs = new HashMap<>();
         for (int i = 0; i < flat.elements().size(); i += 2) {
             pairs.put(flat.elements().get(i).text(), flat.elements().get(i + 1));

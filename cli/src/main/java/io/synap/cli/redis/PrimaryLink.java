@@ -18,11 +18,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replication connection to one primary. It copies the snapshot and the command stream into spools, and continues with a
- * partial resync after a disconnect. One thread calls {@link #run}; the other methods are thread-safe.
+ * Connects to one Redis primary as a replica (PSYNC). It copies the RDB snapshot and the command stream into spools,
+ * which are buffers on disk, and continues with a partial resync after a disconnect. One thread calls {@link #run}; the
+ * other methods are thread-safe.
  *
- * <p>It announces no port and always acknowledges offset 0. So Sentinel and FAILOVER never promote it, and WAIT never counts it
- * for a write: the source's clients cannot fail over to this copy.
+ * <p>The link announces no listening port and always acknowledges offset 0. Therefore Sentinel and FAILOVER never
+ * promote it, and WAIT never counts it for a write. This is intended, because the source's clients cannot fail over to
+ * this copy.
  */
 final class PrimaryLink implements AutoCloseable {
 
@@ -74,6 +76,7 @@ final class PrimaryLink implements AutoCloseable {
         CliRespConnection primary;
         try {
             primary = connect();
+            // Requests a full resync. The reply is "+FULLRESYNC replicationId offset".
             String[] reply = resync(primary, "?", -1);
             replicationId = reply[1];
             receivedOffset = Long.parseLong(reply[2]);
@@ -111,22 +114,25 @@ final class PrimaryLink implements AutoCloseable {
         return primary.receiveLine().split(" ", -1);
     }
 
-    /** A snapshot from disk starts with its length. A diskless one starts and ends with the same random mark. */
+    /**
+     * Copies the RDB snapshot into its spool. A snapshot from disk starts with its length. A diskless snapshot starts
+     * and ends with the same random delimiter.
+     */
     private void receiveSnapshot(CliRespConnection primary) throws IOException {
         String head = primary.receiveLine();
         boolean isDiskless = head.startsWith(DISKLESS);
-        String mark = isDiskless ? head.substring(DISKLESS.length()) : "";
+        String delimiter = isDiskless ? head.substring(DISKLESS.length()) : "";
         long remaining = isDiskless ? Long.MAX_VALUE : Long.parseLong(head.substring(1));
         String tail = "";
-        while (remaining > 0 && !(isDiskless && tail.equals(mark))) {
+        while (remaining > 0 && !(isDiskless && tail.equals(delimiter))) {
             int read = primary.receiveBytes(buffer, (int) Math.min(buffer.length, remaining), settings.deadline());
             if (read == 0) {
                 throw SynapClientException.of(ClientFault.DEADLINE_PASSED);
             }
             remaining -= read;
-            int last = Math.min(read, mark.length());
+            int last = Math.min(read, delimiter.length());
             tail += new String(buffer, read - last, last, StandardCharsets.ISO_8859_1);
-            tail = tail.substring(Math.max(0, tail.length() - mark.length()));
+            tail = tail.substring(Math.max(0, tail.length() - delimiter.length()));
             for (ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, read); bytes.hasRemaining(); ) {
                 snapshot.offer(bytes, TICK);
             }
@@ -162,7 +168,10 @@ final class PrimaryLink implements AutoCloseable {
         }
     }
 
-    /** The stream continues with the byte after the last one in the spool, so no command is applied twice. */
+    /**
+     * Reconnects with a partial resync. The stream continues with the byte after the last one in the spool, so no
+     * command is applied twice.
+     */
     private CliRespConnection reconnect(SynapClientException lost) throws IOException, InterruptedException {
         SynapClientException last = lost;
         long start = System.nanoTime();

@@ -7,10 +7,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** A command in the replication stream. Its arguments are mutable. Confined to one thread. */
+/**
+ * A command in the Redis replication stream. Its arguments are mutable. Confined to one thread.
+ *
+ * @param words the command name and its arguments
+ * @param bytes the RESP-encoded size, by which the command advances the replication offset
+ */
 record PropagatedCommand(List<byte[]> words, long bytes) {
 
+    /** The largest supported value, plus 1 MiB for the other arguments. */
     private static final long BYTES_MAX = RedisImportSource.STRING_BYTES_MAX + (1L << 20);
+
     private static final int DIGITS_MAX = 10;
 
     /** Reads an array of bulk strings, the only form that a primary sends. */
@@ -49,6 +56,7 @@ record PropagatedCommand(List<byte[]> words, long bytes) {
         return length;
     }
 
+    /** Returns the size of a RESP length header: the type byte, the digits and CRLF. */
     private static int headBytes(long number) {
         return Long.toString(number).length() + 3;
     }
@@ -94,6 +102,7 @@ record PropagatedCommand(List<byte[]> words, long bytes) {
      * combination that only replicas accept.
      */
     void removeTrimLimit() {
+        // The form is: command key [NOMKSTREAM] MAXLEN|MINID = threshold [NOMKSTREAM] LIMIT count.
         int at = word(2).equals("NOMKSTREAM") ? 3 : 2;
         if (word(at).matches("MAXLEN|MINID") && word(at + 1).equals("=")) {
             at += word(at + 3).equals("NOMKSTREAM") ? 4 : 3;

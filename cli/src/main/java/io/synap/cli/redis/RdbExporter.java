@@ -12,14 +12,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Writes the keys and libraries of all shard groups to an RDB file. Confined to one run. */
+/**
+ * Writes the keys and function libraries of all shard groups to an RDB file. Confined to one run.
+ *
+ * <p>Small keys are read with pipelined MULTI/DUMP/EXEC, and large collections with DUMP outside a transaction. Large
+ * rooms (Synap's streams) and keys whose DUMP is refused are read in pages, with range and scan commands.
+ */
 final class RdbExporter {
 
     /**
      * The approximate total size of the keys in one pipeline. Larger rooms are paged, because DUMP would block their
      * shard for too long.
      */
-    private static final long GROUP_BYTES = 4 << 20;
+    private static final long PIPELINE_BYTES = 4 << 20;
 
     /** Rooms with more events are paged, because MEMORY USAGE does not count events on disk. */
     private static final int DUMP_EVENTS_MAX = 500;
@@ -37,7 +42,7 @@ final class RdbExporter {
         /**
          * Whether to dump the key outside a transaction, where DUMP reads a snapshot of the collection incrementally.
          */
-        boolean isDumpedInSteps() {
+        boolean isTooLargeForTransaction() {
             return bytes > TRANSACTION_BYTES_MAX && !type.equals("string") && !type.equals("stream");
         }
     }
@@ -51,7 +56,10 @@ final class RdbExporter {
         }
     }
 
-    /** The number of exported keys is in {@code imported}. */
+    /**
+     * The counters of the export. The class is shared with the import, so its field {@code imported} counts the
+     * exported keys here.
+     */
     final RedisImportCheckpoint results = new RedisImportCheckpoint();
 
     private final RdbFileWriter file;
@@ -93,27 +101,29 @@ final class RdbExporter {
             if (node.isInternalRoom(name)) {
                 internalRooms++;
             } else {
-                // SCAN can repeat a key, and Redis refuses a file that does.
+                // SCAN can return a key twice, and Redis refuses to load an RDB file with duplicate keys.
                 (seen.add(database, name) ? names : repeated).add(name);
             }
         }
-        List<ImportedKey> group = new ArrayList<>();
+        List<ImportedKey> pipeline = new ArrayList<>();
         long bytes = 0;
-        for (Key each : describe(node.connection, database, names)) {
-            if (bytes + each.bytes > GROUP_BYTES) {
-                dump(node.connection, group);
+        for (Key each : readTypesAndSizes(node.connection, database, names)) {
+            if (bytes + each.bytes > PIPELINE_BYTES) {
+                dumpInTransactions(node.connection, pipeline);
                 bytes = 0;
             }
-            if (each.type.equals("stream") && (each.bytes > GROUP_BYTES || exceedsDumpEventLimit(node, each.key))) {
+            if (each.type.equals("stream") && (each.bytes > PIPELINE_BYTES || exceedsDumpEventLimit(node, each.key))) {
                 exportInPages(node.connection, each.key);
-            } else if (each.isDumpedInSteps()) {
-                dumpInSteps(node.connection, each.key);
+            } else if (each.isTooLargeForTransaction()) {
+                dumpWithoutTransaction(node.connection, each.key);
             } else {
-                group.add(each.key);
+                pipeline.add(each.key);
                 bytes += each.bytes;
             }
         }
-        dump(node.connection, group);
+        dumpInTransactions(node.connection, pipeline);
+        // A name also repeats if a room and a key share it. An RDB file can hold only one of them, so the room is
+        // reported as skipped.
         for (byte[] name : repeated) {
             if (!node.isRoom(name) && node.tryCall("XINFO", "GROUPS", name).isPresent()) {
                 results.skip("it is a room with the name of a key", new ImportedKey(database, name, 0));
@@ -126,7 +136,7 @@ final class RdbExporter {
         return node.tryCall("XLEN", room.name()).map(Value::integer).orElse(0L) > DUMP_EVENTS_MAX;
     }
 
-    private List<Key> describe(CliRespConnection synap, long database, List<byte[]> names) {
+    private List<Key> readTypesAndSizes(CliRespConnection synap, long database, List<byte[]> names) {
         for (byte[] name : names) {
             synap.send(List.of("TYPE", name));
             synap.send(List.of("MEMORY", "USAGE", name));
@@ -134,10 +144,11 @@ final class RdbExporter {
         List<Key> keys = new ArrayList<>();
         for (byte[] name : names) {
             Optional<Value> type = RedisNodeConnections.unlessRefused(synap::receive);
+            // A key of unknown size is treated as large.
             long bytes = RedisNodeConnections.unlessRefused(synap::receive)
                     .filter(size -> !size.isNull())
                     .map(Value::integer)
-                    .orElse(GROUP_BYTES + 1);
+                    .orElse(PIPELINE_BYTES + 1);
             ImportedKey key = new ImportedKey(database, name, 0);
             if (type.isEmpty()) {
                 results.skip("the user may not read it", key);
@@ -149,7 +160,7 @@ final class RdbExporter {
     }
 
     /** Exports each key in a transaction, so that its value and TTL are read atomically. Clears the list. */
-    private void dump(CliRespConnection synap, List<ImportedKey> keys) {
+    private void dumpInTransactions(CliRespConnection synap, List<ImportedKey> keys) {
         for (ImportedKey key : keys) {
             synap.send(List.of("MULTI"));
             synap.send(List.of("PEXPIRETIME", key.name()));
@@ -186,7 +197,7 @@ final class RdbExporter {
     /**
      * Dumps a key without a transaction. Falls back to a transaction if the expiry times before and after DUMP differ.
      */
-    private void dumpInSteps(CliRespConnection synap, ImportedKey key) {
+    private void dumpWithoutTransaction(CliRespConnection synap, ImportedKey key) {
         RdbFileWriter.Mark start = file.mark();
         long exported = results.imported;
         Optional<Long> deadline = readExpiry(synap, key);
@@ -196,7 +207,7 @@ final class RdbExporter {
         } else if (!deadline.equals(readExpiry(synap, key))) {
             file.rollBack(start);
             results.imported = exported;
-            dump(synap, new ArrayList<>(List.of(key)));
+            dumpInTransactions(synap, new ArrayList<>(List.of(key)));
         }
     }
 
@@ -230,7 +241,10 @@ final class RdbExporter {
         }
     }
 
-    /** Returns the expiry time to export, without the {@link SuspendedExpiry} shift; 0 for none. */
+    /**
+     * Returns the expiry time to export; 0 for none. A running {@code import redis --follow} stores expiry times
+     * shifted into the far future ({@link SuspendedExpiry}); this removes the shift.
+     */
     private long withOriginalExpiry(long stored) {
         long deadline = SuspendedExpiry.original(stored);
         hasSuspendedExpiry |= deadline != stored;
@@ -259,6 +273,7 @@ final class RdbExporter {
                         new ImportedKey(scannedKey.database(), scannedKey.name(), withOriginalExpiry(deadline));
                 boolean isRead = tryWrite(synap, key, type);
                 if ((isUnchanged(synap) || type.equals("stream")) && isRead) {
+                    // Nothing was written if the key has been deleted since the scan.
                     results.imported += file.size() > start.position() ? 1 : 0;
                     return;
                 }
@@ -278,9 +293,9 @@ final class RdbExporter {
     private boolean tryWrite(CliRespConnection synap, ImportedKey key, String type) {
         RdbFileWriter.Mark start = file.mark();
         try {
-            if (!write(synap, key, type, false)) {
+            if (!write(synap, key, type, /* withFieldTtls= */ false)) {
                 file.rollBack(start);
-                var _ = write(synap, key, type, true);
+                var _ = write(synap, key, type, /* withFieldTtls= */ true);
             }
             return true;
         } catch (SynapClientException e) {
@@ -291,28 +306,29 @@ final class RdbExporter {
         }
     }
 
+    /** Whether the watched key is unmodified: otherwise the server aborts this empty transaction. */
     private static boolean isUnchanged(CliRespConnection synap) {
         var _ = synap.call("MULTI");
         return !synap.call("EXEC").isNull();
     }
 
     /** Writes a key. Returns false if it must be rewritten in the RDB format with hash field TTLs. */
-    private boolean write(CliRespConnection synap, ImportedKey key, String type, boolean withDeadlines) {
-        boolean[] fits = {true};
+    private boolean write(CliRespConnection synap, ImportedKey key, String type, boolean withFieldTtls) {
+        boolean[] fitsFormat = {true};
         file.writeKey(
                 key.database(),
                 key.name(),
                 key.deadline(),
-                withDeadlines,
+                withFieldTtls,
                 items -> new PagedKeyReader(synap, key.name(), item -> {
                             if (item instanceof RdbValueElement.Unsupported(String reason)) {
                                 throw new Abandoned(reason);
                             }
-                            fits[0] &= withDeadlines
+                            fitsFormat[0] &= withFieldTtls
                                     || !(item instanceof RdbValueElement.Field field && field.deadline() != 0);
                             items.accept(withOriginalExpiry(item));
                         })
                         .read(type));
-        return fits[0];
+        return fitsFormat[0];
     }
 }

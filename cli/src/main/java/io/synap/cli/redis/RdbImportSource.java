@@ -16,7 +16,10 @@ import java.util.function.Supplier;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
-/** An RDB file, which can be gzipped. A position is an offset and the checksum up to it. Confined to one run. */
+/**
+ * Reads keys from an RDB file, which can be gzipped. The position from which an interrupted import resumes is a byte
+ * offset and the checksum of the content before it. Confined to one run.
+ */
 final class RdbImportSource implements RedisImportSource {
 
     private static final byte[] GZIP = {0x1f, (byte) 0x8b};

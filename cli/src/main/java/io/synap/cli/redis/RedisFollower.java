@@ -26,8 +26,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of {@code import redis --follow}. Each primary has a thread that receives and one that applies. The calling thread
- * polls the offsets, shows the lag, and decides whether the copy is complete. Confined to that thread.
+ * One run of {@code import redis --follow}, which replicates a live Redis into Synap until the user stops it to switch
+ * the clients over. Each Redis primary has one thread that receives its replication stream and one that applies it. The
+ * calling thread polls the offsets, shows the lag, and decides whether the copy is complete. Confined to that thread.
+ *
+ * <p>An applied offset is negative until the primary's initial snapshot is loaded. TTLs are suspended during the run,
+ * and restored at its end.
  */
 final class RedisFollower {
 
@@ -62,10 +66,10 @@ final class RedisFollower {
     private final List<FollowedPrimary> primaries = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-    private long writes;
-    private long writtenAt = System.nanoTime();
-    private long shownAt = System.nanoTime();
-    private boolean wasSafe;
+    private long writesAtLastPoll;
+    private long lastWriteNanos = System.nanoTime();
+    private long lastStatusNanos = System.nanoTime();
+    private boolean wasSafeToSwitch;
 
     RedisFollower(RedisNodeConnections source, Settings settings, CliOutput output) {
         this.source = source;
@@ -84,7 +88,7 @@ final class RedisFollower {
                 long evictedAtStart = evictedKeyCount(synap);
                 start();
                 follow(synap, stops, evictedAtStart);
-                var _ = RedisImportTarget.of(synap, true).sync();
+                var _ = RedisImportTarget.of(synap, /* replaces= */ true).sync();
                 problem = "";
             } catch (FollowException | SynapClientException | UncheckedIOException e) {
                 problem = explain(e);
@@ -160,13 +164,15 @@ final class RedisFollower {
             throw new FollowException("it was stopped before the snapshot was loaded");
         }
         output.note("stopping after the source's current offset; Ctrl-C again stops at once");
+        // The targets are the primaries' offsets after the stop request. Once all are applied, the write count is
+        // recorded (-1 until then). Any further write means that clients still use the source.
         Map<FollowedPrimary, Long> targetOffsets = new HashMap<>();
         long writesAtTarget = -1;
         while (!poll(synap, evictedAtStart)) {
             primaries.stream()
                     .filter(FollowedPrimary::isCurrent)
                     .forEach(each -> targetOffsets.putIfAbsent(each, each.offset()));
-            if (writesAtTarget >= 0 && writes > writesAtTarget) {
+            if (writesAtTarget >= 0 && writesAtLastPoll > writesAtTarget) {
                 throw new FollowException("the source still receives writes");
             }
             if (primaries.stream()
@@ -202,25 +208,26 @@ final class RedisFollower {
                 }
             });
         }
-        // A source that expires keys is never idle, so the appliers get some time for the offsets that were just read.
+        // Key expiry advances the source's offset even without client writes. So wait up to one poll interval for the
+        // appliers to reach the offsets that were just read.
         while (!isCaughtUp() && System.nanoTime() - start < POLL_INTERVAL.toNanos()) {
             LockSupport.parkNanos(POLL_INTERVAL.toNanos() / 20);
         }
         boolean isCaughtUp = isCaughtUp();
-        if (writes() != writes) {
-            writes = writes();
-            writtenAt = System.nanoTime();
+        if (writes() != writesAtLastPoll) {
+            writesAtLastPoll = writes();
+            lastWriteNanos = System.nanoTime();
         }
         throwFailure();
         if (evictedKeyCount(synap) != evictedAtStart) {
             throw new FollowException("Synap has evicted keys; raise its memory.max");
         }
         if (primaries.stream().anyMatch(each -> each.applier.appliedOffset() < 0)) {
-            writtenAt = System.nanoTime();
+            lastWriteNanos = System.nanoTime();
         }
-        boolean isSafe = isCaughtUp && start - writtenAt >= QUIET_PERIOD.toNanos();
-        printStatus(isSafe);
-        return isSafe;
+        boolean isSafeToSwitch = isCaughtUp && start - lastWriteNanos >= QUIET_PERIOD.toNanos();
+        printStatus(isSafeToSwitch);
+        return isSafeToSwitch;
     }
 
     private boolean isCaughtUp() {
@@ -240,19 +247,21 @@ final class RedisFollower {
         }
     }
 
-    private void printStatus(boolean isSafe) {
+    private void printStatus(boolean isSafeToSwitch) {
         long lagNanos =
                 primaries.stream().mapToLong(FollowedPrimary::lagNanos).max().orElse(0);
-        if (isSafe == wasSafe && (isSafe || System.nanoTime() - shownAt < STATUS_INTERVAL.toNanos())) {
+        if (isSafeToSwitch == wasSafeToSwitch
+                && (isSafeToSwitch || System.nanoTime() - lastStatusNanos < STATUS_INTERVAL.toNanos())) {
             return;
         }
-        wasSafe = isSafe;
-        shownAt = System.nanoTime();
+        wasSafeToSwitch = isSafeToSwitch;
+        lastStatusNanos = System.nanoTime();
         long lagBytes = primaries.stream().mapToLong(FollowedPrimary::lagBytes).sum();
-        output.note(String.format(Locale.ROOT, "lag %,d bytes, %.1f s; %s", lagBytes, lagNanos / 1e9, state(isSafe)));
+        output.note(String.format(
+                Locale.ROOT, "lag %,d bytes, %.1f s; %s", lagBytes, lagNanos / 1e9, state(isSafeToSwitch)));
     }
 
-    private String state(boolean isSafe) {
+    private String state(boolean isSafeToSwitch) {
         if (primaries.stream().anyMatch(each -> each.applier.appliedOffset() < 0)) {
             long keys =
                     primaries.stream().mapToLong(each -> each.applier.keys()).sum();
@@ -264,9 +273,9 @@ final class RedisFollower {
         if (!snapshotResults().skipped.isEmpty()) {
             return "parts of the snapshot were skipped; Ctrl-C lists them";
         }
-        return isSafe
+        return isSafeToSwitch
                 ? "no writes: safe to switch; press Ctrl-C"
-                : String.format(Locale.ROOT, "%,d writes; stop the writers to switch", writes);
+                : String.format(Locale.ROOT, "%,d writes; stop the writers to switch", writesAtLastPoll);
     }
 
     private RedisImportCheckpoint snapshotResults() {
@@ -313,14 +322,18 @@ final class RedisFollower {
         }
         output.note("restoring TTLs; if this is interrupted, run 'synap import restore-ttls'");
         try (RedisNodeConnections synap = settings.synap().get()) {
-            var _ = SuspendedExpiry.restore(synap, expiry.hasFields());
-            var _ = RedisImportTarget.of(synap, true).sync();
+            var _ = SuspendedExpiry.restore(synap, expiry.hasFieldTtls());
+            var _ = RedisImportTarget.of(synap, /* replaces= */ true).sync();
             return "";
         } catch (SynapClientException e) {
             return "keys do not expire until you run 'synap import restore-ttls': " + e.detail();
         }
     }
 
+    /**
+     * Prints the final report and returns the exit code. Each argument is an error message, or empty if there was no
+     * error.
+     */
     private int report(String problem, String ttlProblem) {
         RedisImportCheckpoint loaded = snapshotResults();
         boolean isComplete = problem.isEmpty() && ttlProblem.isEmpty() && loaded.skipped.isEmpty();

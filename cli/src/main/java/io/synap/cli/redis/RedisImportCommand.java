@@ -117,7 +117,7 @@ public final class RedisImportCommand {
             try (ProgressBar progress = output.progress("import", Math.max(0, source.keyCount() - state.read))) {
                 RedisImporter importer = new RedisImporter(target, state, file, output, () -> progress.advance(1));
                 source.read(state.position, importer);
-                var _ = importer.finish();
+                var _ = importer.flushAndSync();
             } catch (RuntimeException e) {
                 output.note("the import is incomplete; the same command continues it");
                 throw e;
@@ -214,8 +214,8 @@ public final class RedisImportCommand {
 
     private static int restoreTtls(CliInvocation run) {
         try (RedisNodeConnections nodes = connect(run, ConfigAndSlowlogCliCommands.address(run))) {
-            long restored = SuspendedExpiry.restore(nodes, true);
-            var _ = RedisImportTarget.of(nodes, true).sync();
+            long restored = SuspendedExpiry.restore(nodes, /* withFields= */ true);
+            var _ = RedisImportTarget.of(nodes, /* replaces= */ true).sync();
             run.output()
                     .result(new CliResultBuilder().number("restored", restored).build());
             return ExitCodes.OK;

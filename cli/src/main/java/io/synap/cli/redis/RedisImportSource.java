@@ -5,7 +5,10 @@ import java.util.Optional;
 /** The source of an import. Confined to one run. */
 interface RedisImportSource extends AutoCloseable {
 
-    /** No server accepts a larger value. */
+    /**
+     * The largest string that is imported: 64 MiB, above which no Synap server accepts a value, or a third of the heap
+     * if that is less.
+     */
     int STRING_BYTES_MAX = (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 3);
 
     /** Identifies this source. A saved position is valid only for a source with the same identity. */

@@ -14,7 +14,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Writes keys to the server in batches, counts the results, and saves the state. Confined to one run. */
+/**
+ * Writes imported keys to Synap in pipelined batches, counts the results, and saves checkpoints from which an
+ * interrupted import resumes. An empty {@code skipReason} means that the key is not skipped. Confined to one run.
+ */
 final class RedisImporter {
 
     private static final int BATCH_KEYS_MAX = 1000;
@@ -25,30 +28,30 @@ final class RedisImporter {
     private record Sent(ImportedKey key, Node node, List<RdbValueElement> items) {}
 
     private final RedisImportTarget target;
-    private final RedisImportCheckpoint state;
-    private final Path stateFile;
+    private final RedisImportCheckpoint checkpoint;
+    private final Path checkpointFile;
     private final CliOutput output;
     private final Runnable afterKey;
     private final List<Sent> batch = new ArrayList<>();
     private long batchBytes;
 
     /** The time of the next save. The first one follows the first batch. */
-    private long saveAt = System.nanoTime();
+    private long nextSaveNanos = System.nanoTime();
 
     private long savedKeys;
 
     RedisImporter(
             RedisImportTarget target,
-            RedisImportCheckpoint state,
-            Path stateFile,
+            RedisImportCheckpoint checkpoint,
+            Path checkpointFile,
             CliOutput output,
             Runnable afterKey) {
         this.target = target;
-        this.state = state;
-        this.stateFile = stateFile;
+        this.checkpoint = checkpoint;
+        this.checkpointFile = checkpointFile;
         this.output = output;
         this.afterKey = afterKey;
-        savedKeys = state.imported;
+        savedKeys = checkpoint.imported;
     }
 
     void note(String text) {
@@ -60,18 +63,18 @@ final class RedisImporter {
      * it.
      */
     void reached(Supplier<String> position) {
-        if (state.imported > savedKeys && System.nanoTime() - saveAt >= 0) {
-            if (finish()) {
-                state.position = position.get();
-                state.save(stateFile);
+        if (checkpoint.imported > savedKeys && System.nanoTime() - nextSaveNanos >= 0) {
+            if (flushAndSync()) {
+                checkpoint.position = position.get();
+                checkpoint.save(checkpointFile);
             }
-            savedKeys = state.imported;
-            saveAt = System.nanoTime() + SAVE_NANOS;
+            savedKeys = checkpoint.imported;
+            nextSaveNanos = System.nanoTime() + SAVE_NANOS;
         }
     }
 
     /** Waits until the server has acknowledged all writes. Returns whether they are durable. */
-    boolean finish() {
+    boolean flushAndSync() {
         flush();
         return target.sync();
     }
@@ -82,13 +85,13 @@ final class RedisImporter {
         try {
             if (skipReason.isEmpty()) {
                 target.loadLibrary(code);
-                state.libraries++;
+                checkpoint.libraries++;
                 return;
             }
         } catch (SynapClientException e) {
             skipReason = RedisImportTarget.refusalReason(e);
         }
-        state.skip(
+        checkpoint.skip(
                 skipReason,
                 new String(code, StandardCharsets.UTF_8).lines().findFirst().orElse(""));
     }
@@ -98,7 +101,7 @@ final class RedisImporter {
         Copy copy = new Copy(key);
         value.accept(copy::add);
         copy.end();
-        state.read++;
+        checkpoint.read++;
         afterKey.run();
     }
 
@@ -146,9 +149,9 @@ final class RedisImporter {
             if (large != null) {
                 endLarge(large);
             } else if (!skipReason.isEmpty()) {
-                state.skip(skipReason, key);
+                checkpoint.skip(skipReason, key);
             } else if (items.isEmpty()) {
-                state.expired++;
+                checkpoint.expired++;
             } else {
                 send(key, items, bytes);
             }
@@ -160,7 +163,7 @@ final class RedisImporter {
             largeKey.discard();
             recordResult(key, skipReason);
             if (skipReason.isEmpty() && largeKey.hasLostPending()) {
-                state.skip("the key is imported, but not the pending entries of its removed events", key);
+                checkpoint.skip("the key is imported, but not the pending entries of its removed events", key);
             }
         }
     }
@@ -169,7 +172,7 @@ final class RedisImporter {
         List<Object> command = command(key, items);
         String skipReason = target.sizeLimitError(command);
         if (!skipReason.isEmpty()) {
-            state.skip(skipReason, key);
+            checkpoint.skip(skipReason, key);
             return;
         }
         if (!batch.isEmpty() && batch.getLast().key.database() != key.database()) {
@@ -181,7 +184,7 @@ final class RedisImporter {
             batch.add(new Sent(key, node, items));
             batchBytes += bytes + key.name().length;
         } catch (SynapClientException e) {
-            state.skip(RedisImportTarget.refusalReason(e), key);
+            checkpoint.skip(RedisImportTarget.refusalReason(e), key);
         }
         if (batch.size() == BATCH_KEYS_MAX || batchBytes > BATCH_BYTES) {
             flush();
@@ -232,11 +235,11 @@ final class RedisImporter {
 
     private void recordResult(ImportedKey key, String skipReason) {
         if (skipReason.isEmpty()) {
-            state.imported++;
-            state.lastDatabase = key.database();
-            state.lastKey = key.name();
+            checkpoint.imported++;
+            checkpoint.lastDatabase = key.database();
+            checkpoint.lastKey = key.name();
         } else {
-            state.skip(skipReason, key);
+            checkpoint.skip(skipReason, key);
         }
     }
 }

@@ -25,7 +25,10 @@ import java.util.stream.Collectors;
 /** The connections to a server, or to each primary of its cluster. Confined to one run. */
 final class RedisNodeConnections implements AutoCloseable {
 
-    /** The prefixes of errors that concern one command. After any other, the server cannot be used at present. */
+    /**
+     * The error codes that count as a refusal: only that command has failed, and the run can continue. Any other error
+     * means that the server is unusable at present.
+     */
     private static final Set<String> REFUSALS = Set.of("ERR", "NOPERM", "WRONGTYPE", "BUSYKEY", "LIMITREACHED");
 
     /** The prefixes of errors about a slot that the server does not serve. */
@@ -77,7 +80,10 @@ final class RedisNodeConnections implements AutoCloseable {
             return fields;
         }
 
-        /** Passes the keys of all databases of Synap in pages, each with its database selected. */
+        /**
+         * Scans all logical databases of a Synap node. The callback receives each page of keys and its database number,
+         * while that database is selected.
+         */
         void scan(ObjLongConsumer<List<byte[]>> pages, String... options) {
             for (long number = 0; number < DATABASES; number++) {
                 select(number);
@@ -97,8 +103,8 @@ final class RedisNodeConnections implements AutoCloseable {
         }
 
         /**
-         * Whether the key is an internal Synap room. The type is checked because other key types may use the same
-         * prefixes.
+         * Whether the key is a room (a stream) that Synap uses internally. The type is checked because other key types
+         * may use the same name prefixes.
          */
         boolean isInternalRoom(byte[] name) {
             return RoomInfo.isInternal(new String(name, StandardCharsets.ISO_8859_1)) && isRoom(name);
@@ -122,7 +128,14 @@ final class RedisNodeConnections implements AutoCloseable {
     private final Map<ServerAddress, Node> nodes = new TreeMap<>(Comparator.comparing(ServerAddress::toString));
     private final Node[] bySlot = new Node[HashSlots.SLOTS];
     private final ServerAddress seed;
+
+    /**
+     * The slot ranges and their primaries at connection time, as strings for comparison; empty if CLUSTER SLOTS gave
+     * none.
+     */
     private final Set<String> layout;
+
+    /** The number of hash slots that the reply of CLUSTER SLOTS does not cover. */
     private final long unlistedSlots;
 
     /** @param connect opens a connection and logs in */
@@ -188,6 +201,8 @@ final class RedisNodeConnections implements AutoCloseable {
         if (unlistedSlots > 0) {
             return Optional.of(unlistedSlots + " hash slots have no reachable primary");
         }
+        // A bit set with one bit for each of the 64 shards. Key names are generated until one has hashed to every
+        // shard.
         long unprobedShards = -1L;
         for (int number = 0; unprobedShards != 0; number++) {
             byte[] key = ("synap-probe-" + number).getBytes(StandardCharsets.US_ASCII);
@@ -212,6 +227,9 @@ final class RedisNodeConnections implements AutoCloseable {
         return Optional.empty();
     }
 
+    /**
+     * Returns the primary of a CLUSTER SLOTS entry, which has the form [first slot, last slot, [host, port, ...], ...].
+     */
     private static ServerAddress primary(Value range, ServerAddress first) {
         List<Value> node = range.elements().get(2).elements();
         String host = node.get(0).textIfAny().filter(text -> !text.isEmpty()).orElse(first.host());

@@ -20,8 +20,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the snapshot and the commands of one primary to Synap, in pipelines. It stops at the first command that Synap refuses.
- * One thread calls {@link #run}; the other methods are thread-safe.
+ * Applies the RDB snapshot and the replication stream of one Redis primary to Synap, in pipelines. It stops at the
+ * first command that Synap refuses. Expiry times are shifted into the far future ({@link SuspendedExpiry}), so that
+ * only the source expires keys. One thread calls {@link #run}; the other methods are thread-safe.
  */
 final class ReplicationApplier {
 
@@ -46,7 +47,7 @@ final class ReplicationApplier {
     private @Nullable Node transactionNode;
 
     /** The reply handlers of the commands that MULTI has queued. */
-    private final List<Consumer<Value>> queued = new ArrayList<>();
+    private final List<Consumer<Value>> queuedReplyHandlers = new ArrayList<>();
 
     private volatile long keys;
     private volatile long writes;
@@ -89,20 +90,20 @@ final class ReplicationApplier {
         loadSnapshot(output);
         InputStream in = new BufferedInputStream(link.commands, PIPELINE_BYTES);
         long offset = link.snapshotOffset();
-        long committed = offset;
+        long offsetOutsideTransaction = offset;
         while (true) {
             if (pipelineBytes >= PIPELINE_BYTES || in.available() == 0) {
                 receiveReplies();
-                appliedOffset = committed;
+                appliedOffset = offsetOutsideTransaction;
             }
             PropagatedCommand command = PropagatedCommand.read(in);
             if (pipelineBytes + command.bytes() > PIPELINE_BYTES) {
                 receiveReplies();
-                appliedOffset = committed;
+                appliedOffset = offsetOutsideTransaction;
             }
             apply(command);
             offset += command.bytes();
-            committed = isInTransaction ? committed : offset;
+            offsetOutsideTransaction = isInTransaction ? offsetOutsideTransaction : offset;
         }
     }
 
@@ -123,7 +124,7 @@ final class ReplicationApplier {
         } catch (RdbException e) {
             throw new FollowException("the snapshot cannot be read: " + e.getMessage(), e);
         }
-        var _ = importer.finish();
+        var _ = importer.flushAndSync();
         appliedOffset = link.snapshotOffset();
     }
 
@@ -140,11 +141,11 @@ final class ReplicationApplier {
             case "SELECT" -> database = command.number(1);
             case "MULTI" -> isInTransaction = true;
             case "EXEC" -> {
-                commit();
+                execOpenTransaction();
                 isInTransaction = false;
             }
             case "FLUSHALL", "FLUSHDB", "SWAPDB" -> applyToAllGroups(command);
-            case "FUNCTION" -> applyToLibraries(command);
+            case "FUNCTION" -> applyFunctionCommand(command);
             case "RESTORE-ASKING" -> throw new FollowException("the source cluster migrates a slot");
             case "DEL", "UNLINK", "HDEL" -> applyDelete(command);
             default -> {
@@ -169,17 +170,19 @@ final class ReplicationApplier {
     private void applyDelete(PropagatedCommand command) {
         Node node = target.nodes().nodeFor(command.key());
         boolean isField = command.name().equals("HDEL");
-        if (isField ? !expiry.hasFields() : command.words().size() > 2 || !expiry.isUsed()) {
+        // The deletion cannot be an expiry if no such TTL was ever seen, or if it names several keys.
+        if (isField ? !expiry.hasFieldTtls() : command.words().size() > 2 || !expiry.isUsed()) {
             execute(node, command, _ -> countWrite());
             return;
         }
-        PropagatedCommand probe =
+        // The empty arguments are placeholders for the binary key and field name, which are set below.
+        PropagatedCommand expiryQuery =
                 isField ? commandOf("HPEXPIRETIME", "", "FIELDS", 1, "") : commandOf("PEXPIRETIME", "");
-        probe.words().set(1, command.key());
+        expiryQuery.words().set(1, command.key());
         if (isField) {
-            probe.words().set(4, command.words().get(2));
+            expiryQuery.words().set(4, command.words().get(2));
         }
-        execute(node, probe, reply -> {
+        execute(node, expiryQuery, reply -> {
             if (!SuspendedExpiry.hasPassed((isField ? reply.elements().getFirst() : reply).integer())) {
                 countWrite();
             }
@@ -197,7 +200,7 @@ final class ReplicationApplier {
             execute(target.nodes().first(), command, _ -> countWrite());
             return;
         }
-        commit();
+        execOpenTransaction();
         receiveReplies();
         for (Node node : target.nodes().all()) {
             if (ownKeys.isEmpty()) {
@@ -210,7 +213,10 @@ final class ReplicationApplier {
         countWrite();
     }
 
-    /** A flush on one primary of a cluster leaves the keys of the others. */
+    /**
+     * Emulates FLUSHALL or FLUSHDB from one primary of a Redis Cluster. Only the keys in that primary's hash slots are
+     * deleted, because Synap also holds the keys of the other primaries.
+     */
     private void flushOwnKeys(Node node, boolean inAllDatabases, Predicate<byte[]> isOwn) {
         node.scan((page, number) -> {
             List<byte[]> names = page.stream()
@@ -222,9 +228,13 @@ final class ReplicationApplier {
         });
     }
 
-    /** Each primary of a cluster has its own copy of the libraries, and all shard groups share one. */
-    private void applyToLibraries(PropagatedCommand command) {
-        commit();
+    /**
+     * Applies a FUNCTION command idempotently. Every primary of a Redis Cluster can send the same change, but Synap has
+     * a single set of libraries. So LOAD and RESTORE get the REPLACE option, and deleting a missing library is not an
+     * error.
+     */
+    private void applyFunctionCommand(PropagatedCommand command) {
+        execOpenTransaction();
         receiveReplies();
         boolean hasPolicy = command.words().size() > 3;
         if (command.word(1).equals("LOAD") && !hasPolicy) {
@@ -264,16 +274,16 @@ final class ReplicationApplier {
             throw new FollowException("Synap has no database " + database + " for " + describe(command));
         }
         if (node.sendSelect(database)) {
-            expect(node, command, _ -> {});
+            registerReplyHandler(node, command, _ -> {});
         }
     }
 
-    private void commit() {
+    private void execOpenTransaction() {
         Node node = transactionNode;
         if (node != null) {
             transactionNode = null;
-            List<Consumer<Value>> replies = List.copyOf(queued);
-            queued.clear();
+            List<Consumer<Value>> replies = List.copyOf(queuedReplyHandlers);
+            queuedReplyHandlers.clear();
             send(node, commandOf("EXEC"), all -> {
                 for (int i = 0; i < replies.size(); i++) {
                     replies.get(i).accept(all.elements().get(i));
@@ -285,12 +295,13 @@ final class ReplicationApplier {
     private void send(Node node, PropagatedCommand command, Consumer<Value> reply) {
         node.connection.send(command.words());
         pipelineBytes += command.bytes();
-        expect(node, command, reply);
+        registerReplyHandler(node, command, reply);
     }
 
-    private void expect(Node node, PropagatedCommand command, Consumer<Value> reply) {
+    private void registerReplyHandler(Node node, PropagatedCommand command, Consumer<Value> reply) {
+        // Inside MULTI the immediate reply is only QUEUED, so the handler gets its element of the EXEC reply.
         if (node.equals(transactionNode)) {
-            queued.add(reply);
+            queuedReplyHandlers.add(reply);
         }
         pipeline.add(new Sent(node, command, node.equals(transactionNode) ? _ -> {} : reply));
     }

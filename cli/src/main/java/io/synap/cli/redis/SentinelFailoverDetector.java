@@ -6,8 +6,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a failover in the hello messages that sentinels publish on the source. The former primary keeps its role for about ten seconds,
- * while clients write to the promoted replica. Confined to one thread.
+ * Detects a failover from the hello messages that Redis Sentinels publish on the source. Checking the source's role is
+ * not enough: a replaced primary keeps its role for about ten seconds, while clients already write to the promoted
+ * replica. Confined to one thread.
  */
 final class SentinelFailoverDetector {
     private static final String CHANNEL = "__SENTINEL__:HELLO";

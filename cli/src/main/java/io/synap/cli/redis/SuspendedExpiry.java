@@ -53,15 +53,15 @@ final class SuspendedExpiry {
         return {page[1], count}
         """;
 
-    private volatile boolean hasKeys;
-    private volatile boolean hasFields;
+    private volatile boolean hasKeyTtls;
+    private volatile boolean hasFieldTtls;
 
     boolean isUsed() {
-        return hasKeys || hasFields;
+        return hasKeyTtls || hasFieldTtls;
     }
 
-    boolean hasFields() {
-        return hasFields;
+    boolean hasFieldTtls() {
+        return hasFieldTtls;
     }
 
     /** Shifts an expiry time. The shift preserves order, so the GT and LT options behave as on the source. */
@@ -70,9 +70,9 @@ final class SuspendedExpiry {
             throw new FollowException("a TTL ends between the years 10889 and 19809, which --follow reserves");
         }
         if (isFieldTtl) {
-            hasFields = true;
+            hasFieldTtls = true;
         } else {
-            hasKeys = true;
+            hasKeyTtls = true;
         }
         return deadline < SHIFT ? Math.max(1, deadline) + SHIFT : deadline;
     }
@@ -93,23 +93,24 @@ final class SuspendedExpiry {
 
     /** Shifts the expiry time of a key. @param deadline epoch milliseconds; 0 for none */
     long shiftKeyExpiry(long deadline) {
-        return deadline == 0 ? 0 : shift(deadline, false);
+        return deadline == 0 ? 0 : shift(deadline, /* isFieldTtl= */ false);
     }
 
     RdbValueElement shiftFieldExpiry(RdbValueElement item) {
         return item instanceof RdbValueElement.Field(byte[] name, byte[] value, long deadline) && deadline != 0
-                ? new RdbValueElement.Field(name, value, shift(deadline, true))
+                ? new RdbValueElement.Field(name, value, shift(deadline, /* isFieldTtl= */ true))
                 : item;
     }
 
     /** Shifts the deadlines in a command. Since Redis 7.0 a primary sends them as absolute milliseconds. */
     void applyTo(PropagatedCommand command) {
         switch (command.name()) {
-            case "PEXPIREAT" -> command.set(2, shift(command.number(2), false));
-            case "HPEXPIREAT" -> command.set(2, shift(command.number(2), true));
-            case "SET" -> shiftOption(command, 3, false);
-            case "MSETEX" -> shiftOption(command, 2 + 2 * (int) command.number(1), false);
-            case "HSETEX" -> shiftOption(command, 2, true);
+            case "PEXPIREAT" -> command.set(2, shift(command.number(2), /* isFieldTtl= */ false));
+            case "HPEXPIREAT" -> command.set(2, shift(command.number(2), /* isFieldTtl= */ true));
+            case "SET" -> shiftOption(command, 3, /* isFieldTtl= */ false);
+            // The options follow the command name, the key count and the key-value pairs.
+            case "MSETEX" -> shiftOption(command, 2 + 2 * (int) command.number(1), /* isFieldTtl= */ false);
+            case "HSETEX" -> shiftOption(command, 2, /* isFieldTtl= */ true);
             case "RESTORE" -> shiftPayload(command);
             case "EXPIRE", "PEXPIRE", "EXPIREAT", "SETEX", "PSETEX", "HEXPIRE", "HPEXPIRE", "HEXPIREAT" ->
                 throw unsupportedTtlForm(command);
@@ -123,10 +124,12 @@ final class SuspendedExpiry {
         return new FollowException("Redis sends the TTL of " + command.name() + " in a form that is not supported");
     }
 
+    /** Shifts the value of the PXAT option. The command's options start at argument index {@code from}. */
     private void shiftOption(PropagatedCommand command, int from, boolean isFieldTtl) {
         for (int i = from; i < command.words().size() && !command.word(i).equals("FIELDS"); i++) {
             switch (command.word(i)) {
                 case "PXAT" -> command.set(i + 1, shift(command.number(i + 1), isFieldTtl));
+                // Skips the comparison value, which could look like an option.
                 case "IFEQ", "IFNE" -> i++;
                 case "EX", "PX", "EXAT" -> throw unsupportedTtlForm(command);
                 default -> {
@@ -136,6 +139,10 @@ final class SuspendedExpiry {
         }
     }
 
+    /**
+     * Shifts the key's expiry time in {@code RESTORE key ttl payload}, and any hash field expiry times inside the
+     * payload.
+     */
     private void shiftPayload(PropagatedCommand restore) {
         restore.set(2, shiftKeyExpiry(restore.number(2)));
         byte[] payload = restore.words().get(3);
@@ -153,7 +160,8 @@ final class SuspendedExpiry {
     /** Restores all shifted deadlines, and returns their number. Clients may use the keys meanwhile. */
     static long restore(RedisNodeConnections nodes, boolean withFields) {
         long[] count = {0};
-        // A scan can miss a key that a client renames, so the last pass must find nothing.
+        // A scan can miss a key that a client renames meanwhile, so scans repeat until one finds no shifted expiry
+        // time.
         for (long before = -1; before != count[0]; ) {
             before = count[0];
             for (Node node : nodes.all()) {

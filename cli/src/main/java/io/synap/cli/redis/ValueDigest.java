@@ -32,7 +32,7 @@ final class ValueDigest implements Consumer<RdbValueElement> {
             case RdbValueElement.Text text -> add("text", text.value());
             case RdbValueElement.Element element -> add("element " + rank++, element.value());
             case RdbValueElement.Member member -> add("member", member.name());
-            // Servers differ in whether they keep the sign of zero.
+            // Adding 0.0 turns -0.0 into 0.0, because servers differ in whether they keep the sign of zero.
             case RdbValueElement.Scored scored -> add("score " + (scored.score() + 0.0), scored.name());
             case RdbValueElement.Field field -> add("field", field.name(), field.value());
             case RdbValueElement.Event event ->

@@ -18,6 +18,10 @@ final class WriteCounter {
 
     private WriteCounter() {}
 
+    /**
+     * Returns one {@code changesSinceSave/lastSaveTime-saveCount} entry per node, separated by spaces, or
+     * {@link #UNREADABLE} if INFO is refused.
+     */
     static String read(RedisNodeConnections nodes) {
         try {
             return nodes.all().stream()

@@ -110,10 +110,10 @@ public final class CliRespConnection implements AutoCloseable {
     }
 
     /**
-     * Receives a bulk string of any size without holding it in memory; returns false if it is null.
+     * Streams a bulk string reply of any size to the reader. Returns false for a null reply.
      *
-     * @param reader gets a stream and its length, and reads no more than that; the rest is skipped, also if it finds the
-     *     content invalid and throws {@link IllegalArgumentException}
+     * @param reader receives the content and its length. Unread bytes are skipped afterwards, even if the reader
+     *     throws {@link IllegalArgumentException}
      */
     public boolean receive(ObjLongConsumer<InputStream> reader) {
         try {

@@ -134,7 +134,7 @@ public final class ConfigAndSlowlogCliCommands {
         ServerAddress first = ServerAddress.parse(run.servers().getFirst());
         // The default HTTP port implies the default RESP port. This also works if the server has HTTP disabled.
         return first.port() == ServerAddress.PORT_DEFAULT && !first.secure()
-                ? new ServerAddress(false, first.host(), PORT_DEFAULT)
+                ? new ServerAddress(/* secure= */ false, first.host(), PORT_DEFAULT)
                 : discoverRespAddress(run);
     }
 
@@ -149,7 +149,7 @@ public final class ConfigAndSlowlogCliCommands {
                     .forEach(each -> settings.put(
                             each.get("name").text(), each.get("value").text()));
         } catch (SynapClientException e) {
-            // A user who may only read can still use the default port.
+            // Without permission to read the settings, fall back to the default RESP port.
             if (!e.is(ErrorCode.NO_PERMISSION)) {
                 throw e;
             }
@@ -166,7 +166,7 @@ public final class ConfigAndSlowlogCliCommands {
                         "true".equals(settings.get("tls.resp")),
                         server.host(),
                         Integer.parseInt(settings.getOrDefault("resp.port", "0")))
-                : new ServerAddress(false, server.host(), PORT_DEFAULT);
+                : new ServerAddress(/* secure= */ false, server.host(), PORT_DEFAULT);
         if (hasLogin && server.secure() && !resp.secure() && !isLoopback(resp)) {
             throw new IllegalArgumentException(
                     "the login would be sent to " + resp + " without TLS; name the address of the Redis protocol with"

@@ -77,9 +77,10 @@ final class RebalanceCliCommand {
             show(run, rebalance);
             return exitCode(rebalance);
         }
-        return follow(run, rebalance);
+        return awaitCompletion(run, rebalance);
     }
 
+    /** Returns whether every shard group has a leader. Also validates the group numbers of {@code --without}. */
     private static boolean haveLeaders(CliInvocation run, List<Long> drainedGroups) {
         List<Value> groups = ShardingCliCommands.groups(run);
         for (Value group : groups) {
@@ -145,7 +146,7 @@ final class RebalanceCliCommand {
                 + (diskBytes == 0 ? "" : " in memory and " + diskBytes + " on disk");
     }
 
-    private static int follow(CliInvocation run, Value started) {
+    private static int awaitCompletion(CliInvocation run, Value started) {
         Value last = started;
         if (isRunning(last)) {
             run.output().note(plan(last) + "; the cluster continues without this command, until --cancel");
@@ -226,6 +227,7 @@ final class RebalanceCliCommand {
         return rebalance.get("state").text().equals("running");
     }
 
+    /** Returns success if the server reports the data as evenly distributed. */
     private static int exitCode(Value rebalance) {
         return rebalance.get("even").flag() ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }

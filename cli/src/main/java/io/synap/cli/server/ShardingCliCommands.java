@@ -37,7 +37,12 @@ final class ShardingCliCommands {
     private static final CliParameter<Boolean> DISCARD = CliParameter.flag(
             "--discard", "discard", "Only remove the group's copies of shards that others have taken over.");
 
-    /** Non-interactive runs need {@code --yes} only for {@code --discard}, for compatibility with existing scripts. */
+    /**
+     * The confirmation prompt and result label of one variant of {@code take-over}.
+     *
+     * @param scriptsConfirm whether non-interactive runs must pass {@code --yes}. For compatibility with existing
+     *     scripts, only {@code --discard} requires it
+     */
     private record TakeOverMode(String question, boolean scriptsConfirm, String resultLabel) {}
 
     private ShardingCliCommands() {}
@@ -85,20 +90,20 @@ final class ShardingCliCommands {
         if (run.has(DISCARD)) {
             return new TakeOverMode(
                     "Remove the data that group " + run.get(GROUP) + " has of shards that others have taken over?",
-                    true,
+                    /* scriptsConfirm= */ true,
                     "shards discarded");
         }
         if (run.has(DOWN)) {
             return new TakeOverMode(
                     "Serve without these groups? Writes to a shard that had migrated to them are lost when they"
                             + " return.",
-                    false,
+                    /* scriptsConfirm= */ false,
                     "shards taken over");
         }
         return new TakeOverMode(
                 "Give up the data of all shards that no running group has, and let group " + run.get(GROUP)
                         + " serve them?",
-                false,
+                /* scriptsConfirm= */ false,
                 "shards taken over");
     }
 

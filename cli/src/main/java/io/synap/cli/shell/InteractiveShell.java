@@ -93,7 +93,7 @@ record InteractiveShell(Terminal terminal, CommandLine commands, CliClientCache 
         }
     }
 
-    /** The history can contain secrets. */
+    /** Makes the history file accessible only to its owner, because commands can contain secrets. */
     private static void restrictToOwner(Path file) {
         var owner = PosixFilePermissions.fromString("rw-------");
         try {

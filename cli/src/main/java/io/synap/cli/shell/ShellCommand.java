@@ -73,7 +73,8 @@ public final class ShellCommand {
             throws IOException {
         try (Terminal terminal =
                 TerminalBuilder.builder().name("synap").system(true).dumb(true).build()) {
-            CliContext context = nestedContext(run, new TerminalInfo(false, true, true, terminal::getWidth));
+            CliContext context = nestedContext(
+                    run, new TerminalInfo(/* in= */ false, /* out= */ true, /* err= */ true, terminal::getWidth));
             String home = context.environment().getOrDefault("HOME", System.getProperty("user.home", "."));
             return new InteractiveShell(
                             terminal, commands.apply(context), context.clientCache(), Path.of(home, ".synap_history"))
@@ -96,7 +97,7 @@ public final class ShellCommand {
                 new NoInput(),
                 context.out(),
                 context.err(),
-                new TerminalInfo(false, terminal.out(), terminal.err(), terminal.columns()),
+                new TerminalInfo(/* in= */ false, terminal.out(), terminal.err(), terminal.columns()),
                 environment,
                 context.clientCache());
     }

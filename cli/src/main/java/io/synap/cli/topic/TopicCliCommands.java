@@ -90,7 +90,8 @@ public final class TopicCliCommands {
                         "topic.subscribe",
                         "following the topic; press Ctrl-C to stop",
                         (style, event) -> PlainTextFormatter.escaped(
-                                        event.get("room").textIfAny().orElse(""), false) + "  "
+                                        event.get("room").textIfAny().orElse(""), /* keepLines= */ false)
+                                + "  "
                                 + CliEventFormatter.describe(style, event));
     }
 

@@ -42,7 +42,7 @@ class InputLineReaderTest {
     }
 
     @Test
-    void theLastLineCanHaveNoLineEnd() {
+    void lastLineIsReadEvenWithoutTrailingNewline() {
         assertThat(read("a\nb")).containsExactly("1:a", "2:b");
         assertThat(read("")).isEmpty();
         assertThat(read("\n")).isEmpty();

@@ -79,7 +79,7 @@ final class OutputFileTest {
 
     /** Tools such as rsnapshot keep earlier versions as hard links. */
     @Test
-    void anotherHardLinkKeepsThePreviousContent() throws IOException {
+    void overwritingAFileLeavesOldContentInItsOtherHardLinks() throws IOException {
         Path file = Files.writeString(folder.resolve("keys"), "previous");
         Path archived = Files.createLink(folder.resolve("archived"), file);
 

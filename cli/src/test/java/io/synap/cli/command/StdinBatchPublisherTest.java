@@ -62,7 +62,7 @@ class StdinBatchPublisherTest {
     }
 
     @Test
-    void afterAFailureTheAcknowledgedLinesAreReported() {
+    void failedBatchStillPrintsCountOfLinesPublishedSoFar() {
         StdinBatchPublisher options = options(false, 2);
         assertThatThrownBy(() -> send(options, lines(8))).isInstanceOf(SynapClientException.class);
         assertThat(err.toString(StandardCharsets.UTF_8)).startsWith("publish  4 in ");

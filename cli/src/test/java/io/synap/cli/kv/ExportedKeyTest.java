@@ -31,7 +31,7 @@ final class ExportedKeyTest {
     }
 
     @Test
-    void aKeyThatExpiresBetweenItsReadsIsNotExportedWithoutItsTtl() {
+    void keyExpiringBetweenValueReadAndTtlReadIsOmittedFromExport() {
         Value gone = JsonValueParser.parse("{\"exists\":false,\"expire_at_ms\":null}");
         assertThat(ExportedKey.toJsonLine(new Value.Text("k"), new Value.Text("v"), gone))
                 .isEmpty();

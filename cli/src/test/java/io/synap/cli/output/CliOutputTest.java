@@ -89,7 +89,7 @@ final class CliOutputTest {
     }
 
     @Test
-    void textInAPipeIsUnchanged() {
+    void controlCharactersAreNotEscapedWhenStdoutIsAPipe() {
         output(OutputFormat.TABLE, 0, false).result(new Value.Text("a\u001b[0m"));
         assertThat(printed()).isEqualTo("a\u001b[0m\n");
     }
@@ -107,7 +107,7 @@ final class CliOutputTest {
     }
 
     @Test
-    void notesGoToStandardError() {
+    void statusMessagesArePrintedToStderrNotStdout() {
         output(OutputFormat.JSON, 0, false).note("listening");
         assertThat(printed()).isEmpty();
         assertThat(err.toString(StandardCharsets.UTF_8)).isEqualTo("listening\n");

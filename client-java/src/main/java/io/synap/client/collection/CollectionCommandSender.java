@@ -23,9 +23,13 @@ import java.util.function.Function;
 
 /** Sends the commands of collections, and encodes and decodes their items. Thread-safe, immutable. */
 record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
+    /** The size limit of one request that pushes popped items back. */
     private static final int RESTORE_BYTES_MAX = 1 << 20;
 
-    /** The framing overhead assumed per item. It also keeps a request below 1,000 items. */
+    /**
+     * The size added per item when splitting a restore into requests. It covers the framing, and is large enough that
+     * fewer than 1,000 items fit into {@link #RESTORE_BYTES_MAX}.
+     */
     private static final int ITEM_OVERHEAD_BYTES = 1100;
 
     static Arguments key(String key) {
@@ -47,6 +51,10 @@ record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
         return caller.takeItems(command, arguments, wait, payload -> decodePopped(payload.tree(), reader), undo);
     }
 
+    /**
+     * Decodes the reply of a pop. If that fails, the exception carries the raw items, because the server has already
+     * removed them.
+     */
     private static <T> T decodePopped(Value result, Function<Value, T> reader) {
         try {
             return reader.apply(result);

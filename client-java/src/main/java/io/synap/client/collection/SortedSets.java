@@ -34,7 +34,7 @@ public final class SortedSets<V> {
 
     /** Adds a member or changes its score. Returns whether it was added. */
     public CompletionStage<Boolean> put(String key, V member, double score) {
-        return add(key, commandSender.encode(member), score, false);
+        return add(key, commandSender.encode(member), score, /* ifAbsent= */ false);
     }
 
     private CompletionStage<Boolean> add(String key, byte[] member, double score, boolean ifAbsent) {
@@ -125,6 +125,7 @@ public final class SortedSets<V> {
         return pop(ZPOPMAX, key, count);
     }
 
+    /** Pops members. If the reply arrives after the caller has stopped waiting, they are added back with ZADD NX. */
     private CompletionStage<List<Scored<V>>> pop(Command pop, String key, int count) {
         return commandSender.take(
                 pop,
@@ -136,7 +137,7 @@ public final class SortedSets<V> {
                                         key,
                                         each.get("member").bytes(),
                                         CollectionCommandSender.score(each.get("score")),
-                                        true)
+                                        /* ifAbsent= */ true)
                                 .toCompletableFuture())
                         .toArray(CompletableFuture[]::new)));
     }

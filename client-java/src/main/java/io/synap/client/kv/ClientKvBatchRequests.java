@@ -120,7 +120,7 @@ final class ClientKvBatchRequests<V> {
     CompletionStage<SetResult<V>> set(Arguments arguments, String key, SetOptions options) {
         options.addTo(arguments);
         return recoverFromVersionMismatch(
-                new SetResult<>(false, OptionalLong.empty(), Optional.empty()),
+                new SetResult<>(/* written= */ false, OptionalLong.empty(), Optional.empty()),
                 caller.call(ClientKvCommands.SET, arguments, payload -> setResult(key, payload)));
     }
 
@@ -133,7 +133,7 @@ final class ClientKvBatchRequests<V> {
     }
 
     static CompletionStage<Boolean> falseOnVersionMismatch(CompletionStage<Boolean> call) {
-        return recoverFromVersionMismatch(false, call);
+        return recoverFromVersionMismatch(/* fallback= */ false, call);
     }
 
     private static <T> CompletionStage<T> recoverFromVersionMismatch(T fallback, CompletionStage<T> call) {
@@ -141,7 +141,7 @@ final class ClientKvBatchRequests<V> {
     }
 
     static CompletionStage<Boolean> falseIfKeyExists(CompletionStage<Boolean> call) {
-        return recover(false, ErrorCode.KEY_EXISTS, call);
+        return recover(/* fallback= */ false, ErrorCode.KEY_EXISTS, call);
     }
 
     /** Recovers from the expected error with a fallback result. */

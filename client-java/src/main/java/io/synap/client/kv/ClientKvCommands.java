@@ -2,7 +2,11 @@ package io.synap.client.kv;
 
 import io.synap.client.transport.Command;
 
-/** The server's commands on keys, and which of them may be retried. Stateless. */
+/**
+ * The key-value commands and their retry policies. Repeatable and idempotent commands are safe to resend. In-session
+ * commands carry a session sequence number, by which the server deduplicates retries. Commands declared with
+ * {@code once} are never resent. Stateless.
+ */
 final class ClientKvCommands {
     static final Command GET = Command.repeatable("kv.get");
     static final Command GET_ALL = Command.repeatable("kv.mget");

@@ -19,7 +19,8 @@ import java.time.Instant;
  */
 public final class SetOptions {
     /** Sets the key unconditionally, without a TTL. */
-    public static final SetOptions NONE = new SetOptions(Condition.NONE, 0, Lifetime.FOR_EVER, 0, false);
+    public static final SetOptions NONE =
+            new SetOptions(Condition.NONE, 0, Lifetime.FOR_EVER, 0, /* returnPrevious= */ false);
 
     private enum Condition {
         NONE,
@@ -85,7 +86,7 @@ public final class SetOptions {
 
     /** The result contains the previous value. */
     public SetOptions returnPrevious() {
-        return new SetOptions(condition, version, lifetime, millis, true);
+        return new SetOptions(condition, version, lifetime, millis, /* returnPrevious= */ true);
     }
 
     void addTo(Arguments arguments) {

@@ -6,7 +6,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Converts events of a subscription to items. Stateless, or confined to its feed. */
+/**
+ * Decodes the wire events of a subscription into items for the subscriber. Credit is the unit of flow control: the
+ * server sends only as many events as the client has granted. Implementations are stateless, or confined to one
+ * subscription.
+ */
 @FunctionalInterface
 public interface ItemReader<T> {
     /** Events about the subscription itself, which do not use up credit. */

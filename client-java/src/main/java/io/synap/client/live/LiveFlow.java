@@ -20,11 +20,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscriber's subscription, by the rules of Reactive Streams. Thread-safe. Items wait in a queue. The credit
- * granted to the server bounds it: the events that the server may still send and the items that wait here never exceed
- * the buffer size. When the subscriber has processed half a buffer of items, new credit is granted for them. A
- * subscription that is opened again starts with credit for the free space in the queue. The executor calls the
+ * Adapts a server subscription (a {@link Feed}) to one Reactive Streams subscriber. Thread-safe. The executor calls the
  * subscriber's methods, one after another.
+ *
+ * <p>Flow control uses credit: the number of events that the server may still send. That credit plus the items queued
+ * here never exceeds the buffer size. Whenever the subscriber has processed half a buffer, the credit for those items
+ * is granted again. After a reconnect, the initial credit is the free space in the queue.
  */
 final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     /** An item with the credit that it used up. */
@@ -44,12 +45,12 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
 
     private final PatientExecutor executor;
     private final ItemReader<T> reader;
-    private final int buffer;
+    private final int bufferSize;
     private final Runnable drainTask = this::drain;
     private final Consumer<RejectedExecutionException> onExecutorRejected = this::onExecutorRejected;
 
     // Guarded by this.
-    private final ArrayDeque<Waiting<T>> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Waiting<T>> bufferedItems = new ArrayDeque<>();
     /** The subscriber; null after a terminal signal or cancellation. */
     private Flow.@Nullable Subscriber<? super T> subscriber;
 
@@ -64,19 +65,19 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     /** Whether credit can be granted to the server. */
     private boolean open;
     /** Whether a task of the executor is running or submitted. */
-    private boolean running;
+    private boolean isDrainScheduled;
 
-    private boolean started;
+    private boolean isOnSubscribeSignalled;
     private boolean cancelled;
     private boolean terminated;
     /** The reason for the end; null if the subscription ended normally. */
     private @Nullable Throwable reason;
 
-    LiveFlow(Flow.Subscriber<? super T> subscriber, Executor executor, ItemReader<T> reader, int buffer) {
+    LiveFlow(Flow.Subscriber<? super T> subscriber, Executor executor, ItemReader<T> reader, int bufferSize) {
         this.subscriber = subscriber;
         this.executor = new PatientExecutor(executor);
         this.reader = reader;
-        this.buffer = buffer;
+        this.bufferSize = bufferSize;
     }
 
     /**
@@ -88,12 +89,12 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             Feed opened = transport.open(request, this);
             synchronized (this) {
                 feed = opened;
-                running = true;
+                isDrainScheduled = true;
             }
         } catch (RuntimeException e) {
             synchronized (this) {
                 end(e);
-                running = true;
+                isDrainScheduled = true;
             }
         }
         submit();
@@ -107,7 +108,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
                 return;
             }
             if (count <= 0) {
-                waiting.clear();
+                bufferedItems.clear();
                 terminated = true;
                 reason = new IllegalArgumentException("request " + count + ": must be positive (rule 3.9)");
                 feedToClose = feed;
@@ -124,10 +125,10 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         Feed feedToClose;
         synchronized (this) {
             cancelled = true;
-            waiting.clear();
+            bufferedItems.clear();
             feedToClose = feed;
             feed = null;
-            if (!running) {
+            if (!isDrainScheduled) {
                 subscriber = null;
             }
         }
@@ -152,7 +153,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         synchronized (this) {
             open = true;
             if (item.isPresent() && !cancelled && !terminated) {
-                waiting.add(new Waiting<>(item.get(), 0));
+                bufferedItems.add(new Waiting<>(item.get(), 0));
             }
         }
         replenishCredit(0);
@@ -184,11 +185,12 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
                 return;
             }
             bufferedCredit += credit;
-            int each = credit / items.size();
-            int rest = credit - each * items.size();
+            // Splits the event's credit evenly among its items; the first item also gets the remainder.
+            int creditPerItem = credit / items.size();
+            int remainder = credit - creditPerItem * items.size();
             for (T item : items) {
-                waiting.add(new Waiting<>(item, each + rest));
-                rest = 0;
+                bufferedItems.add(new Waiting<>(item, creditPerItem + remainder));
+                remainder = 0;
             }
         }
         scheduleDrain();
@@ -217,7 +219,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     }
 
     private synchronized void dropBuffered() {
-        waiting.clear();
+        bufferedItems.clear();
         bufferedCredit = processingCredit;
     }
 
@@ -241,10 +243,10 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
 
     private void scheduleDrain() {
         synchronized (this) {
-            if (running || !started || cancelled) {
+            if (isDrainScheduled || !isOnSubscribeSignalled || cancelled) {
                 return;
             }
-            running = true;
+            isDrainScheduled = true;
         }
         submit();
     }
@@ -256,7 +258,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     private void onExecutorRejected(RejectedExecutionException refused) {
         Feed feedToClose;
         synchronized (this) {
-            waiting.clear();
+            bufferedItems.clear();
             terminated = true;
             reason = SynapClientException.of(
                     ClientFault.CLIENT_CLOSED, "the executor takes no more tasks, so the subscription ends", refused);
@@ -283,7 +285,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     private boolean signalOnSubscribe() {
         Flow.Subscriber<? super T> target;
         synchronized (this) {
-            if (started) {
+            if (isOnSubscribeSignalled) {
                 return true;
             }
             target = subscriber;
@@ -297,7 +299,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             return false;
         }
         synchronized (this) {
-            started = true;
+            isOnSubscribeSignalled = true;
         }
         return true;
     }
@@ -306,13 +308,13 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     private synchronized @Nullable Step<T> next() {
         Flow.Subscriber<? super T> target = subscriber;
         if (cancelled || target == null) {
-            running = false;
+            isDrainScheduled = false;
             subscriber = null;
             return null;
         }
-        Waiting<T> first = waiting.peek();
+        Waiting<T> first = bufferedItems.peek();
         if (first != null && demand > 0) {
-            waiting.remove();
+            bufferedItems.remove();
             demand -= demand == Long.MAX_VALUE ? 0 : 1;
             processingCredit = first.credit();
             return new Step.Give<>(target, first);
@@ -324,7 +326,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             Throwable failure = reason;
             return failure == null ? new Step.Complete<>(target) : new Step.Fail<>(target, failure);
         }
-        running = false;
+        isDrainScheduled = false;
         return null;
     }
 
@@ -332,10 +334,10 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     private boolean deliver(Step<T> step) {
         try {
             switch (step) {
-                case Step.Give<T>(var to, var waited) -> {
-                    to.onNext(waited.item());
+                case Step.Give<T>(var to, var bufferedItem) -> {
+                    to.onNext(bufferedItem.item());
                     finishItem();
-                    replenishCredit(waited.credit());
+                    replenishCredit(bufferedItem.credit());
                     return true;
                 }
                 case Step.Complete<T>(var to) -> to.onComplete();
@@ -352,12 +354,12 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         processingCredit = 0;
     }
 
-    /** A subscriber that throws an exception counts as cancelled (rule 2.13). */
+    /** A subscriber that throws an exception counts as cancelled (Reactive Streams rule 2.13). */
     private void onSubscriberFailure(String where, Throwable thrown) {
         Guard.log("a subscription ends because " + where + " threw an exception", thrown);
         cancel();
         synchronized (this) {
-            running = false;
+            isDrainScheduled = false;
             subscriber = null;
         }
     }
@@ -368,7 +370,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         Feed to;
         synchronized (this) {
             returnableCredit += consumedCredit;
-            if (!open || returnableCredit < Math.max(1, buffer / 2)) {
+            if (!open || returnableCredit < Math.max(1, bufferSize / 2)) {
                 return;
             }
             credit = returnableCredit;

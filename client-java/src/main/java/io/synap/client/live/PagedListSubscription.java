@@ -13,9 +13,9 @@ import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscriber of a list. Thread-safe. It holds one page and requests the next one when that page is used up and the
- * subscriber wants more. The subscriber's methods are called one after another: {@code running} is true while a thread
- * does so.
+ * The Reactive Streams subscription to a paginated list. Thread-safe. It holds one page, and fetches the next one when
+ * that page is used up and there is demand. The subscriber's methods are called one after another: {@code running} is
+ * true while a thread does so.
  */
 final class PagedListSubscription<T> implements Flow.Subscription {
     /** The maximum items delivered before yielding to other tasks of the executor. */
@@ -27,9 +27,9 @@ final class PagedListSubscription<T> implements Flow.Subscription {
 
     // Guarded by this.
     private Iterator<T> page = List.<T>of().iterator();
-    private Optional<String> next = Optional.empty();
-    private boolean started;
-    private boolean reading;
+    private Optional<String> nextCursor = Optional.empty();
+    private boolean hasFetchedPage;
+    private boolean isFetching;
     private boolean running = true;
     private boolean terminated;
     private long demand;
@@ -46,7 +46,7 @@ final class PagedListSubscription<T> implements Flow.Subscription {
         synchronized (this) {
             running = false;
         }
-        wake();
+        scheduleIfIdle();
     }
 
     @Override
@@ -58,7 +58,7 @@ final class PagedListSubscription<T> implements Flow.Subscription {
                 demand = demand + count < 0 ? Long.MAX_VALUE : demand + count;
             }
         }
-        wake();
+        scheduleIfIdle();
     }
 
     @Override
@@ -67,7 +67,7 @@ final class PagedListSubscription<T> implements Flow.Subscription {
         page = List.<T>of().iterator();
     }
 
-    private void wake() {
+    private void scheduleIfIdle() {
         synchronized (this) {
             if (running || terminated) {
                 return;
@@ -115,21 +115,21 @@ final class PagedListSubscription<T> implements Flow.Subscription {
             T item = page.next();
             return () -> emit(item);
         }
-        if (started && next.isEmpty()) {
+        if (hasFetchedPage && nextCursor.isEmpty()) {
             terminated = true;
             return () -> end(subscriber::onComplete);
         }
-        if (reading || demand == 0) {
+        if (isFetching || demand == 0) {
             running = false;
             return null;
         }
-        reading = true;
+        isFetching = true;
         return this::fetchNextPage;
     }
 
     private void emit(T item) {
         if (!Guard.run("the subscriber of a list", () -> subscriber.onNext(item))) {
-            // A subscriber that throws an exception counts as cancelled (rule 2.13).
+            // A subscriber that throws an exception counts as cancelled (Reactive Streams rule 2.13).
             cancel();
         }
     }
@@ -141,7 +141,7 @@ final class PagedListSubscription<T> implements Flow.Subscription {
     private void fetchNextPage() {
         Optional<String> from;
         synchronized (this) {
-            from = next;
+            from = nextCursor;
         }
         CompletionStage<PageReader.Page<T>> pageFuture;
         try {
@@ -154,15 +154,15 @@ final class PagedListSubscription<T> implements Flow.Subscription {
 
     private void onPageFetched(PageReader.@Nullable Page<T> fetchedPage, @Nullable Throwable failed) {
         synchronized (this) {
-            reading = false;
-            started = true;
+            isFetching = false;
+            hasFetchedPage = true;
             if (fetchedPage == null) {
                 failure = failed == null ? null : Caller.cause(failed);
             } else if (!terminated) {
                 page = fetchedPage.items().iterator();
-                next = fetchedPage.next();
+                nextCursor = fetchedPage.next();
             }
         }
-        wake();
+        scheduleIfIdle();
     }
 }

@@ -38,7 +38,7 @@ final class PullSubscription<T> implements RevocableSubscription {
     private final ArrayDeque<T> buffered = new ArrayDeque<>();
     private Flow.@Nullable Subscriber<? super T> subscriber;
     private long demand;
-    private long pauseMillis;
+    private long backoffMillis;
     private boolean started;
     private boolean running = true;
     private boolean pulling;
@@ -69,7 +69,7 @@ final class PullSubscription<T> implements RevocableSubscription {
                 demand = demand + count < 0 ? Long.MAX_VALUE : demand + count;
             }
         }
-        wake();
+        scheduleIfIdle();
     }
 
     @Override
@@ -109,13 +109,14 @@ final class PullSubscription<T> implements RevocableSubscription {
         }
     }
 
+    /** Returns undelivered items to the source. */
     private void release(List<T> items) {
         if (!items.isEmpty()) {
             source.unwanted(items);
         }
     }
 
-    private void wake() {
+    private void scheduleIfIdle() {
         synchronized (this) {
             if (running || !started || cancelled) {
                 return;
@@ -143,7 +144,7 @@ final class PullSubscription<T> implements RevocableSubscription {
         try {
             if (target != null && !isStarted()) {
                 target.onSubscribe(this);
-                begin();
+                markStarted();
             }
             while (target != null) {
                 T item = next();
@@ -179,11 +180,12 @@ final class PullSubscription<T> implements RevocableSubscription {
         return started;
     }
 
-    private synchronized void begin() {
+    private synchronized void markStarted() {
         started = true;
     }
 
     private synchronized @Nullable T next() {
+        // An invalid request() is signalled at once. Other failures are signalled after the buffered items.
         if (cancelled || failure instanceof IllegalArgumentException) {
             return null;
         }
@@ -257,21 +259,25 @@ final class PullSubscription<T> implements RevocableSubscription {
             onPullFailed(failed == null ? null : Caller.cause(failed));
             return;
         }
-        boolean late;
+        boolean isUnwanted;
         synchronized (this) {
             pulling = false;
-            pauseMillis = 0;
-            late = cancelled || items.size() > demand;
-            if (!late) {
+            backoffMillis = 0;
+            isUnwanted = cancelled || items.size() > demand;
+            if (!isUnwanted) {
                 buffered.addAll(items);
             }
         }
-        if (late) {
+        if (isUnwanted) {
             release(items);
         }
-        wake();
+        scheduleIfIdle();
     }
 
+    /**
+     * Retries a transient failure with exponential backoff. Any other failure, or a closed client, ends the
+     * subscription.
+     */
     private void onPullFailed(@Nullable Throwable cause) {
         long pause;
         synchronized (this) {
@@ -284,12 +290,12 @@ final class PullSubscription<T> implements RevocableSubscription {
                         : cause;
                 pause = 0;
             } else {
-                pauseMillis = Math.clamp(2 * pauseMillis, PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);
-                pause = pauseMillis;
+                backoffMillis = Math.clamp(2 * backoffMillis, PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);
+                pause = backoffMillis;
             }
         }
         if (pause == 0) {
-            wake();
+            scheduleIfIdle();
         } else {
             CompletableFuture.delayedExecutor(pause, TimeUnit.MILLISECONDS, OwnThreads.BACKGROUND)
                     .execute(this::pullAgain);
@@ -300,6 +306,6 @@ final class PullSubscription<T> implements RevocableSubscription {
         synchronized (this) {
             pulling = false;
         }
-        wake();
+        scheduleIfIdle();
     }
 }

@@ -7,10 +7,11 @@ import java.util.Optional;
 /**
  * The answer to a question about logs. Immutable.
  *
- * @param model the AI model that has written it; empty if it comes from rules and the knowledge base
- * @param notice why no model has answered
- * @param truncated whether the model has reached the limit of tokens before its end
- * @param patternIds the patterns, and {@code solutionIds} the entries of the knowledge base, on which it is based
+ * @param model the AI model that wrote the answer; empty if the answer comes from rules and the knowledge base
+ * @param notice the reason why no model answered
+ * @param truncated whether the answer was cut off at the token limit
+ * @param patternIds the log patterns on which the answer is based
+ * @param solutionIds the knowledge base entries on which the answer is based
  */
 public record Explanation(
         String text,

@@ -38,6 +38,9 @@ import java.util.function.Function;
  * }
  */
 public final class Logs {
+    /** The number of progress events buffered while waiting for an analysis. */
+    private static final int ANALYSIS_EVENTS_BUFFER = 16;
+
     private static final Command CREATE_PROJECT = Command.once("logs.create_project");
     private static final Command GET_PROJECT = Command.repeatable("logs.get_project");
     private static final Command LIST_PROJECTS = Command.repeatable("logs.list_projects");
@@ -66,6 +69,7 @@ public final class Logs {
     private static final Command REVOKE_SHARE = Command.once("logs.revoke_share");
 
     private static final int PAGE_ROWS = 200;
+
     /** The additional wait for AI responses. The server can try several providers, each with retries. */
     private static final Duration MODEL_WAIT = Duration.ofMinutes(5);
 
@@ -164,7 +168,12 @@ public final class Logs {
         Arguments selector = projectArguments(project).text("analysis_id", id);
         Listening listening = Live.forEach(
                 new LivePublisher<>(
-                        caller.transport(), executor, SUBSCRIBE_ANALYSES, selector, 16, PlainEvents.INSTANCE),
+                        caller.transport(),
+                        executor,
+                        SUBSCRIBE_ANALYSES,
+                        selector,
+                        ANALYSIS_EVENTS_BUFFER,
+                        PlainEvents.INSTANCE),
                 event -> {
                     if (event.type().equals("completed") || event.type().equals("error")) {
                         end.complete(null);

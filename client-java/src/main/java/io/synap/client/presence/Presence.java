@@ -43,7 +43,7 @@ public final class Presence {
 
     /** Joins the room as this member, until the returned object is closed. */
     public Listening join(String room, String member) {
-        return Live.forEach(join(room, member, Optional.empty(), false), item -> {});
+        return Live.forEach(join(room, member, Optional.empty(), /* watch= */ false), item -> {});
     }
 
     /**
@@ -52,12 +52,12 @@ public final class Presence {
      * @param info a JSON document of at most 1 KB
      */
     public Listening join(String room, String member, String info) {
-        return Live.forEach(join(room, member, Optional.of(info), false), item -> {});
+        return Live.forEach(join(room, member, Optional.of(info), /* watch= */ false), item -> {});
     }
 
     /** Joins the room as this member while subscribed, and publishes the members that join and leave. */
     public Flow.Publisher<PresenceItem> watchAs(String room, String member, Optional<String> info) {
-        return join(room, member, info, true);
+        return join(room, member, info, /* watch= */ true);
     }
 
     private Flow.Publisher<PresenceItem> join(String room, String member, Optional<String> info, boolean watch) {

@@ -15,6 +15,9 @@ public sealed interface PubSubItem<T> {
      */
     record Gap<T>(long dropped) implements PubSubItem<T> {}
 
-    /** The connection, or that of its server to the leader, was lost and is open again. Messages published in between are missing. */
+    /**
+     * The subscription has resumed after a lost connection, either between the client and its server or between that
+     * server and the Raft leader. Messages published in between are missing.
+     */
     record Reconnected<T>() implements PubSubItem<T> {}
 }

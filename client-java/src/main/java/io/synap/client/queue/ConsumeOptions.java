@@ -9,7 +9,8 @@ import java.time.Duration;
  */
 public final class ConsumeOptions {
     static final int PREFETCH_MAX = 10_000;
-    private static final ConsumeOptions NONE = new ConsumeOptions(100, 0, "", false);
+    private static final ConsumeOptions NONE =
+            new ConsumeOptions(/* prefetch= */ 100, /* leaseMillis= */ 0, "", /* noAck= */ false);
 
     private final int prefetch;
     private final long leaseMillis;
@@ -47,7 +48,7 @@ public final class ConsumeOptions {
 
     /** Messages are removed when they are delivered, without an acknowledgement: each is delivered at most once. */
     public ConsumeOptions noAck() {
-        return new ConsumeOptions(prefetch, leaseMillis, consumer, true);
+        return new ConsumeOptions(prefetch, leaseMillis, consumer, /* noAck= */ true);
     }
 
     int prefetch() {

@@ -1,6 +1,9 @@
 package io.synap.client.queue;
 
-/** An in-flight message of a worker. Guarded by its {@link InHand}. */
+/**
+ * The state of a queue message that a worker has received but not yet acked or nacked. Guarded by the lock of
+ * {@link InHand}, which tracks all such messages of the worker.
+ */
 final class Held<T> {
     /** The state of processing. */
     enum State {
@@ -14,7 +17,10 @@ final class Held<T> {
     }
 
     final Delivery<T> delivery;
-    /** The receipt of the latest delivery, which may be later than the one that the handler received. */
+    /**
+     * The token that identifies the latest delivery in an ack or nack. It changes if the server redelivers the message
+     * while its handler is still running.
+     */
     String receipt;
 
     State state = State.WAITING;

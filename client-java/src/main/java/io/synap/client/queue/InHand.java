@@ -11,17 +11,18 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks a worker's in-flight messages. The state survives reconnects, so that this worker does not process a message
- * twice. Thread-safe.
+ * Tracks a queue worker's in-flight messages. The state survives reconnects, so that this worker does not process a
+ * message twice. Thread-safe. Each delivery has a lease (a visibility timeout) and a receipt, the token that identifies
+ * it in an ack.
  *
- * <p>After a reconnect the server redelivers unsettled messages. A message that is still being processed keeps its
- * handler and adopts the redelivery's receipt. A message that is waiting, or whose handler hangs, is replaced. If the
- * handler succeeded but the ack was too late, the message is acknowledged with the redelivery's receipt. No handler
- * starts until the leases have been verified with the server.
+ * <p>After a reconnect the server redelivers unacked messages. A message that is still being processed keeps its
+ * handler and adopts the redelivery's receipt. A message that is waiting, or whose handler hangs, is replaced by the
+ * redelivery. If the handler succeeded but the ack was too late, the redelivery is only acknowledged. No handler starts
+ * until the leases have been verified with the server.
  */
 final class InHand<T> {
     /** The maximum number of processed messages remembered after a refused ack, to detect their redelivery. */
-    private static final int HANDLED_MAX = 10_000;
+    private static final int PROCESSED_UNACKED_MAX = 10_000;
 
     private final long leaseMaxNanos;
 
@@ -31,11 +32,11 @@ final class InHand<T> {
     private final Map<Long, Long> processedUnacked = new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<Long, Long> eldest) {
-            return size() > HANDLED_MAX;
+            return size() > PROCESSED_UNACKED_MAX;
         }
     };
 
-    private boolean unverifiedLeases;
+    private boolean hasUnverifiedLeases;
     private boolean closed;
 
     /** @param leaseMax the running time after which a handler is considered hung */
@@ -43,7 +44,10 @@ final class InHand<T> {
         this.leaseMaxNanos = TimeUnit.NANOSECONDS.convert(leaseMax);
     }
 
-    /** The action for a delivery. */
+    /**
+     * The result of {@link #register}: whether a delivery needs a handler, or duplicates a message that is being
+     * processed or was processed.
+     */
     sealed interface Arrival<T> {
         record New<T>(Held<T> item) implements Arrival<T> {}
 
@@ -60,8 +64,8 @@ final class InHand<T> {
         if (existing != null) {
             boolean hangs =
                     existing.state == Held.State.RUNNING && System.nanoTime() - existing.startedNanos > leaseMaxNanos;
-            if (isSame(existing.delivery, delivery) && existing.state != Held.State.WAITING && !hangs) {
-                renew(existing, delivery.receipt(), leaseEndsNanos);
+            if (isSameMessage(existing.delivery, delivery) && existing.state != Held.State.WAITING && !hangs) {
+                adoptRedelivery(existing, delivery.receipt(), leaseEndsNanos);
                 existing.isFailureCounted = delivery.deliveryCount() > existing.delivery.deliveryCount();
                 return new Arrival.AtWork<>();
             }
@@ -76,12 +80,15 @@ final class InHand<T> {
         return new Arrival.New<>(item);
     }
 
-    /** A server that has lost its data reuses ids and receipts, so the publishing time is compared too. */
-    private static boolean isSame(Delivery<?> one, Delivery<?> other) {
+    /**
+     * Whether two deliveries with the same message ID are the same message. A server that has lost its data reuses IDs,
+     * so the publish times are compared.
+     */
+    private static boolean isSameMessage(Delivery<?> one, Delivery<?> other) {
         return one.received().publishedMillis == other.received().publishedMillis;
     }
 
-    private static void renew(Held<?> item, String receipt, long leaseEndsNanos) {
+    private static void adoptRedelivery(Held<?> item, String receipt, long leaseEndsNanos) {
         item.receipt = receipt;
         item.leaseEndsNanos = leaseEndsNanos;
         item.leaseLost = false;
@@ -91,10 +98,10 @@ final class InHand<T> {
      * Waits until the leases are verified, and marks the message as running. Returns false if it must not be processed.
      */
     synchronized boolean tryStart(Held<T> item) throws InterruptedException {
-        while (unverifiedLeases && !closed && item.state == Held.State.WAITING) {
+        while (hasUnverifiedLeases && !closed && item.state == Held.State.WAITING) {
             wait();
         }
-        if (unverifiedLeases || item.leaseLost || item.state != Held.State.WAITING) {
+        if (hasUnverifiedLeases || item.leaseLost || item.state != Held.State.WAITING) {
             remove(item);
             return false;
         }
@@ -134,7 +141,7 @@ final class InHand<T> {
 
     /** Blocks further handlers after a disconnect, because the leases may have been lost. */
     synchronized void markLeasesUnverified() {
-        unverifiedLeases = true;
+        hasUnverifiedLeases = true;
     }
 
     /** Marks all leases as lost because the subscription has ended. No verification is needed. */
@@ -157,7 +164,7 @@ final class InHand<T> {
 
     /** Unblocks handlers after the leases have been verified with the server. */
     synchronized void markLeasesVerified() {
-        unverifiedLeases = false;
+        hasUnverifiedLeases = false;
         notifyAll();
     }
 
@@ -186,19 +193,19 @@ final class InHand<T> {
     synchronized List<Held<T>> leasesExpiringBefore(long nanos, Collection<Held<T>> running) {
         List<Held<T>> ending = new ArrayList<>();
         for (Held<T> each : inFlight.values()) {
-            if (each.state == Held.State.WAITING && isEnding(each, nanos)) {
+            if (each.state == Held.State.WAITING && leaseExpiresBefore(each, nanos)) {
                 ending.add(each);
             }
         }
         for (Held<T> each : running) {
-            if (each.state == Held.State.RUNNING && isEnding(each, nanos)) {
+            if (each.state == Held.State.RUNNING && leaseExpiresBefore(each, nanos)) {
                 ending.add(each);
             }
         }
         return ending;
     }
 
-    private static boolean isEnding(Held<?> item, long nanos) {
+    private static boolean leaseExpiresBefore(Held<?> item, long nanos) {
         return !item.leaseLost && item.leaseEndsNanos - nanos < 0;
     }
 

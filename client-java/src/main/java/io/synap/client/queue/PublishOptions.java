@@ -14,7 +14,8 @@ public final class PublishOptions {
     private static final int PRIORITY_MAX = 9;
     private static final int DELIVERIES_MAX = 0xffff;
     private static final int PRIORITY_UNSET = -1;
-    private static final PublishOptions NONE = new PublishOptions(PRIORITY_UNSET, 0, 0, 0, "", "", Map.of());
+    private static final PublishOptions NONE = new PublishOptions(
+            PRIORITY_UNSET, /* delayMillis= */ 0, /* ttlMillis= */ 0, /* maxDeliveries= */ 0, "", "", Map.of());
 
     private final int priority;
     private final long delayMillis;

@@ -22,7 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
-/** Acks, nacks and rejects a worker's messages, and extends their leases. Thread-safe. */
+/**
+ * Acks, nacks and rejects (dead-letters) a queue worker's messages, and extends their leases. Thread-safe. A receipt is
+ * the token that identifies one delivery of a message. A release is a nack that does not count as a failed delivery.
+ */
 final class QueueAcknowledger<T> implements Settling<Held<T>> {
     private static final Command ACK = Command.inSession("queue.ack");
     private static final Command NACK = Command.inSession("queue.nack");
@@ -32,7 +35,10 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     /** The maximum number of messages in one call. */
     private static final int BATCH_MESSAGES_MAX = 1000;
 
+    /** The maximum number of concurrent ack requests. */
     private static final int ACK_CALLS_MAX = 4;
+
+    /** The maximum number of concurrent nack and reject requests. */
     private static final int FAILURE_CALLS_MAX = 64;
     /** The maximum length of an error text. The server truncates it to the same number of bytes. */
     private static final int ERROR_CHARS_MAX = 1024;
@@ -122,7 +128,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
             if (reason == null) {
                 heldMessages.remove(each.item);
             } else {
-                onAckRefused(each, reason, true);
+                onAckRefused(each, reason, /* mayRetry= */ true);
             }
         }
     }
@@ -154,6 +160,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
             List<Held<T>> failed = new ArrayList<>();
             List<Held<T>> succeeded = new ArrayList<>();
             items.forEach(each -> (ids.contains(each.delivery.messageId()) ? failed : succeeded).add(each));
+            // If the exception names a message outside this batch, the whole batch fails instead.
             if (failed.size() == ids.size()) {
                 succeeded(succeeded);
                 nackOrRejectAll(failed, reason);
@@ -180,11 +187,12 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
                     new Failure<>(inFlight, REJECT, extraArguments.text("error", Utf8Text.wellFormed(truncatedError))));
             return;
         }
-        List<Held<T>> counted = new ArrayList<>();
+        List<Held<T>> alreadyCounted = new ArrayList<>();
         List<Held<T>> uncounted = new ArrayList<>();
-        inFlight.forEach(each -> (heldMessages.isFailureCounted(each) ? counted : uncounted).add(each));
-        // Releases these messages, because a nack would count a failure for a redelivery that no handler has seen.
-        unused(counted);
+        inFlight.forEach(each -> (heldMessages.isFailureCounted(each) ? alreadyCounted : uncounted).add(each));
+        // The server has already counted a failure for these messages, and redelivered them while the handler ran. They
+        // are released, because a nack would count a second failure.
+        unused(alreadyCounted);
         if (!uncounted.isEmpty()) {
             failures.add(new Failure<>(
                     uncounted, NACK, policy.retry.because(truncatedError).writeTo(extraArguments)));
@@ -221,6 +229,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         });
     }
 
+    /** Releases messages that no handler has processed. */
     @Override
     public void unused(List<Held<T>> items) {
         List<Held<T>> inFlight =
@@ -230,6 +239,10 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         }
     }
 
+    /**
+     * Extends the leases of these running messages and of all waiting ones, if less than two thirds of the lease
+     * remain.
+     */
     @Override
     public void keep(List<Held<T>> items) {
         long renewBeforeNanos = System.nanoTime() + policy.leaseMillis * 1_000_000 / 3 * 2;

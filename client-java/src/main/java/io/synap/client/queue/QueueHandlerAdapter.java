@@ -43,6 +43,7 @@ final class QueueHandlerAdapter<T> implements Handler<Held<T>> {
         if (!heldMessages.tryStart(item)) {
             return SKIPPED;
         }
+        // Decodes the payload up front, so that a codec error is thrown before the handler runs.
         var _ = item.delivery.payload();
         return handler.handle(List.of(item.delivery));
     }

@@ -5,41 +5,42 @@ import io.synap.client.work.WorkerFigures;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A worker whose handlers may wait for a connection before they start; closing must not wait for these. Thread-safe.
+ * Wraps a queue worker so that closing it does not hang. After a disconnect, handler threads block until their leases
+ * are verified with the server; this wrapper wakes them before it closes or stops the worker. Thread-safe.
  */
 final class QueueWorker implements Worker {
-    private final Worker work;
+    private final Worker delegate;
     private final InHand<?> heldMessages;
 
-    QueueWorker(Worker work, InHand<?> heldMessages) {
-        this.work = work;
+    QueueWorker(Worker delegate, InHand<?> heldMessages) {
+        this.delegate = delegate;
         this.heldMessages = heldMessages;
     }
 
     @Override
     public boolean isRunning() {
-        return work.isRunning();
+        return delegate.isRunning();
     }
 
     @Override
     public WorkerFigures figures() {
-        return work.figures();
+        return delegate.figures();
     }
 
     @Override
     public CompletionStage<Void> ended() {
-        return work.ended();
+        return delegate.ended();
     }
 
     @Override
     public void close() {
         heldMessages.close();
-        work.close();
+        delegate.close();
     }
 
     @Override
     public void stop() {
         heldMessages.close();
-        work.stop();
+        delegate.stop();
     }
 }

@@ -9,7 +9,8 @@ import java.time.Duration;
  */
 public final class ReceiveOptions {
     private static final int BATCH_MAX = 10_000;
-    private static final ReceiveOptions NONE = new ReceiveOptions(1, Duration.ZERO, 0, "", false);
+    private static final ReceiveOptions NONE =
+            new ReceiveOptions(/* max= */ 1, Duration.ZERO, /* leaseMillis= */ 0, "", /* noAck= */ false);
 
     private final int max;
     private final Duration wait;
@@ -55,7 +56,7 @@ public final class ReceiveOptions {
 
     /** Messages are removed when they are delivered, without an acknowledgement: each is delivered at most once. */
     public ReceiveOptions noAck() {
-        return new ReceiveOptions(max, wait, leaseMillis, consumer, true);
+        return new ReceiveOptions(max, wait, leaseMillis, consumer, /* noAck= */ true);
     }
 
     Duration waitUpTo() {

@@ -18,9 +18,11 @@ import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that the server delivers to one worker, many in one event. Thread-safe. It is made for
- * {@link io.synap.client.work.Work}, whose subscriber never blocks and accepts items from several threads at once. So
- * the items are emitted directly from the transport's thread.
+ * Subscribes to a queue and publishes the delivered messages to one worker. The subscriber's demand is granted to the
+ * server as credit: the number of messages that the server may send. Thread-safe.
+ *
+ * <p>Items are emitted directly on the transport's thread. This is safe only for the subscriber of
+ * {@link io.synap.client.work.Work}, which never blocks and accepts concurrent calls.
  */
 final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
     private static final Command SUBSCRIBE = Command.once("queue.subscribe");
@@ -57,6 +59,8 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
     }
 
     private Arguments arguments() {
+        // One event carries up to half of the prefetch count, but at least two messages if the prefetch count allows
+        // it.
         int batch = Math.min(BATCH_MAX, Math.max(2, options.prefetch() / 2));
         return options.writeTo(Arguments.none().text("queue", queue), Math.min(batch, options.prefetch()));
     }
@@ -65,7 +69,7 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
     private final class Stream implements RevocableSubscription, Feed.Listener {
         private final Flow.Subscriber<? super Held<T>> subscriber;
 
-        // Guarded by this.
+        // Received messages that wait for demand. This field and the following ones are guarded by this.
         private final ArrayDeque<Held<T>> beyondDemand = new ArrayDeque<>();
         private @Nullable Feed feed;
         private boolean connected;
@@ -98,8 +102,9 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
         }
 
         /**
-         * Grants the initial credit again, even without demand, because the server will probably redeliver the messages
-         * that the worker still holds. Those replace the waiting copies.
+         * Returns the credit with which the subscription is opened or reopened. It is granted even without demand:
+         * after a reconnect the server will probably redeliver the messages that wait in the worker, and those replace
+         * the old copies instead of adding to them.
          */
         @Override
         public synchronized int credit(int initialCredit) {
@@ -213,7 +218,9 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
                 Delivery<T> delivery = new Delivery<>(queue, each, codec);
                 switch (heldMessages.register(delivery, acknowledger.nextLeaseDeadlineNanos())) {
                     case InHand.Arrival.New<T>(Held<T> item) -> items.add(item);
+                    // This is a redelivery of a message that a handler already has.
                     case InHand.Arrival.AtWork<T> _ -> {}
+                    // This is a redelivery of a message that was processed, so only the ack is missing.
                     case InHand.Arrival.Handled<T> _ -> acknowledger.acknowledge(delivery);
                 }
             }

@@ -55,8 +55,11 @@ final class ConsumerGroupMembership {
 
     /** Returns the interval between calls of {@link #heartbeatAndRefresh}. */
     Duration pollInterval() {
-        Duration part = memberAssignment.assignment().sessionTimeout().dividedBy(2 * HEARTBEATS_PER_SESSION);
-        return part.compareTo(ASSIGNMENT_POLL_INTERVAL) < 0 ? part : ASSIGNMENT_POLL_INTERVAL;
+        Duration halfHeartbeatInterval =
+                memberAssignment.assignment().sessionTimeout().dividedBy(2 * HEARTBEATS_PER_SESSION);
+        return halfHeartbeatInterval.compareTo(ASSIGNMENT_POLL_INTERVAL) < 0
+                ? halfHeartbeatInterval
+                : ASSIGNMENT_POLL_INTERVAL;
     }
 
     /**
@@ -86,6 +89,7 @@ final class ConsumerGroupMembership {
     }
 
     private void update(MemberAssignment next, long requestNanos) {
+        // A different member epoch means that another worker has joined under the same name.
         if (!next.epoch().equals(memberAssignment.epoch())) {
             throw SynapClientException.of(ClientFault.MEMBER_REPLACED);
         }
@@ -93,8 +97,11 @@ final class ConsumerGroupMembership {
         refreshedNanos = requestNanos;
     }
 
-    /** Releases revoked partitions, unless the assignment has changed meanwhile. */
-    void release() {
+    /**
+     * Hands revoked partitions back by rejoining with the current generation, so that the server can reassign them.
+     * This has no such effect if the assignment has changed meanwhile.
+     */
+    void releaseRevokedPartitions() {
         long now = System.nanoTime();
         synchronized (refreshLock) {
             update(

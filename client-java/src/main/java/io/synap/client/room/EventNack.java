@@ -12,8 +12,8 @@ import java.util.Optional;
  * @param error the error text, which is kept with the event
  */
 public record EventNack(Duration delay, boolean backoff, Optional<String> error) {
-    private static final EventNack AT_ONCE = new EventNack(Duration.ZERO, false, Optional.empty());
-    private static final EventNack BACKOFF = new EventNack(Duration.ZERO, true, Optional.empty());
+    private static final EventNack AT_ONCE = new EventNack(Duration.ZERO, /* backoff= */ false, Optional.empty());
+    private static final EventNack BACKOFF = new EventNack(Duration.ZERO, /* backoff= */ true, Optional.empty());
     private static final int ERROR_CHARS_MAX = 1024;
 
     public static EventNack atOnce() {
@@ -22,7 +22,7 @@ public record EventNack(Duration delay, boolean backoff, Optional<String> error)
 
     public static EventNack after(Duration delay) {
         RoomArgumentChecks.millis("delay", delay);
-        return new EventNack(delay, false, Optional.empty());
+        return new EventNack(delay, /* backoff= */ false, Optional.empty());
     }
 
     public static EventNack withBackoff() {

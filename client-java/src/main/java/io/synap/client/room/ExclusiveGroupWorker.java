@@ -32,9 +32,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A worker that is a member of an exclusive consumer group. Thread-safe. Its thread joins the group, sends heartbeats,
- * and starts a {@link PartitionProcessor} for each assigned partition. A processor survives a rebalance if its
- * partition stays assigned.
+ * A worker that is a member of an exclusive consumer group, in which each partition has one owner, as in Kafka.
+ * Thread-safe. Its thread joins the group, sends heartbeats, and starts a {@link PartitionProcessor} for each assigned
+ * partition. A processor survives a rebalance if its partition stays assigned.
  *
  * <p>A partition's events are processed sequentially and at least once, from the committed offset. Rebalancing is
  * cooperative: a revoked partition's processor stops, its offset is committed, and only then is the partition released.
@@ -48,7 +48,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     private final OrderedWorkerBuilder<T> options;
     private final Handler.OfOne<? super RoomEvent<T>> handler;
     private final WorkerListener listener;
-    private final OffsetCommitter commits;
+    private final OffsetCommitter committer;
     private final Semaphore handlerPermits;
     private final Backoff backoff = new Backoff(PAUSE_MIN, PAUSE_MAX, new SplittableRandom(System.nanoTime()));
     private final LongAdder handled = new LongAdder();
@@ -78,7 +78,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         this.options = options;
         this.handler = handler;
         this.listener = options.listener;
-        this.commits = new OffsetCommitter(options.groups, this);
+        this.committer = new OffsetCommitter(options.groups, this);
         this.handlerPermits = new Semaphore(options.concurrency);
     }
 
@@ -115,21 +115,23 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
      * running.
      */
     private void runMembership() {
-        ConsumerGroupMembership joined =
+        ConsumerGroupMembership currentMembership =
                 ConsumerGroupMembership.join(options.groups, options.group, options.member, options.sessionTimeout);
-        membership = joined;
+        membership = currentMembership;
         backoff.reset();
         appliedGeneration = 0;
         try {
-            applyAssignment(joined);
+            applyAssignment(currentMembership);
             while (isRunning() || hasProcessors()) {
-                await(joined.pollInterval());
+                await(currentMembership.pollInterval());
                 try {
-                    joined.heartbeatAndRefresh();
-                    commits.send();
-                    applyAssignment(joined);
+                    currentMembership.heartbeatAndRefresh();
+                    committer.send();
+                    applyAssignment(currentMembership);
                 } catch (SynapClientException e) {
-                    if (ConsumerGroupMembership.endsMembership(e) || joined.isSessionOverdue() || !isRunning()) {
+                    if (ConsumerGroupMembership.endsMembership(e)
+                            || currentMembership.isSessionOverdue()
+                            || !isRunning()) {
                         throw e;
                     }
                     await(backoff.next());
@@ -141,38 +143,42 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     }
 
     /** Applies the current assignment. Processors of revoked partitions stop before any other processor starts. */
-    private void applyAssignment(ConsumerGroupMembership joined) {
-        MemberAssignment memberAssignment = joined.memberAssignment();
+    private void applyAssignment(ConsumerGroupMembership currentMembership) {
+        MemberAssignment memberAssignment = currentMembership.memberAssignment();
         if (memberAssignment.generation() != appliedGeneration) {
             // Commits of earlier generations are refused, so hold them back.
-            commits.suspend();
-            awaitCommits(joined);
+            committer.suspend();
+            awaitCommits(currentMembership);
             Map<Integer, Long> committed = committed(offsets());
+            // A server that sends no member epoch moves partitions without waiting for their release. So if a
+            // generation was skipped, another member may have owned any partition in between.
             boolean missedGeneration = memberAssignment.epoch().isEmpty()
                     && appliedGeneration != 0
                     && memberAssignment.generation() != appliedGeneration + 1;
-            // Computed once, because a late commit response could change the result.
+            // A partition is stale if a generation was missed or its offset was reset on the server. Its local progress
+            // is then discarded instead of committed. The set is computed once, because a late commit response could
+            // change the result.
             Set<Integer> stale = new HashSet<>(memberAssignment.revoked());
-            stale.addAll(commits.starting());
+            stale.addAll(committer.partitionsWithUncommittedStart());
             allProcessors().forEach(processor -> stale.add(processor.partition()));
-            stale.removeIf(partition -> !missedGeneration && !commits.isReset(partition, committed.get(partition)));
-            stop(processor -> stale.contains(processor.partition()), true);
+            stale.removeIf(partition -> !missedGeneration && !committer.isReset(partition, committed.get(partition)));
+            stop(processor -> stale.contains(processor.partition()), /* discards= */ true);
             allProcessors().stream()
                     .filter(processor -> stale.contains(processor.partition()))
                     .forEach(PartitionProcessor::abandon);
-            stop(processor -> !memberAssignment.has(processor.partition()), false);
+            stop(processor -> !memberAssignment.has(processor.partition()), /* discards= */ false);
             Set<Integer> continuing = retainedPartitions(memberAssignment);
             continuing.removeAll(stale);
-            commits.start(memberAssignment.assignment(), continuing);
+            committer.beginGeneration(memberAssignment.assignment(), continuing);
             appliedGeneration = memberAssignment.generation();
         }
-        stop(processor -> !isRunning() || processor.isTerminated(), false);
+        stop(processor -> !isRunning() || processor.isTerminated(), /* discards= */ false);
         if (!memberAssignment.revoked().isEmpty() && !hasStoppingProcessors()) {
-            awaitCommits(joined);
-            joined.release();
+            awaitCommits(currentMembership);
+            currentMembership.releaseRevokedPartitions();
             wakeUp();
         } else {
-            startProcessors(joined, memberAssignment);
+            startProcessors(currentMembership, memberAssignment);
         }
     }
 
@@ -191,14 +197,17 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     }
 
     /**
-     * Returns the partitions whose pending commits stay valid unless their offset was reset: those that keep their
-     * processor or still wait for one in the same membership, and those that are revoked but not yet released.
+     * Returns the partitions whose pending commits carry over into this generation. These are the partitions that have
+     * a running processor, that are revoked but not yet released, or that stay assigned while their start offset is
+     * uncommitted or their handler is finishing.
      */
     private synchronized Set<Integer> retainedPartitions(MemberAssignment memberAssignment) {
         Set<Integer> continuing = new HashSet<>(processors.keySet());
         continuing.addAll(memberAssignment.revoked());
         if (appliedGeneration != 0) {
-            commits.starting().stream().filter(memberAssignment::has).forEach(continuing::add);
+            committer.partitionsWithUncommittedStart().stream()
+                    .filter(memberAssignment::has)
+                    .forEach(continuing::add);
         }
         stopping.values().stream()
                 .filter(processor -> memberAssignment.has(processor.partition()) && !processor.isAbandoned())
@@ -206,7 +215,10 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         return continuing;
     }
 
-    /** Whether the handler of a stopped processor is still running. */
+    /**
+     * Forgets the stopped processors that have ended, and returns whether any handler of a stopped processor is still
+     * running.
+     */
     private synchronized boolean hasStoppingProcessors() {
         stopping.values().removeIf(processor -> processor.hasEnded(forceStop));
         return !stopping.isEmpty();
@@ -217,9 +229,10 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     }
 
     /** Starts a processor at the committed offset for each assigned partition that has none. */
-    private void startProcessors(ConsumerGroupMembership joined, MemberAssignment memberAssignment) {
+    private void startProcessors(ConsumerGroupMembership currentMembership, MemberAssignment memberAssignment) {
         Set<Integer> unstarted = new HashSet<>(memberAssignment.assignment().partitions());
         synchronized (this) {
+            // Called only to remove the processors that have ended.
             var _ = hasStoppingProcessors();
             unstarted.removeAll(processors.keySet());
             unstarted.removeAll(stopping.keySet());
@@ -227,15 +240,16 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
                 return;
             }
         }
-        awaitCommits(joined);
-        // Partitions with an uncommitted start offset retry that same offset. A later offset would skip events.
-        unstarted.removeAll(commits.starting());
+        awaitCommits(currentMembership);
+        // A partition whose start offset is not committed yet waits until that commit is retried. Resolving its start
+        // position again could give a later offset and skip events.
+        unstarted.removeAll(committer.partitionsWithUncommittedStart());
         if (unstarted.isEmpty()) {
             return;
         }
         Map<Integer, From> starts = startPositions(memberAssignment.assignment(), unstarted);
-        awaitCommits(joined);
-        if (unstarted.removeAll(commits.starting())) {
+        awaitCommits(currentMembership);
+        if (unstarted.removeAll(committer.partitionsWithUncommittedStart())) {
             LOG.log(
                     System.Logger.Level.WARNING,
                     "partitions of the group " + options.group + " wait until their start offsets are committed");
@@ -270,10 +284,10 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
                 continue;
             }
             OptionalLong offset = each.committedOffset();
-            commits.started(partition, committed.get(partition));
+            committer.recordCommittedOffset(partition, committed.get(partition));
             if (offset.isEmpty()) {
                 offset = resolveRelativeStart(assignment.room(partition), each.nextOffset());
-                offset.ifPresent(start -> commits.addStart(partition, start));
+                offset.ifPresent(start -> committer.addStartOffset(partition, start));
             }
             offset.ifPresent(start -> starts.put(partition, From.offset(start)));
         }
@@ -311,23 +325,23 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
      * Sends the offsets of processed events and waits for the response. It waits at most as long as the session
      * timeout, and renews the session meanwhile.
      */
-    private void awaitCommits(ConsumerGroupMembership joined) {
-        CompletionStage<Boolean> commitResponse = commits.commitCompletion().thenApply(done -> true);
-        long end = System.nanoTime() + joined.sessionNanos();
+    private void awaitCommits(ConsumerGroupMembership currentMembership) {
+        CompletionStage<Boolean> commitResponse = committer.commitCompletion().thenApply(done -> true);
+        long end = System.nanoTime() + currentMembership.sessionNanos();
         boolean isCompleted = false;
         while (!isCompleted && end - System.nanoTime() > 0) {
             // Sends on every iteration, because failed commits are not retried automatically.
-            commits.send();
-            joined.heartbeatIfDue();
+            committer.send();
+            currentMembership.heartbeatIfDue();
             isCompleted = Caller.await(commitResponse
                     .toCompletableFuture()
-                    .completeOnTimeout(false, joined.pollInterval().toNanos(), TimeUnit.NANOSECONDS));
+                    .completeOnTimeout(false, currentMembership.pollInterval().toNanos(), TimeUnit.NANOSECONDS));
         }
     }
 
     /** Stops all processors after the membership has ended. Running handlers get the grace period to finish. */
     private void stopAll() {
-        stop(processor -> true, true);
+        stop(processor -> true, /* discards= */ true);
         while (hasStoppingProcessors()) {
             await(PAUSE_MIN);
         }
@@ -337,15 +351,15 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         synchronized (this) {
             closing = true;
         }
-        ConsumerGroupMembership joined = membership;
+        ConsumerGroupMembership currentMembership = membership;
         if (fatalError != null) {
             ended.completeExceptionally(fatalError);
             return;
         }
         try {
-            if (joined != null) {
-                awaitCommits(joined);
-                joined.leave();
+            if (currentMembership != null) {
+                awaitCommits(currentMembership);
+                currentMembership.leave();
             }
         } catch (SynapClientException e) {
             // The session expires, and other members continue from the committed offset.
@@ -391,7 +405,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
 
     void handled(int partition, long nextOffset) {
         handled.increment();
-        commits.markProcessed(partition, nextOffset);
+        committer.markProcessed(partition, nextOffset);
     }
 
     void failed(RoomEvent<?> event, Throwable failure) {
@@ -441,10 +455,12 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             closing = true;
         }
         wakeUp();
+        // A handler that closes its own worker must not wait for itself.
         if (allProcessors().stream().anyMatch(PartitionProcessor::isHandlerThread)) {
             return;
         }
         try {
+            // Waits twice the handlers' grace period, which leaves time to commit and leave the group.
             ended.get(2 * options.grace.toNanos() + 1, TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             stop();
@@ -464,7 +480,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         }
         for (PartitionProcessor<T> processor : allProcessors()) {
             // Stops before interrupting, because an interrupted handler can return as if it had succeeded.
-            processor.stop(Duration.ZERO, true);
+            processor.stop(Duration.ZERO, /* discards= */ true);
             processor.interrupt();
         }
         wakeUp();

@@ -20,22 +20,33 @@ public record FollowOptions(
     }
 
     public static FollowOptions from(From from) {
-        return new FollowOptions(from, false, false, Optional.empty(), Optional.empty(), LivePublisher.BUFFER_EVENTS);
+        return new FollowOptions(
+                from,
+                /* create= */ false,
+                /* presence= */ false,
+                Optional.empty(),
+                Optional.empty(),
+                LivePublisher.BUFFER_EVENTS);
     }
 
     public FollowOptions createRoom() {
-        return new FollowOptions(from, true, presence, member, info, buffer);
+        return new FollowOptions(from, /* create= */ true, presence, member, info, buffer);
     }
 
     /** Reports members that join and leave. */
     public FollowOptions withPresence() {
-        return new FollowOptions(from, create, true, member, info, buffer);
+        return new FollowOptions(from, create, /* presence= */ true, member, info, buffer);
     }
 
     /** Joins the room as this member, and reports members that join and leave. */
     public FollowOptions as(String who) {
         return new FollowOptions(
-                from, create, true, Optional.of(RoomArgumentChecks.requireNonEmpty("who", who)), info, buffer);
+                from,
+                create,
+                /* presence= */ true,
+                Optional.of(RoomArgumentChecks.requireNonEmpty("who", who)),
+                info,
+                buffer);
     }
 
     /** Joins the room as this member with a JSON document that other members see. */
@@ -43,7 +54,7 @@ public record FollowOptions(
         return new FollowOptions(
                 from,
                 create,
-                true,
+                /* presence= */ true,
                 Optional.of(RoomArgumentChecks.requireNonEmpty("who", who)),
                 Optional.of(json),
                 buffer);

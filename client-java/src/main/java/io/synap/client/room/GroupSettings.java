@@ -26,12 +26,18 @@ public record GroupSettings(String source, boolean ofRoom, Strategy strategy, Op
 
     public static GroupSettings ofTopic(String topic) {
         return new GroupSettings(
-                RoomArgumentChecks.requireNonEmpty("topic", topic), false, Strategy.ROUND_ROBIN, Optional.empty());
+                RoomArgumentChecks.requireNonEmpty("topic", topic),
+                /* ofRoom= */ false,
+                Strategy.ROUND_ROBIN,
+                Optional.empty());
     }
 
     public static GroupSettings ofRoom(String room) {
         return new GroupSettings(
-                RoomArgumentChecks.requireNonEmpty("room", room), true, Strategy.ROUND_ROBIN, Optional.empty());
+                RoomArgumentChecks.requireNonEmpty("room", room),
+                /* ofRoom= */ true,
+                Strategy.ROUND_ROBIN,
+                Optional.empty());
     }
 
     public GroupSettings strategy(Strategy assignmentStrategy) {

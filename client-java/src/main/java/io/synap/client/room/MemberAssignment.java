@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * A member's assignment with the details for releasing partitions. Immutable.
+ * A consumer group member's assignment, with the details for cooperative rebalancing. Immutable.
  *
- * @param epoch distinguishes this member from later ones of the same name; empty if the server does not support it, and
- * then partitions move without being released
- * @param revoked partitions to release; no other member gets them before
+ * @param epoch distinguishes this member from later ones of the same name; empty if the server does not support
+ *     cooperative rebalancing, and reassigns partitions without waiting for their release
+ * @param revoked the partitions that this member must release before the server assigns them to another member
  */
 record MemberAssignment(Assignment assignment, OptionalLong epoch, List<Integer> revoked) {
     static MemberAssignment read(Value value) {

@@ -13,8 +13,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits the latest offset of each partition. One commit is in progress at a time; the next one contains everything
- * that was processed meanwhile. Thread-safe. At most one offset per partition waits.
+ * Commits a consumer group member's offsets asynchronously. Only one commit is in flight at a time; the next one
+ * carries the latest offset of each partition that has advanced meanwhile. Thread-safe.
  */
 final class OffsetCommitter {
     /** Receives the rejection of a commit, which happens when the partitions have been reassigned. */
@@ -30,12 +30,12 @@ final class OffsetCommitter {
     /** The last known committed offsets, by partition. */
     private final Map<Integer, @Nullable Long> committed = new HashMap<>();
     /**
-     * The ownership epoch of each partition. It stays the same while this member owns the partition without
-     * interruption.
+     * A local number for each partition that changes whenever this member acquires the partition. It is used to ignore
+     * commit responses from an earlier period of ownership.
      */
     private final Map<Integer, Long> ownershipEpochs = new HashMap<>();
     /** The partitions whose start offset is not committed yet. */
-    private final Set<Integer> starting = new HashSet<>();
+    private final Set<Integer> uncommittedStarts = new HashSet<>();
 
     private long lastOwnershipEpoch;
     private @Nullable Assignment currentAssignment;
@@ -59,15 +59,15 @@ final class OffsetCommitter {
      * Starts to commit with this generation. An offset that waits is kept only if the member owned the partition
      * without interruption. Otherwise it could overwrite a later offset that another member committed in between.
      */
-    void start(Assignment assignment, Set<Integer> continuing) {
+    void beginGeneration(Assignment assignment, Set<Integer> retainedPartitions) {
         synchronized (this) {
             currentAssignment = assignment;
-            pendingOffsets.keySet().retainAll(continuing);
-            ownershipEpochs.keySet().retainAll(continuing);
-            committed.keySet().retainAll(continuing);
-            starting.retainAll(continuing);
+            pendingOffsets.keySet().retainAll(retainedPartitions);
+            ownershipEpochs.keySet().retainAll(retainedPartitions);
+            committed.keySet().retainAll(retainedPartitions);
+            uncommittedStarts.retainAll(retainedPartitions);
             for (int partition : assignment.partitions()) {
-                if (!continuing.contains(partition)) {
+                if (!retainedPartitions.contains(partition)) {
                     ownershipEpochs.put(partition, ++lastOwnershipEpoch);
                 }
             }
@@ -76,20 +76,23 @@ final class OffsetCommitter {
     }
 
     /** Records the committed offset at which processing of a partition starts. */
-    synchronized void started(int partition, @Nullable Long offset) {
+    synchronized void recordCommittedOffset(int partition, @Nullable Long offset) {
         committed.put(partition, offset);
     }
 
-    /** Adds the first offset of a partition to the next commit. The partition is {@link #starting} until a commit succeeds. */
-    synchronized void addStart(int partition, long offset) {
+    /**
+     * Queues the initial offset of a partition that has no committed offset. The partition is listed by
+     * {@link #partitionsWithUncommittedStart} until a commit succeeds.
+     */
+    synchronized void addStartOffset(int partition, long offset) {
         if (ownershipEpochs.containsKey(partition)) {
-            starting.add(partition);
+            uncommittedStarts.add(partition);
             pendingOffsets.putIfAbsent(partition, offset);
         }
     }
 
-    synchronized Set<Integer> starting() {
-        return Set.copyOf(starting);
+    synchronized Set<Integer> partitionsWithUncommittedStart() {
+        return Set.copyOf(uncommittedStarts);
     }
 
     /** Whether the server's offset differs from the last one committed here, because it was reset. */
@@ -145,7 +148,7 @@ final class OffsetCommitter {
                 }
                 if (reason == null) {
                     committed.put(partition, offset);
-                    starting.remove(partition);
+                    uncommittedStarts.remove(partition);
                 } else {
                     // Retries the commit, in the next generation if the generation was stale. Commits are idempotent.
                     pendingOffsets.merge(partition, offset, Math::max);

@@ -13,11 +13,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Processes the events of one partition, one after another. Thread-safe. Only one thread at a time calls the
- * subscriber's methods, and it runs the handler.
+ * Runs a consumer group worker's handler for the events of one partition, in order. A failed event is retried with
+ * backoff before any later event. Thread-safe. Only one thread at a time calls the subscriber's methods, and it runs
+ * the handler.
  */
 final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
-    /** The event was not processed, because the partition belongs to another member, or may do so. */
+    /**
+     * Signals that an event was not processed, because this member has lost the partition or cannot be sure that it
+     * still owns it.
+     */
     private static final class NotOwnedException extends Exception {
         NotOwnedException() {
             super("the partition belongs to another member", null, false, false);
@@ -29,7 +33,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     private final ExclusiveGroupWorker<T> worker;
     private final int partition;
     private final Handler<RoomEvent<T>> handler;
-    private final RoomEventDecoder<T> events;
+    private final RoomEventDecoder<T> decoder;
     private final Backoff backoff;
     private final int attemptsMax;
 
@@ -44,7 +48,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
      */
     private boolean abandoned;
 
-    private @Nullable Throwable reason;
+    private @Nullable Throwable terminationCause;
 
     PartitionProcessor(
             ExclusiveGroupWorker<T> worker,
@@ -54,7 +58,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         this.worker = worker;
         this.partition = partition;
         this.handler = handler;
-        this.events = options.events;
+        this.decoder = options.events;
         this.backoff = new Backoff(options.backoffMin, options.backoffMax, new SplittableRandom(System.nanoTime()));
         this.attemptsMax = options.attemptsMax;
     }
@@ -81,7 +85,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         if (item instanceof RoomItem.Gap<byte[]> || item instanceof RoomItem.NotRecovered<byte[]>) {
             LOG.log(System.Logger.Level.WARNING, "events were removed before they were processed: " + item);
         }
-        if (!(item instanceof RoomItem.Event<byte[]>(var event, var _)) || !begin()) {
+        if (!(item instanceof RoomItem.Event<byte[]>(var event, var _)) || !tryEnterHandler()) {
             return;
         }
         try {
@@ -89,11 +93,11 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
                 worker.handled(partition, event.offset() + 1);
             }
         } finally {
-            end();
+            exitHandler();
         }
     }
 
-    private synchronized boolean begin() {
+    private synchronized boolean tryEnterHandler() {
         if (stopped) {
             return false;
         }
@@ -101,7 +105,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         return true;
     }
 
-    private void end() {
+    private void exitHandler() {
         synchronized (this) {
             handlerThread = null;
             if (!stopped) {
@@ -117,7 +121,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     private boolean handle(RoomEvent<byte[]> raw) {
         RoomEvent<T> event;
         try {
-            event = events.read(raw);
+            event = decoder.read(raw);
         } catch (SynapClientException e) {
             // Skips the undecodable event, which would otherwise block the partition forever.
             worker.failed(raw, e);
@@ -147,6 +151,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         }
     }
 
+    /** Runs the handler once. Returns its failure, or null on success. */
     private @Nullable Throwable attempt(RoomEvent<T> event) {
         try {
             worker.acquireHandlerPermit();
@@ -165,6 +170,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         }
     }
 
+    /** Waits for the backoff. Returns false if the processor was stopped. */
     private synchronized boolean pause(Duration length) {
         long end = System.nanoTime() + length.toNanos();
         long remainingNanos = length.toNanos();
@@ -187,7 +193,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         Flow.Subscription open;
         synchronized (this) {
             stopped = true;
-            reason = cause;
+            terminationCause = cause;
             open = subscription;
         }
         if (open != null) {
@@ -202,7 +208,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     @Override
     public void onError(Throwable failure) {
         synchronized (this) {
-            reason = failure;
+            terminationCause = failure;
         }
         worker.ended(failure);
     }
@@ -218,12 +224,12 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
 
     /** Whether the subscription has ended, so that this processor must be replaced. */
     synchronized boolean isTerminated() {
-        return reason != null;
+        return terminationCause != null;
     }
 
     /** Whether the subscription failed. */
     synchronized boolean hasFailed() {
-        return reason != null && !(reason instanceof NotOwnedException);
+        return terminationCause != null && !(terminationCause instanceof NotOwnedException);
     }
 
     synchronized boolean isBusy() {
@@ -251,8 +257,8 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     }
 
     /**
-     * Whether no handler is running, or the worker no longer waits for it. When its time is over, the handler is
-     * interrupted.
+     * Returns whether the worker can stop waiting for this stopped processor. If the grace period has expired or the
+     * stop is forced, a running handler is interrupted and its event is not committed.
      */
     synchronized boolean hasEnded(boolean forceStop) {
         if (handlerThread != null && (forceStop || deadlineNanos - System.nanoTime() <= 0)) {

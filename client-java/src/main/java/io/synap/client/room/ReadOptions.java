@@ -23,12 +23,12 @@ public record ReadOptions(From from, int limit, Duration waitFor, boolean backwa
 
     /** At most 100 events, without waiting. */
     public static ReadOptions from(From from) {
-        return new ReadOptions(from, 100, Duration.ZERO, false);
+        return new ReadOptions(from, 100, Duration.ZERO, /* backwards= */ false);
     }
 
     /** At most 100 events, the newest first. */
     public static ReadOptions backwardsFrom(From from) {
-        return new ReadOptions(from, 100, Duration.ZERO, true);
+        return new ReadOptions(from, 100, Duration.ZERO, /* backwards= */ true);
     }
 
     public ReadOptions limit(int maxEvents) {

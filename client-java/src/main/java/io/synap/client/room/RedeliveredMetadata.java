@@ -6,8 +6,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The unchanged metadata of an event. Its type carries {@link GroupDelivery#redelivered}, because a further record component would break
- * the record patterns of applications. Immutable.
+ * A marker wrapper around an event's metadata map, with the same entries. {@link GroupDelivery#redelivered} tests for
+ * this class to tell that the event was redelivered. The flag is not a component of that public record, because adding
+ * one would break the record patterns in applications. Immutable.
  */
 final class RedeliveredMetadata extends AbstractMap<String, String> {
     private final Map<String, String> metadata;
@@ -16,7 +17,10 @@ final class RedeliveredMetadata extends AbstractMap<String, String> {
         this.metadata = metadata;
     }
 
-    /** An equal event, which is marked if the server has flagged its delivery. */
+    /**
+     * Returns a copy of the event with wrapped metadata if the server reports a redelivery, and otherwise the event
+     * itself.
+     */
     static <T> RoomEvent<T> mark(RoomEvent<T> event, Value delivery) {
         Value redelivered = delivery.get("redelivered");
         if (redelivered.isNull() || !redelivered.flag()) {

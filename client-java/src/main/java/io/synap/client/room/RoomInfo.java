@@ -28,7 +28,10 @@ public record RoomInfo(
         Instant created,
         Optional<Instant> oldest,
         RoomSettings settings) {
-    /** Whether its name is reserved for the server's own data. An audit log with another name is not recognized. */
+    /**
+     * Whether the room's name is reserved for the server's log analysis data or audit log. An audit log room with a
+     * custom name is not recognized.
+     */
     public boolean internal() {
         return isInternal(room);
     }

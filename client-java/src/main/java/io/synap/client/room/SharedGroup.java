@@ -71,6 +71,7 @@ public final class SharedGroup<T> {
         if (from.cursor().isPresent()) {
             throw new IllegalArgumentException("a group can start at an offset, a stream id or a time");
         }
+        // For a group, the server calls the end of the room "last".
         String position = from.place().equals("next") ? "last" : from.place();
         return caller.call(
                 Command.once(ClientRoomCommands.SHARED_CREATE.name()),

@@ -35,6 +35,10 @@ public final class Call<T> extends ResponseFuture<T> {
         CompletionStage<?> giveBack(T result);
     }
 
+    /**
+     * Decides the race between the response or transport failure (SETTLED) and the application's cancellation
+     * (ABANDONED).
+     */
     private enum Outcome {
         OPEN,
         SETTLED,
@@ -67,7 +71,7 @@ public final class Call<T> extends ResponseFuture<T> {
      * @param deadlineNanos when the call fails at the latest, by {@link System#nanoTime}
      */
     public Call(Command command, Arguments arguments, Decoder<T> decoder, long deadlineNanos) {
-        this(command, arguments, decoder, deadlineNanos, false);
+        this(command, arguments, decoder, deadlineNanos, /* mayWait= */ false);
     }
 
     /**
@@ -154,6 +158,7 @@ public final class Call<T> extends ResponseFuture<T> {
 
     @Override
     public boolean complete(T value) {
+        // A response arrives through answered(), so completing the future from outside abandons the call.
         return abandon() && super.complete(value);
     }
 
@@ -217,9 +222,9 @@ public final class Call<T> extends ResponseFuture<T> {
         giveBack(() -> undo.giveBack(payload.tree()));
     }
 
-    private void giveBack(Supplier<CompletionStage<?>> undo) {
+    private void giveBack(Supplier<CompletionStage<?>> undoAction) {
         try {
-            var _ = ScopedValue.where(IN_UNDO, true).call(undo::get).whenComplete((done, failure) -> {
+            var _ = ScopedValue.where(IN_UNDO, true).call(undoAction::get).whenComplete((done, failure) -> {
                 if (failure != null) {
                     logLoss(failure);
                 }

@@ -21,7 +21,7 @@ public final class Command {
     private final boolean fenced;
 
     private Command(String name, Retry retry, boolean ordered) {
-        this(name, retry, ordered, false);
+        this(name, retry, ordered, /* fenced= */ false);
     }
 
     private Command(String name, Retry retry, boolean ordered, boolean fenced) {
@@ -34,27 +34,30 @@ public final class Command {
 
     /** Creates a command that is read-only, or safe to retry even after later writes. */
     public static Command repeatable(String name) {
-        return new Command(name, Retry.FREELY, false);
+        return new Command(name, Retry.FREELY, /* ordered= */ false);
     }
 
     /** Creates a write that is idempotent as long as no later write executes between its attempts. */
     public static Command idempotent(String name) {
-        return new Command(name, Retry.FREELY, true, true);
+        return new Command(name, Retry.FREELY, /* ordered= */ true, /* fenced= */ true);
     }
 
-    /** An idempotent write whose effect expires, so that it may be repeated after later writes. */
+    /**
+     * Creates an idempotent write that only renews a timeout, such as a consumer group heartbeat. It may be retried
+     * even after later writes.
+     */
     public static Command renewal(String name) {
-        return new Command(name, Retry.FREELY, false, true);
+        return new Command(name, Retry.FREELY, /* ordered= */ false, /* fenced= */ true);
     }
 
     /** A command that changes data and that the server executes once within a session. */
     public static Command inSession(String name) {
-        return new Command(name, Retry.IN_SESSION, true);
+        return new Command(name, Retry.IN_SESSION, /* ordered= */ true);
     }
 
     /** A command that changes data and is never retried. */
     public static Command once(String name) {
-        return new Command(name, Retry.NEVER, true);
+        return new Command(name, Retry.NEVER, /* ordered= */ true);
     }
 
     /** Returns the command name, such as "kv.set". */

@@ -12,10 +12,10 @@ import java.time.Duration;
  */
 public final class Durability {
     /** The server's configured durability. */
-    public static final Durability CONFIGURED = new Durability(false, 0, Duration.ZERO);
+    public static final Durability CONFIGURED = new Durability(/* disk= */ false, 0, Duration.ZERO);
 
     /** The write is on the server's disk, whatever its {@code persistence.fsync} is. */
-    public static final Durability DISK = new Durability(true, 0, Duration.ZERO);
+    public static final Durability DISK = new Durability(/* disk= */ true, 0, Duration.ZERO);
 
     private static final int REPLICAS_MAX = 32;
 
@@ -45,12 +45,12 @@ public final class Durability {
         if (timeout.toMillis() < 1) {
             throw new IllegalArgumentException("the timeout must be 1 ms or more, not " + timeout);
         }
-        return new Durability(false, count, timeout);
+        return new Durability(/* disk= */ false, count, timeout);
     }
 
     /** Returns a copy that also requires an fsync on the server and on the replicas. */
     public Durability andDisk() {
-        return new Durability(true, replicas, timeout);
+        return new Durability(/* disk= */ true, replicas, timeout);
     }
 
     /** The timeout for replica acks. */

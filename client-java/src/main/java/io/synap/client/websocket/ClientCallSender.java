@@ -18,18 +18,26 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends calls, and retries or fails them when the connection is lost. Thread-safe.
+ * Sends calls over the WebSocket, and retries or fails them when the connection is lost. Thread-safe.
  *
  * <p>While few calls are in flight, the calling thread writes directly to the socket for the lowest latency. Otherwise
  * calls go through the send queue, and the sender thread batches them into frames, which grow with the load. A thread
  * must hold the wire lock to write.
+ *
+ * <p>A session is an ID under which writes get sequence numbers, so that the server can deduplicate retries, as for
+ * Kafka's idempotent producer. Sequence number 0 means that none is assigned.
  */
 final class ClientCallSender implements Runnable {
+    /** The WebSocket close code for a normal closure (RFC 6455). */
+    private static final int CLOSED_NORMALLY = 1000;
+
     /** The maximum size of all waiting calls in bytes; a single call may be larger. */
     static final long BACKLOG_BYTES_MAX = 16L * 1024 * 1024;
 
     private static final System.Logger LOG = System.getLogger(ClientCallSender.class.getName());
     private static final int FRAME_BYTES = 64 * 1024;
+
+    /** The maximum capacity that the frame buffer retains between frames. */
     private static final int FRAME_BYTES_KEPT = 1024 * 1024;
     /** The frame overhead: the session ID and the low-water mark of completed sequence numbers. */
     private static final int FRAME_HEAD_BYTES_MAX = 64;
@@ -37,8 +45,13 @@ final class ClientCallSender implements Runnable {
     private static final int DIRECT_BYTES_MAX = 4 * 1024;
     private static final int DIRECT_CALLS_MAX = 3;
     private static final long CLOSE_LOCK_MILLIS_MAX = 100;
+
+    /** The WebSocket close code for a message that is too big (RFC 6455). */
     private static final int CLOSED_TOO_LARGE = 1009;
+
+    /** The WebSocket close code with which the server reports that its connect hook has refused the client. */
     private static final int CLOSED_BY_HOOK = 4430;
+
     private static final long DRAIN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final ClientSessions sessions = new ClientSessions();
@@ -57,7 +70,7 @@ final class ClientCallSender implements Runnable {
     private volatile @Nullable WebSocketClientConnection connection;
     private volatile String disconnectReason = "";
     /** Whether the client is closing: accepted calls are still sent, but further calls are refused. */
-    private volatile boolean finishing;
+    private volatile boolean isClosing;
 
     ClientCallSender(int callsMax, int messageBytesMax, Optional<Duration> blockMax) {
         this.sendQueue = new ClientSendQueue(sessions, callsMax, BACKLOG_BYTES_MAX);
@@ -67,11 +80,13 @@ final class ClientCallSender implements Runnable {
 
     /** Sends a call, directly or through the send queue. */
     void send(OutboundClientCall clientCall) {
+        // An undo call restores items that a cancelled call has consumed. It bypasses the limits, because refusing it
+        // would lose them.
         if (Call.isGivingBack()) {
             sendInternal(clientCall);
             return;
         }
-        if (finishing) {
+        if (isClosing) {
             fail(clientCall, SynapClientException.of(ClientFault.CLIENT_CLOSED));
             return;
         }
@@ -90,12 +105,12 @@ final class ClientCallSender implements Runnable {
      * they cause.
      */
     void sendFirst(OutboundClientCall clientCall) {
-        sendInternal(clientCall, true);
+        sendInternal(clientCall, /* isPriority= */ true);
     }
 
     /** Sends one of the transport's own calls. It ignores the limits and does not block. */
     void sendInternal(OutboundClientCall clientCall) {
-        sendInternal(clientCall, false);
+        sendInternal(clientCall, /* isPriority= */ false);
     }
 
     private void sendInternal(OutboundClientCall clientCall, boolean isPriority) {
@@ -298,18 +313,19 @@ final class ClientCallSender implements Runnable {
         drop(lostConnection);
         setDisconnectReason(reason);
         sendQueue.removePinnedTo(lostConnection).forEach(each -> fail(each, unsentError(reason)));
-        List<OutboundClientCall> repeated = new ArrayList<>();
+        List<OutboundClientCall> callsToResend = new ArrayList<>();
         List<OutboundClientCall> all = lostConnection.inFlight.close();
-        int largest = all.stream().mapToInt(each -> each.bytes).max().orElse(0);
+        int largestCallBytes = all.stream().mapToInt(each -> each.bytes).max().orElse(0);
         long now = System.nanoTime();
         for (OutboundClientCall clientCall : all) {
             if (clientCall.call.isDone()) {
                 fail(clientCall, SynapClientException.of(ClientFault.CONNECTION_LOST));
             } else if (clientCall.refused && !clientCall.isRetry) {
-                // It counts as unsent, so it fails at once if the next login is refused.
+                // The server refused the only attempt without executing it. So the call is requeued as never sent, and
+                // fails at once if the next login is refused.
                 clientCall.refused = false;
                 clientCall.id = 0;
-                repeated.add(clientCall);
+                callsToResend.add(clientCall);
             } else if (code == CLOSED_BY_HOOK && !clientCall.isRetry) {
                 // The server has executed nothing on this connection.
                 fail(clientCall, SynapClientException.ofServer(ErrorCode.HOOK_REFUSED.name(), reason));
@@ -317,19 +333,22 @@ final class ClientCallSender implements Runnable {
                 fail(
                         clientCall,
                         SynapClientException.of(ClientFault.CONNECTION_LOST, "connection lost: " + reason, null));
-            } else if (code == CLOSED_TOO_LARGE && clientCall.bytes > FRAME_BYTES && clientCall.bytes == largest) {
-                // Sending this call again would close the next connection too.
+            } else if (code == CLOSED_TOO_LARGE
+                    && clientCall.bytes > FRAME_BYTES
+                    && clientCall.bytes == largestCallBytes) {
+                // This is the largest call and exceeds a normal frame, so it has probably caused the close. Resending
+                // it would close the next connection too.
                 fail(clientCall, SynapClientException.ofServer(ErrorCode.BODY_TOO_LARGE.name(), reason));
             } else {
                 clientCall.isRetry = true;
                 if (clientCall.isDoneOrExpired(now)) {
                     failTimedOut(clientCall);
                 } else {
-                    repeated.add(clientCall);
+                    callsToResend.add(clientCall);
                 }
             }
         }
-        sendQueue.requeue(repeated).forEach(this::failClosed);
+        sendQueue.requeue(callsToResend).forEach(this::failClosed);
     }
 
     private static SynapClientException unsentError(String reason) {
@@ -372,7 +391,7 @@ final class ClientCallSender implements Runnable {
         List<OutboundClientCall> expired = new ArrayList<>();
         WebSocketClientConnection open = connection;
         if (open != null) {
-            late.addAll(open.inFlight.overdue(now, expired));
+            late.addAll(open.inFlight.removeOverdue(now, expired));
         }
         if (!late.isEmpty() || !expired.isEmpty()) {
             // Completing a call runs the application's code, which must not block the timer.
@@ -425,7 +444,7 @@ final class ClientCallSender implements Runnable {
 
     /** Accepts no more calls; those already accepted are still sent. */
     void refuseCalls() {
-        finishing = true;
+        isClosing = true;
     }
 
     /**
@@ -461,7 +480,7 @@ final class ClientCallSender implements Runnable {
         WebSocketClientConnection open = connection;
         if (open != null) {
             open.inFlight.close().forEach(this::failClosed);
-            sendCloseFrame(open, 1000);
+            sendCloseFrame(open, CLOSED_NORMALLY);
         }
     }
 

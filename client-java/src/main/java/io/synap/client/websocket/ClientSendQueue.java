@@ -14,11 +14,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls that wait to be sent, in submission order. Thread-safe.
+ * The calls that wait for the sender thread, in submission order. Thread-safe.
  *
  * <p>The queue is bounded by call count and bytes; callers block when it is full. A retried call keeps its position
- * ahead of all later calls. To avoid head-of-line blocking, two kinds of calls are parked in side queues: calls that
- * need a sequence number while the session window is full, and long polls while too many are in flight.
+ * ahead of all later calls.
+ *
+ * <p>To avoid head-of-line blocking, two kinds of calls are parked in side queues. Long polls are parked while too many
+ * are in flight. Writes that need a sequence number, by which the server deduplicates retries, are parked while the
+ * window of outstanding sequence numbers is full.
  */
 final class ClientSendQueue {
     /** The maximum calls batched into one frame. */
@@ -39,8 +42,8 @@ final class ClientSendQueue {
     private final ArrayDeque<OutboundClientCall> waiting = new ArrayDeque<>();
     private final ArrayDeque<OutboundClientCall> awaitingSequence = new ArrayDeque<>();
     private final ArrayDeque<OutboundClientCall> parkedLongPolls = new ArrayDeque<>();
-    private int calls;
-    private long bytes;
+    private int queuedCalls;
+    private long queuedBytes;
     private long nextOrder;
     private boolean connected;
     /** Whether the last connection attempt failed or the connection is lost. */
@@ -48,7 +51,7 @@ final class ClientSendQueue {
 
     private boolean controlPending;
     /** Whether the in-flight limit is reached. */
-    private boolean full;
+    private boolean isInFlightLimitReached;
 
     private boolean closed;
 
@@ -122,7 +125,7 @@ final class ClientSendQueue {
     }
 
     private boolean hasCapacity(OutboundClientCall clientCall) {
-        return calls < callsMax && (bytes + clientCall.bytes <= bytesMax || calls == 0);
+        return queuedCalls < callsMax && (queuedBytes + clientCall.bytes <= bytesMax || queuedCalls == 0);
     }
 
     private @Nullable SynapClientException accept(OutboundClientCall clientCall, ArrayDeque<OutboundClientCall> queue) {
@@ -132,7 +135,7 @@ final class ClientSendQueue {
         clientCall.order = nextOrder++;
         queue.add(clientCall);
         addToTotals(clientCall);
-        if (!full) {
+        if (!isInFlightLimitReached) {
             stalled = false;
         }
         if (connected && !stalled) {
@@ -148,7 +151,7 @@ final class ClientSendQueue {
     boolean tryBypass(OutboundClientCall clientCall) {
         lock.lock();
         try {
-            if (closed || controlPending || calls > 0) {
+            if (closed || controlPending || queuedCalls > 0) {
                 return false;
             }
             clientCall.order = nextOrder++;
@@ -162,7 +165,7 @@ final class ClientSendQueue {
     boolean awaitWork() throws InterruptedException {
         lock.lock();
         try {
-            while (!closed && !controlPending && !(connected && calls > 0 && !stalled)) {
+            while (!closed && !controlPending && !(connected && queuedCalls > 0 && !stalled)) {
                 workAvailable.await();
             }
             return !closed;
@@ -209,7 +212,7 @@ final class ClientSendQueue {
             connected = isConnected;
             unreachable = !isConnected;
             stalled = false;
-            full = false;
+            isInFlightLimitReached = false;
             workAvailable.signal();
         } finally {
             lock.unlock();
@@ -222,7 +225,7 @@ final class ClientSendQueue {
             lock.lock();
             try {
                 stalled = false;
-                full = false;
+                isInFlightLimitReached = false;
                 workAvailable.signal();
             } finally {
                 lock.unlock();
@@ -240,23 +243,24 @@ final class ClientSendQueue {
         lock.lock();
         try {
             controlPending = false;
-            // Set first, so that a concurrent response cannot cause a lost wakeup.
+            // Set before the free slots are read. onCallCompleted() checks this flag without the lock, so a concurrent
+            // response could otherwise fail to wake the sender.
             stalled = true;
             InFlightClientCalls inFlight = connection.inFlight;
-            int free = inFlight.freeSlots();
-            int freeWaits = inFlight.freeLongPollSlots();
-            int size = 0;
-            ArrayDeque<OutboundClientCall> source = nextQueue(freeWaits);
-            while (source != null && batch.size() < Math.min(free, BATCH_CALLS_MAX)) {
+            int freeSlots = inFlight.freeSlots();
+            int freeLongPollSlots = inFlight.freeLongPollSlots();
+            int batchBytes = 0;
+            ArrayDeque<OutboundClientCall> source = nextQueue(freeLongPollSlots);
+            while (source != null && batch.size() < Math.min(freeSlots, BATCH_CALLS_MAX)) {
                 OutboundClientCall next = source.element();
-                if (!batch.isEmpty() && size + next.bytes > BATCH_BYTES_MAX) {
+                if (!batch.isEmpty() && batchBytes + next.bytes > BATCH_BYTES_MAX) {
                     break;
                 }
                 source.remove();
                 if (next.call.isDone() || (next.pinnedConnection != null && next.pinnedConnection != connection)) {
                     subtractFromTotals(next);
                     dropped.add(next);
-                } else if (next.call.mayWait() && freeWaits <= 0) {
+                } else if (next.call.mayWait() && freeLongPollSlots <= 0) {
                     parkedLongPolls.add(next);
                 } else if (next.needsSequence() && next.sequence == 0 && !tryAssignSequence(next)) {
                     next.isParked = true;
@@ -264,13 +268,13 @@ final class ClientSendQueue {
                 } else {
                     subtractFromTotals(next);
                     batch.add(next);
-                    size += next.bytes;
-                    freeWaits -= next.call.mayWait() ? 1 : 0;
+                    batchBytes += next.bytes;
+                    freeLongPollSlots -= next.call.mayWait() ? 1 : 0;
                 }
-                source = nextQueue(freeWaits);
+                source = nextQueue(freeLongPollSlots);
             }
-            full = batch.size() >= free;
-            stalled = calls > 0 && (full || source == null);
+            isInFlightLimitReached = batch.size() >= freeSlots;
+            stalled = queuedCalls > 0 && (isInFlightLimitReached || source == null);
             if (lock.hasWaiters(notFull)) {
                 notFull.signalAll();
             }
@@ -280,11 +284,11 @@ final class ClientSendQueue {
     }
 
     /** The queue with the next call that can be sent; null if there is none. */
-    private @Nullable ArrayDeque<OutboundClientCall> nextQueue(int freeWaits) {
+    private @Nullable ArrayDeque<OutboundClientCall> nextQueue(int freeLongPollSlots) {
         if (!priorityCalls.isEmpty()) {
             return priorityCalls;
         }
-        if (!parkedLongPolls.isEmpty() && freeWaits > 0) {
+        if (!parkedLongPolls.isEmpty() && freeLongPollSlots > 0) {
             return parkedLongPolls;
         }
         if (!awaitingSequence.isEmpty() && !sessions.isFull()) {
@@ -349,7 +353,7 @@ final class ClientSendQueue {
     private List<OutboundClientCall> removeIf(Predicate<OutboundClientCall> filter) {
         lock.lock();
         try {
-            if (calls == 0) {
+            if (queuedCalls == 0) {
                 return List.of();
             }
             List<OutboundClientCall> out = new ArrayList<>();
@@ -371,7 +375,7 @@ final class ClientSendQueue {
     boolean isBusy() {
         lock.lock();
         try {
-            return calls > parkedLongPolls.size();
+            return queuedCalls > parkedLongPolls.size();
         } finally {
             lock.unlock();
         }
@@ -382,14 +386,14 @@ final class ClientSendQueue {
         lock.lock();
         try {
             closed = true;
-            List<OutboundClientCall> all = new ArrayList<>(calls);
+            List<OutboundClientCall> all = new ArrayList<>(queuedCalls);
             for (ArrayDeque<OutboundClientCall> each :
                     List.of(priorityCalls, retries, awaitingSequence, parkedLongPolls, waiting)) {
                 all.addAll(each);
                 each.clear();
             }
-            calls = 0;
-            bytes = 0;
+            queuedCalls = 0;
+            queuedBytes = 0;
             notFull.signalAll();
             workAvailable.signalAll();
             return all;
@@ -399,12 +403,12 @@ final class ClientSendQueue {
     }
 
     private void addToTotals(OutboundClientCall clientCall) {
-        calls++;
-        bytes += clientCall.bytes;
+        queuedCalls++;
+        queuedBytes += clientCall.bytes;
     }
 
     private void subtractFromTotals(OutboundClientCall clientCall) {
-        calls--;
-        bytes -= clientCall.bytes;
+        queuedCalls--;
+        queuedBytes -= clientCall.bytes;
     }
 }

@@ -1,7 +1,8 @@
 package io.synap.client.websocket;
 
 /**
- * Assigns sessions and sequence numbers to the calls that the server deduplicates. Only the holder of the wire lock
+ * Assigns a session and a sequence number to each call whose retries the server deduplicates. A session allows only a
+ * fixed window of numbers beyond its oldest outstanding call. Only the thread that holds the connection's write lock
  * assigns them.
  *
  * <p>A long poll would keep its session's window from advancing. Long polls therefore have their own session, which is

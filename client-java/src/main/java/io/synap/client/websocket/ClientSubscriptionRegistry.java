@@ -24,10 +24,11 @@ import org.jspecify.annotations.Nullable;
 final class ClientSubscriptionRegistry {
     /** The limit of concurrent subscribe requests. */
     private static final int OPENING_MAX = 256;
-    /** The maximum number of subscriptions; a server's default limit per connection is lower. */
-    private static final int FEEDS_MAX = 100_000;
 
-    /** A scheduled retry of a credit or close command that the server has temporarily refused. */
+    /** The maximum number of subscriptions; a server's default limit per connection is lower. */
+    private static final int SUBSCRIPTIONS_MAX = 100_000;
+
+    /** A scheduled retry of a flow-control credit grant or an unsubscribe that the server has temporarily refused. */
     private record Repeat(long dueNanos, Runnable send) {}
 
     private final ClientCallSender callSender;
@@ -43,8 +44,8 @@ final class ClientSubscriptionRegistry {
     private final List<Repeat> retries = new ArrayList<>();
 
     private @Nullable WebSocketClientConnection connection;
-    private int opening;
-    private boolean isOpeningPending;
+    private int subscribesInFlight;
+    private boolean isOpenLoopRunning;
     private boolean closed;
 
     ClientSubscriptionRegistry(ClientCallSender callSender, long deadlineNanos) {
@@ -75,11 +76,11 @@ final class ClientSubscriptionRegistry {
         if (closed) {
             return Optional.of(SynapClientException.of(ClientFault.CLIENT_CLOSED));
         }
-        return subscriptions.size() < FEEDS_MAX
+        return subscriptions.size() < SUBSCRIPTIONS_MAX
                 ? Optional.empty()
                 : Optional.of(SynapClientException.unsent(
                         ClientFault.TOO_MANY_IN_FLIGHT,
-                        "the client has the maximum of " + FEEDS_MAX + " subscriptions"));
+                        "the client has the maximum of " + SUBSCRIPTIONS_MAX + " subscriptions"));
     }
 
     /**
@@ -88,11 +89,11 @@ final class ClientSubscriptionRegistry {
      */
     private synchronized @Nullable WebSocketClientConnection admit(ResumableSubscription resumableSubscription) {
         subscriptions.add(resumableSubscription);
-        if (connection == null || opening >= OPENING_MAX || !pending.isEmpty()) {
+        if (connection == null || subscribesInFlight >= OPENING_MAX || !pending.isEmpty()) {
             pending.add(resumableSubscription);
             return null;
         }
-        opening++;
+        subscribesInFlight++;
         return connection;
     }
 
@@ -102,22 +103,22 @@ final class ClientSubscriptionRegistry {
      */
     private void openPending() {
         synchronized (this) {
-            if (isOpeningPending) {
+            if (isOpenLoopRunning) {
                 return;
             }
-            isOpeningPending = true;
+            isOpenLoopRunning = true;
         }
         while (true) {
             ResumableSubscription next;
             WebSocketClientConnection target;
             synchronized (this) {
                 target = connection;
-                next = target == null || opening >= OPENING_MAX ? null : pending.poll();
+                next = target == null || subscribesInFlight >= OPENING_MAX ? null : pending.poll();
                 if (target == null || next == null) {
-                    isOpeningPending = false;
+                    isOpenLoopRunning = false;
                     return;
                 }
-                opening++;
+                subscribesInFlight++;
             }
             next.subscribe(target);
         }
@@ -129,7 +130,7 @@ final class ClientSubscriptionRegistry {
             if (target != connection) {
                 return;
             }
-            opening--;
+            subscribesInFlight--;
         }
         openPending();
     }
@@ -192,7 +193,7 @@ final class ClientSubscriptionRegistry {
     void interrupted() {
         synchronized (this) {
             connection = null;
-            opening = 0;
+            subscribesInFlight = 0;
             backingOff.clear();
             byName.clear();
             pending.clear();
@@ -214,7 +215,7 @@ final class ClientSubscriptionRegistry {
         openPending();
     }
 
-    void failOverdue(long now) {
+    void onTimerTick(long now) {
         List<ResumableSubscription> timedOut = new ArrayList<>();
         synchronized (this) {
             var _ = backingOff.removeIf(

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /** The in-flight calls of one connection, in a ring indexed by request ID. Thread-safe. */
 final class InFlightClientCalls {
     /**
-     * The maximum number of concurrent long polls. At 64, a server without {@code connection.cancel} stops reading from
-     * the connection, even pings.
+     * The maximum number of concurrent long polls. It stays below 64, because an older server (one without
+     * {@code connection.cancel}) stops reading from a connection with that many, and then does not even answer pings.
      */
     static final int LONG_POLLS_MAX = 48;
 
@@ -127,11 +127,12 @@ final class InFlightClientCalls {
     }
 
     /**
-     * Removes calls whose deadline has passed or that were cancelled.
+     * Removes and returns the calls that have timed out or were cancelled. Long polls and consuming calls stay in
+     * flight instead, because items in their late response must be restored.
      *
-     * @param expired receives instead the calls past their deadline that stay in flight, because they need their answer
+     * @param expired receives the timed-out calls that stay in flight, so that the caller can fail their futures
      */
-    List<OutboundClientCall> overdue(long now, List<OutboundClientCall> expired) {
+    List<OutboundClientCall> removeOverdue(long now, List<OutboundClientCall> expired) {
         if (count == 0) {
             return List.of();
         }
@@ -168,6 +169,7 @@ final class InFlightClientCalls {
         return all;
     }
 
+    /** Maps a request ID to its index in the ring, whose length is a power of two. */
     private int slotOf(long id) {
         return (int) (id & ring.length - 1);
     }

@@ -8,8 +8,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call with its transport state. Guarded in turn by the send queue's lock, the wire lock, and the lock of the
- * in-flight calls.
+ * A call with the state needed to send and retry it. The server recognizes a retried write by its session and sequence
+ * number, or by its retry ID.
+ *
+ * <p>The call is guarded by the lock of its current stage: the send queue, the socket writer, or the table of in-flight
+ * calls.
  */
 final class OutboundClientCall {
     /** The maximum size of a request besides its command and arguments: tags, lengths, id, number and attempt. */
@@ -18,7 +21,10 @@ final class OutboundClientCall {
     private static final byte[] NO_RETRY_ID = {};
     private static final String WAIT_MS = "wait_ms";
 
-    /** The server forgets a session after ten idle minutes. A call that is repeated later could be executed twice. */
+    /**
+     * The time limit for retries. The server forgets a deduplication session after ten idle minutes, so a later retry
+     * could be executed twice.
+     */
     private static final long RETRY_NANOS_MAX = TimeUnit.MINUTES.toNanos(9);
 
     final Call<?> call;
@@ -75,12 +81,18 @@ final class OutboundClientCall {
         }
     }
 
-    /** Counts an attempt and returns its number; 0 if the server has no use for it. */
+    /**
+     * Counts an attempt and returns its number, starting at 1. Returns 0 for a call that uses neither a sequence number
+     * nor a retry ID.
+     */
     int nextAttempt() {
         return needsSequence() || retryId.length > 0 ? ++attempts : 0;
     }
 
-    /** A retry waits only for the remaining time. That is at least a millisecond, so that it stays a blocking call. */
+    /**
+     * Returns the arguments for the next attempt. A retried long poll gets only its remaining wait time, but at least a
+     * millisecond, so that it stays a blocking call.
+     */
     Arguments nextArguments() {
         Arguments arguments = call.arguments();
         if (isRetry && call.mayWait() && arguments.get(WAIT_MS) instanceof Value.Whole(long millis) && millis > 0) {

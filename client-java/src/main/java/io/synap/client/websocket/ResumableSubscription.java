@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>It waits for a connection, is opened, and waits again when the connection is lost. Once the server has accepted
  * it, transient errors and LIMIT_REACHED are retried. A permanent error, such as an expired cursor or a deleted room,
  * ends it.
+ *
+ * <p>Each subscribe attempt has a unique name, so that responses and events of earlier attempts can be ignored. Credit
+ * is the number of events that the server may still send.
  */
 final class ResumableSubscription implements Feed {
     private static final System.Logger LOG = System.getLogger(WebSocketTransport.class.getName());
@@ -43,21 +46,21 @@ final class ResumableSubscription implements Feed {
     private final Request request;
     private final Command command;
     private final SerialSubscriptionListener serialListener;
-    private final long deadlineNanos;
-    private final long firstDeadline;
+    private final long timeoutNanos;
+    private final long firstOpenDeadlineNanos;
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     // Guarded by this.
     private State state = State.WAITING;
     private @Nullable WebSocketClientConnection currentConnection;
-    private String name = "";
+    private String currentAttemptName = "";
     private final SubscriptionResumePosition position;
     private boolean openedBefore;
     /** Whether the subscription has hit LIMIT_REACHED since it was last open. */
     private boolean isLimited;
 
-    private long retryNanos = RETRY_NANOS_MIN;
-    private long dueNanos;
+    private long backoffNanos = RETRY_NANOS_MIN;
+    private long reopenAtNanos;
     /** The credit accumulated while another credit request is in flight. */
     private long unsentCredit;
 
@@ -70,15 +73,15 @@ final class ResumableSubscription implements Feed {
             ClientCallSender callSender,
             Request request,
             Listener listener,
-            long deadlineNanos) {
+            long timeoutNanos) {
         this.subscriptionRegistry = subscriptionRegistry;
         this.callSender = callSender;
         this.request = request;
         this.command = Command.once(request.command().name());
         this.serialListener = new SerialSubscriptionListener(listener);
         this.position = new SubscriptionResumePosition(request.cursor());
-        this.deadlineNanos = deadlineNanos;
-        this.firstDeadline = System.nanoTime() + deadlineNanos;
+        this.timeoutNanos = timeoutNanos;
+        this.firstOpenDeadlineNanos = System.nanoTime() + timeoutNanos;
     }
 
     /** Sends the subscribe request on this connection. */
@@ -93,14 +96,15 @@ final class ResumableSubscription implements Feed {
             } else {
                 state = State.OPENING;
                 currentConnection = next;
-                name = subscriptionRegistry.registerName(this);
+                currentAttemptName = subscriptionRegistry.registerName(this);
                 unsentCredit = 0;
                 sendingCredit = false;
                 revoking = false;
-                attemptName = name;
-                arguments.text("subscription", name).integer("credit", credit);
+                attemptName = currentAttemptName;
+                arguments.text("subscription", currentAttemptName).integer("credit", credit);
             }
         }
+        // An empty name means that no attempt was started, because the subscription is no longer waiting.
         if (attemptName.isEmpty()) {
             subscriptionRegistry.onOpenAttemptEnded(next);
             return;
@@ -123,13 +127,13 @@ final class ResumableSubscription implements Feed {
     }
 
     private Call<Value> call(Command controlCommand, Arguments arguments) {
-        return new Call<>(controlCommand, arguments, WireValue::tree, System.nanoTime() + deadlineNanos);
+        return new Call<>(controlCommand, arguments, WireValue::tree, System.nanoTime() + timeoutNanos);
     }
 
     private void opened(WebSocketClientConnection connection, String attemptName, Value description) {
         boolean isStillOpening;
         synchronized (this) {
-            if (currentConnection != connection || !name.equals(attemptName)) {
+            if (currentConnection != connection || !currentAttemptName.equals(attemptName)) {
                 return;
             }
             isStillOpening = state == State.OPENING;
@@ -137,7 +141,7 @@ final class ResumableSubscription implements Feed {
                 state = State.OPEN;
                 openedBefore = true;
                 // After LIMIT_REACHED only an event resets the backoff, because the limit can be hit again immediately.
-                retryNanos = isLimited ? retryNanos : RETRY_NANOS_MIN;
+                backoffNanos = isLimited ? backoffNanos : RETRY_NANOS_MIN;
                 isLimited = false;
                 position.opened(description);
             }
@@ -157,7 +161,7 @@ final class ResumableSubscription implements Feed {
         boolean shouldRetry;
         boolean lostConnection;
         synchronized (this) {
-            if (currentConnection != connection || !name.equals(attemptName)) {
+            if (currentConnection != connection || !currentAttemptName.equals(attemptName)) {
                 return;
             }
             // The subscribe request raced with the loss of its connection, so it must be queued again.
@@ -180,7 +184,8 @@ final class ResumableSubscription implements Feed {
         } else {
             end(Optional.of(reason));
             if (reason.is(ClientFault.DEADLINE_PASSED)) {
-                // The server can still open it, and would lease messages to it.
+                // The timed-out request can still open the subscription on the server, which would then lease messages
+                // that nobody consumes.
                 sendClose(connection, attemptName);
             } else {
                 closed.complete(null);
@@ -209,13 +214,13 @@ final class ResumableSubscription implements Feed {
     private void reopen(WebSocketClientConnection connection, String attemptName) {
         boolean wasOpen;
         synchronized (this) {
-            if (state == State.OVER || currentConnection != connection || !name.equals(attemptName)) {
+            if (state == State.OVER || currentConnection != connection || !currentAttemptName.equals(attemptName)) {
                 return;
             }
             wasOpen = state == State.OPEN;
             state = State.WAITING;
-            dueNanos = System.nanoTime() + retryNanos;
-            retryNanos = Math.min(RETRY_NANOS_MAX, 2 * retryNanos);
+            reopenAtNanos = System.nanoTime() + backoffNanos;
+            backoffNanos = Math.min(RETRY_NANOS_MAX, 2 * backoffNanos);
         }
         subscriptionRegistry.unregisterName(attemptName);
         sendClose(connection, attemptName);
@@ -226,12 +231,12 @@ final class ResumableSubscription implements Feed {
     }
 
     synchronized boolean isDue(long now) {
-        return dueNanos - now <= 0;
+        return reopenAtNanos - now <= 0;
     }
 
     /** Whether it should stop waiting for a connection. Only a subscription that was never open gives up. */
     synchronized boolean hasWaitedTooLong(long now) {
-        return state == State.WAITING && !openedBefore && firstDeadline - now <= 0;
+        return state == State.WAITING && !openedBefore && firstOpenDeadlineNanos - now <= 0;
     }
 
     /** Handles the loss of the connection. */
@@ -256,13 +261,14 @@ final class ResumableSubscription implements Feed {
         boolean isEnd = event.type().equals("end");
         synchronized (this) {
             connection = currentConnection;
-            if (state != State.OPEN || connection == null || !name.equals(event.subscription())) {
+            if (state != State.OPEN || connection == null || !currentAttemptName.equals(event.subscription())) {
                 return;
             }
             isNew = position.accept(event);
-            retryNanos = isEnd ? retryNanos : RETRY_NANOS_MIN;
+            backoffNanos = isEnd ? backoffNanos : RETRY_NANOS_MIN;
         }
         if (!isNew) {
+            // The skipped duplicate has used up credit that the listener will never return.
             credit(1);
             return;
         }
@@ -310,7 +316,7 @@ final class ResumableSubscription implements Feed {
             if (state != State.OPEN || connection == null || sendingCredit || (unsentCredit == 0 && !revoking)) {
                 return;
             }
-            attemptName = name;
+            attemptName = currentAttemptName;
             arguments = Arguments.none().text("subscription", attemptName).integer("credit", unsentCredit);
             if (revoking) {
                 arguments.flag("replace", true);
@@ -353,7 +359,7 @@ final class ResumableSubscription implements Feed {
     private void onCreditResponse(
             WebSocketClientConnection connection, String attemptName, @Nullable Throwable failure) {
         synchronized (this) {
-            if (currentConnection != connection || !name.equals(attemptName)) {
+            if (currentConnection != connection || !currentAttemptName.equals(attemptName)) {
                 return;
             }
             sendingCredit = false;
@@ -383,7 +389,7 @@ final class ResumableSubscription implements Feed {
         String attemptName;
         synchronized (this) {
             connection = currentConnection;
-            attemptName = name;
+            attemptName = currentAttemptName;
         }
         if (previousState == State.OPEN && connection != null) {
             sendClose(connection, attemptName);
@@ -404,7 +410,7 @@ final class ResumableSubscription implements Feed {
         synchronized (this) {
             previousState = state;
             state = State.OVER;
-            attemptName = name;
+            attemptName = currentAttemptName;
         }
         subscriptionRegistry.remove(this);
         subscriptionRegistry.unregisterName(attemptName);

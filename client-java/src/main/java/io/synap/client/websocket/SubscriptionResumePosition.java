@@ -20,8 +20,8 @@ final class SubscriptionResumePosition {
     private Optional<String> cursor;
 
     /**
-     * The number of changes received since the last cursor. Only an operation's last change has a cursor, so a resume
-     * redelivers the others.
+     * The number of change events received since the last cursor. One server operation can produce several change
+     * events, and only the last has a cursor. So resuming in the middle of an operation redelivers its earlier events.
      */
     private long changesAfterCursor;
 
@@ -33,6 +33,7 @@ final class SubscriptionResumePosition {
     }
 
     void opened(Value description) {
+        // If the server could not resume at the cursor, it redelivers nothing.
         if (description.get("recovered") instanceof Value.Flag(boolean recovered) && !recovered) {
             changesAfterCursor = 0;
         }

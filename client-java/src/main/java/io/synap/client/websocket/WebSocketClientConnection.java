@@ -16,8 +16,8 @@ import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One WebSocket connection. One thread reads, only the thread that holds the wire lock writes, and any thread may abort
- * the connection.
+ * One WebSocket connection. One thread reads, only the thread that holds the wire lock (the write lock in
+ * {@link ClientCallSender}) writes, and any thread may abort the connection.
  */
 final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frames.Receiver {
     /** Receives the connection's callbacks, on the reader thread. */
@@ -67,7 +67,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
     /** Guarded by the wire lock. */
     private boolean closeSent;
 
-    private volatile byte @Nullable [] ping;
+    private volatile byte @Nullable [] pendingPongPayload;
     private volatile boolean pingDue;
 
     /**
@@ -115,6 +115,8 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         } finally {
             dispatching = false;
         }
+        // failure() sets these flags. Throwing ends the read loop after the whole frame is dispatched, so that the
+        // client reconnects.
         if (refusesWrites) {
             throw new ProtocolException("it is a replica and takes no writes, so the next endpoint is tried");
         }
@@ -125,7 +127,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     @Override
     public void ping(byte[] content) {
-        ping = content;
+        pendingPongPayload = content;
         owner.pinged();
     }
 
@@ -160,7 +162,8 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     @Override
     public void failure(long id, SynapClientException reason) {
-        // The server refuses calls from the moment when a token expires, and closes the connection only later.
+        // The token has expired: the server refuses calls at once, but closes the connection only later. The call is
+        // kept, to be resent after the next login.
         if (reason.is(ErrorCode.UNAUTHENTICATED) && owner.hasCredentials()) {
             isLoggedOut = true;
             inFlight.markRefused(id);
@@ -216,9 +219,9 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     /** Sends pending pings and pongs. */
     void sendControls() throws IOException {
-        byte[] pingPayload = ping;
+        byte[] pingPayload = pendingPongPayload;
         if (pingPayload != null) {
-            ping = null;
+            pendingPongPayload = null;
             output.pong(pingPayload);
         }
         if (pingDue) {

@@ -70,10 +70,11 @@ final class WebSocketDialer {
 
     private WebSocketClientConnection connect(URI endpoint, InetAddress address) throws IOException {
         Socket socket = new Socket();
-        begin(socket);
+        beginAttempt(socket);
         boolean done = false;
         try {
-            // No read timeout on the socket: it would need a second system call for each later read.
+            // The timeout is enforced by failOverdue(), because a timeout on the socket would cost a second system call
+            // for each later read.
             socket.connect(new InetSocketAddress(address, endpoint.getPort()));
             socket.setTcpNoDelay(true);
             Socket secured = endpoint.getScheme().equals("wss")
@@ -82,22 +83,22 @@ final class WebSocketDialer {
             WebSocketClientConnection connection =
                     new WebSocketClientConnection(owner, inFlightMax, socket, secured, random);
             connection.performHandshake(endpoint, authorization.get(), random);
-            done = end();
+            done = endAttempt();
             if (done) {
                 return connection;
             }
             throw new IOException("the socket was closed before the connection was ready");
         } catch (IOException e) {
-            throw end() ? e : new IOException("the handshake timed out", e);
+            throw endAttempt() ? e : new IOException("the handshake timed out", e);
         } finally {
-            var _ = end();
+            var _ = endAttempt();
             if (!done) {
                 socket.close();
             }
         }
     }
 
-    private synchronized void begin(Socket socket) throws IOException {
+    private synchronized void beginAttempt(Socket socket) throws IOException {
         if (closed) {
             throw new IOException("the client is closed");
         }
@@ -106,8 +107,11 @@ final class WebSocketDialer {
         timedOut = false;
     }
 
-    /** From here on the attempt can no longer be cancelled; returns whether it was not cancelled before. */
-    private synchronized boolean end() {
+    /**
+     * Stops the timer from closing the attempt's socket. Returns false if the attempt has already timed out. May be
+     * called repeatedly.
+     */
+    private synchronized boolean endAttempt() {
         dialing = null;
         return !timedOut;
     }

@@ -81,21 +81,24 @@ final class WebSocketFrameInput {
     Closing readAll() throws IOException {
         while (true) {
             fillAtLeast(2);
-            int first = buffer[start];
-            int second = buffer[start + 1];
-            if ((first & 0x70) != 0 || second < 0) {
+            int finAndOpcode = buffer[start];
+            int maskAndLength = buffer[start + 1];
+            // The reserved bits (0x70) must be 0, and a server must not set the mask bit, which is the byte's sign bit.
+            if ((finAndOpcode & 0x70) != 0 || maskAndLength < 0) {
                 throw new ProtocolException("the server sent an invalid frame");
             }
-            int head = second == 126 ? 4 : second == 127 ? 10 : 2;
-            fillAtLeast(head);
-            int length = payloadLength(second);
-            fillAtLeast(head + length);
-            int from = start + head;
+            // A length of 126 or 127 means that a 2-byte or 8-byte length follows.
+            int headerBytes = maskAndLength == 126 ? 4 : maskAndLength == 127 ? 10 : 2;
+            fillAtLeast(headerBytes);
+            int length = payloadLength(maskAndLength);
+            fillAtLeast(headerBytes + length);
+            int from = start + headerBytes;
             int to = from + length;
-            boolean last = first < 0;
-            int opcode = first & 0xf;
+            // The FIN flag is the sign bit.
+            boolean isFinalFragment = finAndOpcode < 0;
+            int opcode = finAndOpcode & 0xf;
             if (opcode >= WebSocketOpcode.CLOSE) {
-                if (!last || length > CONTROL_BYTES_MAX) {
+                if (!isFinalFragment || length > CONTROL_BYTES_MAX) {
                     throw new ProtocolException("the server sent a control frame that is too long or fragmented");
                 }
                 if (opcode == WebSocketOpcode.CLOSE) {
@@ -103,18 +106,18 @@ final class WebSocketFrameInput {
                 }
                 handleControlFrame(opcode, from, to);
             } else {
-                handleDataFrame(opcode, last, from, to);
+                handleDataFrame(opcode, isFinalFragment, from, to);
             }
             start = to;
             resetBufferIfEmpty();
         }
     }
 
-    private int payloadLength(int second) throws ProtocolException {
-        if (second < 126) {
-            return second;
+    private int payloadLength(int maskAndLength) throws ProtocolException {
+        if (maskAndLength < 126) {
+            return maskAndLength;
         }
-        int bytes = second == 126 ? 2 : 8;
+        int bytes = maskAndLength == 126 ? 2 : 8;
         long length = 0;
         for (int i = 0; i < bytes; i++) {
             length = (length << 8) | (buffer[start + 2 + i] & 0xff);
@@ -135,10 +138,10 @@ final class WebSocketFrameInput {
         }
     }
 
-    private void handleDataFrame(int opcode, boolean last, int from, int to) throws ProtocolException {
+    private void handleDataFrame(int opcode, boolean isFinalFragment, int from, int to) throws ProtocolException {
         ByteArrayOutputStream collected = fragments;
         if (opcode == WebSocketOpcode.BINARY && collected == null) {
-            if (last) {
+            if (isFinalFragment) {
                 sink.message(buffer, from, to);
                 return;
             }
@@ -154,7 +157,7 @@ final class WebSocketFrameInput {
             throw new ProtocolException("a message has more than " + MESSAGE_BYTES_MAX + " bytes");
         }
         collected.write(buffer, from, to - from);
-        if (last) {
+        if (isFinalFragment) {
             fragments = null;
             byte[] whole = collected.toByteArray();
             sink.message(whole, 0, whole.length);

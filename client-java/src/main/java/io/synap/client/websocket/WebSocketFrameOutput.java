@@ -21,7 +21,10 @@ final class WebSocketFrameOutput {
 
     private final OutputStream out;
     private final SecureRandom random;
+
+    /** Random masking keys, generated in bulk. */
     private final byte[] masks = new byte[MASKS_BYTES];
+
     private int masksUsed = MASKS_BYTES;
     private volatile long progressNanos = System.nanoTime();
 
@@ -68,11 +71,16 @@ final class WebSocketFrameOutput {
         write(opcode, bytes, bytes.length);
     }
 
+    /**
+     * Sends one frame. The header is built backwards in the space reserved before the payload: first the masking key,
+     * then the length, then the opcode.
+     */
     private void write(int opcode, byte[] bytes, int end) throws IOException {
         int length = end - HEAD_BYTES_MAX;
         int mask = nextMask();
         int at = HEAD_BYTES_MAX - 4;
         INTS.set(bytes, at, mask);
+        // 0x80 is the mask bit. A length of 126 or 127 announces a 2-byte or 8-byte length.
         if (length < 126) {
             at -= 2;
             bytes[at + 1] = (byte) (0x80 | length);
@@ -86,6 +94,7 @@ final class WebSocketFrameOutput {
             bytes[at + 1] = (byte) (0x80 | 127);
             LONGS.set(bytes, at + 2, (long) length);
         }
+        // Here 0x80 is the FIN bit.
         bytes[at] = (byte) (0x80 | opcode);
         mask(bytes, HEAD_BYTES_MAX, end, mask);
         int first = Math.min(end - at, WRITE_CHUNK_BYTES);
@@ -96,6 +105,7 @@ final class WebSocketFrameOutput {
         }
     }
 
+    /** XORs the payload in place with the repeated masking key, eight bytes at a time. */
     static void mask(byte[] bytes, int from, int to, int mask) {
         long wide = ((long) mask << 32) | (mask & 0xffffffffL);
         int at = from;

@@ -109,7 +109,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         return closed;
     }
 
-    /** The loop of the link. */
+    /** The loop of the link thread: connects to the endpoints in turn, and reads from each connection until it ends. */
     private void keepConnected() {
         int count = options.endpoints().size();
         ReconnectBackoff backoff = new ReconnectBackoff(
@@ -269,16 +269,17 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     private void failOverdue(long now) {
         dialer.failOverdue(now);
         callSender.failOverdue(now);
-        subscriptionRegistry.failOverdue(now);
+        subscriptionRegistry.onTimerTick(now);
         WebSocketClientConnection open = callSender.connection();
         if (open == null) {
             return;
         }
-        long alive = open.lastActivityNanos();
-        if (now - alive > options.silenceMax().toNanos()) {
+        long lastActivityNanos = open.lastActivityNanos();
+        if (now - lastActivityNanos > options.silenceMax().toNanos()) {
             LOG.log(System.Logger.Level.DEBUG, "the server does not respond");
             open.abort();
-        } else if (now - Math.max(alive, pingedNanos) > options.pingEvery().toNanos()) {
+        } else if (now - Math.max(lastActivityNanos, pingedNanos)
+                > options.pingEvery().toNanos()) {
             pingedNanos = now;
             open.requestPing();
             callSender.requestControl();

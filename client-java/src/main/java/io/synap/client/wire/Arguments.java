@@ -17,36 +17,37 @@ public final class Arguments {
     }
 
     public Arguments text(String name, String value) {
-        return content(name, ProtobufTags.TEXT, Utf8Text.encode(value));
+        return addLengthDelimited(name, ProtobufTags.TEXT, Utf8Text.encode(value));
     }
 
     /** Adds bytes. The server accepts them for texts and for values that it only stores. */
     public Arguments bytes(String name, byte[] value) {
-        return content(name, ProtobufTags.OCTETS, value);
+        return addLengthDelimited(name, ProtobufTags.OCTETS, value);
     }
 
     /** Adds a JSON document, which is stored unchanged. */
     public Arguments json(String name, String document) {
-        return content(name, ProtobufTags.JSON, Utf8Text.encode(document));
+        return addLengthDelimited(name, ProtobufTags.JSON, Utf8Text.encode(document));
     }
 
     public Arguments integer(String name, long value) {
         long zigzag = (value << 1) ^ (value >> 63);
-        entry(name, 1 + WireWriter.varintBytes(zigzag));
+        writeEntryHeader(name, 1 + WireWriter.varintBytes(zigzag));
         out.octet(ProtobufTags.INTEGER);
         out.varint(zigzag);
         return this;
     }
 
     public Arguments flag(String name, boolean value) {
-        entry(name, 2);
+        writeEntryHeader(name, 2);
         out.octet(ProtobufTags.FLAG);
         out.octet(value ? 1 : 0);
         return this;
     }
 
     public Arguments fraction(String name, double value) {
-        entry(name, 9);
+        // The value is a tag byte and an 8-byte double.
+        writeEntryHeader(name, 9);
         out.octet(ProtobufTags.FRACTION);
         out.fixed64(Double.doubleToRawLongBits(value));
         return this;
@@ -59,7 +60,7 @@ public final class Arguments {
             list.head(ProtobufTags.ELEMENT, WireWriter.fieldBytes(text.length));
             list.field(ProtobufTags.TEXT, text);
         }
-        return content(name, ProtobufTags.LIST, list.toArray());
+        return addLengthDelimited(name, ProtobufTags.LIST, list.toArray());
     }
 
     public Arguments integers(String name, Collection<Long> values) {
@@ -70,7 +71,7 @@ public final class Arguments {
             list.octet(ProtobufTags.INTEGER);
             list.varint(zigzag);
         }
-        return content(name, ProtobufTags.LIST, list.toArray());
+        return addLengthDelimited(name, ProtobufTags.LIST, list.toArray());
     }
 
     public Arguments bytesList(String name, Collection<byte[]> values) {
@@ -79,7 +80,7 @@ public final class Arguments {
             list.head(ProtobufTags.ELEMENT, WireWriter.fieldBytes(value.length));
             list.field(ProtobufTags.OCTETS, value);
         }
-        return content(name, ProtobufTags.LIST, list.toArray());
+        return addLengthDelimited(name, ProtobufTags.LIST, list.toArray());
     }
 
     /** Adds a list of objects. */
@@ -90,11 +91,11 @@ public final class Arguments {
             list.head(ProtobufTags.ELEMENT, WireWriter.fieldBytes(members.length));
             list.field(ProtobufTags.OBJECT, members);
         }
-        return content(name, ProtobufTags.LIST, list.toArray());
+        return addLengthDelimited(name, ProtobufTags.LIST, list.toArray());
     }
 
     public Arguments object(String name, Arguments value) {
-        return content(name, ProtobufTags.OBJECT, value.members());
+        return addLengthDelimited(name, ProtobufTags.OBJECT, value.members());
     }
 
     public Arguments textMap(String name, Map<String, String> values) {
@@ -135,6 +136,7 @@ public final class Arguments {
 
     /** The argument with this name; {@link Value#nothing} if there is none. */
     public Value get(String name) {
+        // Wraps the arguments as a response payload, to reuse the response decoder.
         WireWriter envelope = new WireWriter(out.size() + 32);
         byte[] members = members();
         envelope.head(ProtobufTags.ANSWER_PAYLOAD, WireWriter.fieldBytes(members.length));
@@ -156,7 +158,10 @@ public final class Arguments {
         target.raw(out.array(), 0, out.size());
     }
 
-    /** The same entries as elements of {@code Members}, whose field has a different number. */
+    /**
+     * Re-encodes the arguments as a nested object (the protobuf message {@code Members}). Only the field tag of each
+     * entry differs.
+     */
     private byte[] members() {
         WireWriter target = new WireWriter(out.size() + 16);
         ProtobufReader in = new ProtobufReader(out.array(), 0, out.size(), Frames.POLICY);
@@ -171,14 +176,14 @@ public final class Arguments {
         return target.toArray();
     }
 
-    private Arguments content(String name, int kind, byte[] value) {
-        entry(name, WireWriter.fieldBytes(value.length));
+    private Arguments addLengthDelimited(String name, int kind, byte[] value) {
+        writeEntryHeader(name, WireWriter.fieldBytes(value.length));
         out.field(kind, value);
         return this;
     }
 
     /** Writes the part of an entry before its value. */
-    private void entry(String name, int valueBytes) {
+    private void writeEntryHeader(String name, int valueBytes) {
         byte[] nameBytes = Utf8Text.encode(name);
         out.head(
                 ProtobufTags.REQUEST_PAYLOAD,

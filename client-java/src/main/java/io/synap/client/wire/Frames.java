@@ -5,7 +5,10 @@ import io.synap.protocol.wire.ProtobufReader;
 import io.synap.protocol.wire.ProtobufTags;
 import java.nio.charset.StandardCharsets;
 
-/** Writes the client's frames and reads the server's. Stateless. */
+/**
+ * Encodes the client's protobuf frames and decodes the server's. A frame carries a batch of requests, or of responses
+ * and subscription events. Stateless.
+ */
 public final class Frames {
     /** Receives the contents of a frame in order; arguments are valid only during the call. */
     public interface Receiver {
@@ -16,7 +19,8 @@ public final class Frames {
         void event(WireEvent event);
     }
 
-    static final ProtobufReader.Policy POLICY = new ProtobufReader.Policy(false, BadFrameException::new);
+    static final ProtobufReader.Policy POLICY =
+            new ProtobufReader.Policy(/* strictUtf8= */ false, BadFrameException::new);
 
     private static final byte[] NONE = {};
     private static final byte[] FSYNC = {'f', 's', 'y', 'n', 'c'};
@@ -29,14 +33,14 @@ public final class Frames {
     }
 
     /** Appends a request without a trace context. */
-    public static void request(WireWriter frame, long id, byte[] command, Arguments arguments, long number) {
-        request(frame, id, command, arguments, number, NONE);
+    public static void request(WireWriter frame, long id, byte[] command, Arguments arguments, long sequence) {
+        request(frame, id, command, arguments, sequence, NONE);
     }
 
     /** Appends a request whose durability the server's configuration decides. */
     public static void request(
-            WireWriter frame, long id, byte[] command, Arguments arguments, long number, byte[] traceparent) {
-        request(frame, id, command, arguments, number, traceparent, NONE);
+            WireWriter frame, long id, byte[] command, Arguments arguments, long sequence, byte[] traceparent) {
+        request(frame, id, command, arguments, sequence, traceparent, NONE);
     }
 
     /** Encodes the durability requirement of a request. */
@@ -57,7 +61,7 @@ public final class Frames {
     /**
      * Appends a request to a frame.
      *
-     * @param number the call's number in the session; 0 for none
+     * @param sequence the session sequence number by which the server deduplicates retries; 0 for none
      * @param traceparent the call's trace context; empty for none
      * @param durability see {@link #durability}
      */
@@ -66,24 +70,24 @@ public final class Frames {
             long id,
             byte[] command,
             Arguments arguments,
-            long number,
+            long sequence,
             byte[] traceparent,
             byte[] durability) {
-        request(frame, id, command, arguments, number, traceparent, durability, 0, NONE);
+        request(frame, id, command, arguments, sequence, traceparent, durability, 0, NONE);
     }
 
     /**
-     * Appends one attempt of a request that can be repeated.
+     * Appends one attempt of a request that can be retried.
      *
-     * @param attempt from 1; 0 for none
-     * @param retryId the 16 bytes that all attempts of a write without a number share; empty for none
+     * @param attempt the attempt number, starting at 1; 0 for none
+     * @param retryId the 16 bytes that identify all attempts of a write that has no sequence number; empty for none
      */
     public static void request(
             WireWriter frame,
             long id,
             byte[] command,
             Arguments arguments,
-            long number,
+            long sequence,
             byte[] traceparent,
             byte[] durability,
             int attempt,
@@ -92,7 +96,7 @@ public final class Frames {
                 + WireWriter.varintBytes(id)
                 + WireWriter.fieldBytes(command.length)
                 + arguments.size()
-                + (number == 0 ? 0 : 1 + WireWriter.varintBytes(number))
+                + (sequence == 0 ? 0 : 1 + WireWriter.varintBytes(sequence))
                 + (traceparent.length == 0 ? 0 : WireWriter.fieldBytes(traceparent.length))
                 + (attempt == 0 ? 0 : 1 + WireWriter.varintBytes(attempt))
                 + (retryId.length == 0 ? 0 : WireWriter.fieldBytes(retryId.length))
@@ -102,9 +106,9 @@ public final class Frames {
         frame.varint(id);
         frame.field(ProtobufTags.REQUEST_COMMAND, command);
         arguments.writeTo(frame);
-        if (number != 0) {
+        if (sequence != 0) {
             frame.octet(ProtobufTags.REQUEST_NUMBER);
-            frame.varint(number);
+            frame.varint(sequence);
         }
         if (traceparent.length > 0) {
             frame.field(ProtobufTags.REQUEST_TRACEPARENT, traceparent);
@@ -119,7 +123,10 @@ public final class Frames {
         }
     }
 
-    /** Adds the session of all numbers in the frame, and the number below which all calls were answered. */
+    /**
+     * Adds the ID of the deduplication session to which the frame's sequence numbers belong, and the sequence number
+     * below which all calls were answered.
+     */
     public static void session(WireWriter frame, byte[] session, long answeredBelow) {
         frame.field(ProtobufTags.FRAME_SESSION, session);
         frame.octet(ProtobufTags.FRAME_ANSWERED_BELOW);

@@ -25,13 +25,15 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Processes the items of a publisher. It has as many slots as its concurrency; each slot takes items, calls the handler
- * and settles the items. Thread-safe.
+ * The worker loop that queue and stream consumers share. It has one slot per concurrent handler. Each slot takes items
+ * from a publisher, calls the handler, and settles (acks or nacks) the items. Releasing an item returns it to the
+ * server without counting a failure. Thread-safe.
  *
- * <p>A slot uses a thread only while it has items. At most {@link WorkOptions#ahead} items are requested from the
- * publisher. Exceptions of a handler do not stop the slot. If the publisher ends, it is subscribed to again after a
- * pause. When the worker closes, it revokes its demand first and cancels the subscription last, because cancelling may
- * release items that are still being processed. It also revokes its demand while all its handlers hang.
+ * <p>A slot uses a thread only while it has items. At most {@link WorkOptions#ahead} items are prefetched. Exceptions
+ * of a handler do not stop the slot. If the publisher ends, it is subscribed to again after a backoff. When the worker
+ * closes, it revokes its demand first and cancels the subscription last, because cancelling may release items that are
+ * still being processed. It also revokes its demand while all its handlers hang, that is, run longer than
+ * {@link WorkOptions#keepMax}.
  */
 public final class Work<T> implements Worker {
     private static final Duration PAUSE_MIN = Duration.ofMillis(100);
@@ -48,7 +50,7 @@ public final class Work<T> implements Worker {
 
     private final Flow.Publisher<T> source;
     private final Handler<T> handler;
-    private final Settling<T> settling;
+    private final Settling<T> acknowledger;
     private final WorkOptions options;
     private final PatientExecutor executor;
     private final WorkerListener listener;
@@ -63,23 +65,23 @@ public final class Work<T> implements Worker {
     private @Nullable Intake intake;
     private @Nullable Rhythm heartbeat;
     private boolean isFillingBatch;
-    private int running;
+    private int runningItems;
     private long handled;
     private long failed;
-    private long unused;
+    private long releasedCount;
     /** The error that stopped the worker; null if it was closed normally. */
     private @Nullable Throwable fatalError;
 
     private Work(
             Flow.Publisher<T> source,
             Handler<T> handler,
-            Settling<T> settling,
+            Settling<T> acknowledger,
             WorkOptions options,
             Executor executor,
             WorkerListener listener) {
         this.source = source;
         this.handler = handler;
-        this.settling = settling;
+        this.acknowledger = acknowledger;
         this.options = options;
         this.executor = new PatientExecutor(executor);
         this.listener = GuardedListener.of(listener);
@@ -99,11 +101,11 @@ public final class Work<T> implements Worker {
     public static <T> Worker start(
             Flow.Publisher<T> source,
             Handler<T> handler,
-            Settling<T> settling,
+            Settling<T> acknowledger,
             WorkOptions options,
             Executor executor,
             WorkerListener listener) {
-        Work<T> work = new Work<>(source, handler, settling, options, executor, listener);
+        Work<T> work = new Work<>(source, handler, acknowledger, options, executor, listener);
         if (!options.beat().isZero()) {
             work.startHeartbeat();
         }
@@ -122,7 +124,7 @@ public final class Work<T> implements Worker {
 
     @Override
     public synchronized WorkerFigures figures() {
-        return new WorkerFigures(handled, failed, unused, running, waiting.size());
+        return new WorkerFigures(handled, failed, releasedCount, runningItems, waiting.size());
     }
 
     @Override
@@ -173,7 +175,7 @@ public final class Work<T> implements Worker {
     }
 
     /** Starts an idle slot if there are items for it. */
-    private void wake() {
+    private void startIdleSlot() {
         WorkerConcurrencySlot<T> slot;
         synchronized (this) {
             if (!hasWork()) {
@@ -189,8 +191,9 @@ public final class Work<T> implements Worker {
     private void run(WorkerConcurrencySlot<T> slot) {
         long began = System.nanoTime();
         while (take(slot)) {
-            wake();
+            startIdleSlot();
             CompletionStage<?> result = handle(slot);
+            // A synchronous handler has succeeded, so the slot continues on this thread.
             if (Handler.Done.is(result)) {
                 finish(slot, null);
                 if (System.nanoTime() - began > TIME_SLICE_NANOS) {
@@ -229,7 +232,7 @@ public final class Work<T> implements Worker {
             items.add(waiting.remove());
         }
         slot.items = List.copyOf(items);
-        running += count;
+        runningItems += count;
         slot.sinceNanos = System.nanoTime();
         slot.thread = Thread.currentThread();
         return true;
@@ -278,7 +281,7 @@ public final class Work<T> implements Worker {
         List<T> items = slot.items;
         synchronized (this) {
             if (slot.abandoned) {
-                return; // The items were nacked, and the worker is stopping.
+                return; // stop() has already released the items, so the handler's result is ignored.
             }
         }
         settle(items, failure);
@@ -286,9 +289,11 @@ public final class Work<T> implements Worker {
             handled += failure == null ? items.size() : 0;
             failed += failure == null ? 0 : items.size();
             if (slot.abandoned) {
-                unused -= items.size();
+                // stop() counted these items as released while they were being settled; this avoids counting them
+                // twice.
+                releasedCount -= items.size();
             }
-            running -= items.size();
+            runningItems -= items.size();
             slot.items = List.of();
         }
         replenish();
@@ -299,10 +304,10 @@ public final class Work<T> implements Worker {
     private void settle(List<T> items, @Nullable Throwable failure) {
         var _ = Guard.run("the code that settles items (their leases will expire)", () -> {
             if (failure == null) {
-                settling.succeeded(items);
+                acknowledger.succeeded(items);
             } else {
                 Throwable reason = Caller.cause(failure);
-                settling.failed(items, reason);
+                acknowledger.failed(items, reason);
                 listener.handlerFailed(items, reason);
             }
         });
@@ -333,7 +338,7 @@ public final class Work<T> implements Worker {
         if (stuck) {
             releaseWaiting();
         } else if (!items.isEmpty()) {
-            settling.keep(items);
+            acknowledger.keep(items);
         }
     }
 
@@ -354,7 +359,7 @@ public final class Work<T> implements Worker {
             open = intake;
             unprocessed = List.copyOf(waiting);
             waiting.clear();
-            unused += unprocessed.size();
+            releasedCount += unprocessed.size();
         }
         if (open != null) {
             open.revokeDemand();
@@ -398,17 +403,17 @@ public final class Work<T> implements Worker {
 
     private void release(List<T> items) {
         if (!items.isEmpty()) {
-            settling.unused(items);
+            acknowledger.unused(items);
         }
     }
 
     private void endIfDone() {
         synchronized (this) {
-            if (state != State.CLOSING || running > 0 || !waiting.isEmpty()) {
+            if (state != State.CLOSING || runningItems > 0 || !waiting.isEmpty()) {
                 return;
             }
         }
-        var _ = settling.settled().whenComplete((nothing, never) -> terminate());
+        var _ = acknowledger.settled().whenComplete((nothing, never) -> terminate());
     }
 
     @Override
@@ -429,7 +434,7 @@ public final class Work<T> implements Worker {
                     thread.interrupt();
                 }
             }
-            unused += unprocessed.size();
+            releasedCount += unprocessed.size();
         }
         release(unprocessed);
         terminate();
@@ -494,11 +499,11 @@ public final class Work<T> implements Worker {
             long additionalDemand;
             synchronized (Work.this) {
                 open = subscription;
-                additionalDemand = options.ahead() - outstandingDemand - waiting.size() - running;
+                additionalDemand = options.ahead() - outstandingDemand - waiting.size() - runningItems;
                 // Requests at least half of the prefetch count at a time, to amortize the cost of a request.
-                boolean enough =
+                boolean hasEnoughDemand =
                         additionalDemand <= 0 || (additionalDemand < options.ahead() / 2 && outstandingDemand > 0);
-                if (open == null || state != State.RUNNING || enough || revoking || allHandlersHang()) {
+                if (open == null || state != State.RUNNING || hasEnoughDemand || revoking || allHandlersHang()) {
                     return;
                 }
                 outstandingDemand += additionalDemand;
@@ -530,7 +535,7 @@ public final class Work<T> implements Worker {
                 outstandingDemand = Math.max(0, outstandingDemand - 1);
                 late = state != State.RUNNING || intake != this;
                 if (late) {
-                    unused++;
+                    releasedCount++;
                 } else {
                     waiting.add(item);
                     if (waiting.size() >= options.batchMax()) {
@@ -542,7 +547,7 @@ public final class Work<T> implements Worker {
             if (late) {
                 release(List.of(item));
             } else {
-                wake();
+                startIdleSlot();
             }
         }
 

@@ -80,7 +80,7 @@ final class LiveTest {
     }
 
     @Test
-    void theFailureOfASubscriptionIsThrownAfterItsItems() {
+    void iteratorReturnsBufferedItemsBeforeThrowingTheSubscriptionError() {
         // Not SubmissionPublisher, because it may drop items when it is closed with an exception.
         Flow.Publisher<Integer> publisher = subscriber -> subscriber.onSubscribe(new Flow.Subscription() {
             @Override
@@ -153,7 +153,7 @@ final class LiveTest {
     }
 
     @Test
-    void pullPublisherReleasesLateItemsAndFailsOnNonRetryableError() {
+    void pullPublisherHandsBackItemsFetchedAfterCancelAndFailsOnNonRetryableError() {
         CompletableFuture<List<Integer>> late = new CompletableFuture<>();
         List<Integer> back = Collections.synchronizedList(new ArrayList<>());
         AtomicInteger asked = new AtomicInteger();

@@ -99,7 +99,7 @@ final class PagePublisherTest {
     }
 
     @Test
-    void cancellingStopsFurtherCalls() {
+    void cancelledSubscriptionFetchesNoMorePages() {
         Numbers numbers = new Numbers(7);
         Notes notes = subscribed(numbers);
         notes.subscription().request(1);

@@ -229,7 +229,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void anExecutorThatRefusesEndsTheSubscriptionWithAFailure() {
+    void shutDownExecutorEndsTheSubscriptionWithOnError() {
         subscribe();
         steps.run();
         steps.refuse();
@@ -270,7 +270,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void creditIsGrantedForHalfABufferAtATime() {
+    void flowControlCreditIsReturnedToServerOnceHalfTheBufferIsConsumed() {
         subscribe();
         assertThat(server.send(100)).isEqualTo(BUFFER);
         subscriber.request(BUFFER / 2 - 1);
@@ -282,7 +282,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void unknownEventsUseNoCredit() {
+    void eventsSkippedByTheDecoderDoNotExhaustFlowControlCredit() {
         subscribe(event -> event.get("n").integer() % 2 == 0 ? NUMBERS.item(event) : Optional.empty());
         subscriber.request(Long.MAX_VALUE);
         int sent = 0;
@@ -317,7 +317,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void creditIsWithheldUntilReconnect() {
+    void flowControlCreditFreedWhileDisconnectedIsGrantedOnReconnect() {
         subscribe();
         server.send(100);
         server.interrupt();
@@ -351,7 +351,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void anEventMayCarrySeveralItems() {
+    void batchEventIsDeliveredAsSeparateItemsThatEachReturnFlowControlCredit() {
         subscribe(new ItemReader<>() {
             @Override
             public Optional<Integer> item(WireEvent event) {
@@ -379,7 +379,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void controlEventsUseNoCredit() {
+    void gapNotificationsDoNotCountAgainstFlowControlCredit() {
         subscribe(event -> Optional.of(-1));
         for (int i = 0; i < 100; i++) {
             server.send(FakeFeed.event("gap", i));

@@ -35,7 +35,7 @@ final class MicrometerObserverTest {
     }
 
     @Test
-    void theNumberOfCommandsWithMetersIsLimited() {
+    void commandsBeyondTheTagCardinalityLimitAreTimedUnderTagOther() {
         for (int i = 0; i < MicrometerObserver.COMMANDS_MAX + 100; i++) {
             var _ = client.command("made.up" + i, Arguments.none());
         }

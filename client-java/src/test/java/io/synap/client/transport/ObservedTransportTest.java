@@ -29,7 +29,7 @@ final class ObservedTransportTest {
 
     /** If a method of the listener were not forwarded, subscriptions would behave differently with an observer. */
     @Test
-    void allMethodsOfAListenerAreForwarded() throws NoSuchMethodException {
+    void instrumentedListenerWrapperOverridesEveryListenerMethod() throws NoSuchMethodException {
         StubTransport transport = new StubTransport();
         var _ = ObservedTransport.around(transport, List.of(NO_OP_OBSERVER))
                 .open(new Feed.Request(Command.once("kv.watch"), Arguments.none(), 1), NO_OP_LISTENER);

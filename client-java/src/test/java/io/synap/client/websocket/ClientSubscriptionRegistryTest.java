@@ -101,7 +101,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void unprocessedEventsReduceTheCreditOnTheNextConnection() throws Exception {
+    void resubscribeReducesFlowControlCreditByTheNumberOfStillBufferedEvents() throws Exception {
         BlockingQueue<Long> credits = new LinkedBlockingQueue<>(10);
         Script script = wire -> {
             wire.performHandshake();
@@ -445,7 +445,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void creditAndCloseUnderTheListenersLockDoNotDeadlock() throws Exception {
+    void grantingCreditOrClosingWhileHoldingALockTheListenerNeedsDoesNotDeadlock() throws Exception {
         int events = 2_000;
         Object lock = new Object();
         AtomicInteger told = new AtomicInteger();

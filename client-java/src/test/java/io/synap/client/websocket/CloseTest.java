@@ -88,7 +88,7 @@ final class CloseTest {
     }
 
     @Test
-    void closeWaitsForTheUndoRequestOfACancelledCall() throws Exception {
+    void closeWaitsUntilItemPoppedByACancelledCallIsReturnedToServer() throws Exception {
         CountDownLatch received = new CountDownLatch(1);
         CompletableFuture<Void> cancelled = new CompletableFuture<>();
         Script late = wire -> {
@@ -119,7 +119,7 @@ final class CloseTest {
     }
 
     @Test
-    void acceptedCallsAreSentBeforeClosing() throws Exception {
+    void closeLetsAlreadySubmittedWritesCompleteAndRejectsLaterCalls() throws Exception {
         try (ScriptedServer server = new ScriptedServer(HEALTHY_SERVER)) {
             WebSocketTransport client = closingPatiently(server);
             List<Call<Value>> writes = new ArrayList<>();

@@ -177,7 +177,7 @@ final class ConnectTest {
     }
 
     @Test
-    void anotherSubprotocolIsRefused() throws Exception {
+    void handshakeFailsIfServerSelectsAnUnexpectedWebSocketSubprotocol() throws Exception {
         assertThat(afterTrying(wire -> wire.performHandshake("Sec-WebSocket-Protocol: chat\r\n")
                         .answerAll()))
                 .contains("'chat', not synap.v1.proto");
@@ -189,7 +189,7 @@ final class ConnectTest {
     }
 
     @Test
-    void anExtensionThatWasNotRequestedIsRefused() throws Exception {
+    void handshakeFailsIfServerSelectsAnUnrequestedWebSocketExtension() throws Exception {
         assertThat(afterTrying(wire -> wire.performHandshake("Sec-WebSocket-Protocol: synap.v1.proto\r\n"
                                 + "Sec-WebSocket-Extensions: permessage-deflate\r\n")
                         .answerAll()))

@@ -100,7 +100,7 @@ final class LostConnectionTest {
 
     @ParameterizedTest
     @ValueSource(longs = {2, 20_000})
-    void aRetryWaitsOnlyForTheRemainingTime(long waitMillis) throws Exception {
+    void retriedLongPollRequestsOnlyTheRemainingWaitTime(long waitMillis) throws Exception {
         BlockingQueue<CapturedRequest> seen = new LinkedBlockingQueue<>(2);
         Script lost = wire -> {
             seen.add(wire.performHandshake().next());
@@ -167,7 +167,7 @@ final class LostConnectionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"NO_PERMISSION", "HOOK_REFUSED", "HOOK_FAILED"})
-    void unauthorizedRetryMakesTheWriteIndeterminate(String refusal) throws Exception {
+    void writeWhoseRetryGetsAnAuthErrorFailsWithConnectionLost(String refusal) throws Exception {
         Script lost = wire -> wire.performHandshake().next();
         Script refusing = wire -> {
             wire.fail(wire.performHandshake().next().id(), refusal);

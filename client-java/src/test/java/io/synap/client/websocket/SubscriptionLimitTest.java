@@ -21,7 +21,7 @@ final class SubscriptionLimitTest {
             Command.repeatable("stream.subscribe"), Arguments.none().text("room", "r"), 10);
 
     @Test
-    void limitReachedFailsNewSubscriptionButResubscribeRetriesWithOneWarning() throws Exception {
+    void serverLimitFailsNewSubscriptionButExistingSubscriptionRetriesAndLogsOneWarning() throws Exception {
         Script full = wire -> {
             wire.performHandshake();
             wire.fail(nextOpening(wire).id(), "LIMIT_REACHED");

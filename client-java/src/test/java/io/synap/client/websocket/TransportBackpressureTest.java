@@ -44,7 +44,7 @@ final class TransportBackpressureTest {
     };
 
     @Test
-    void readsBypassWritesBlockedByFullIdempotencyWindow() throws Exception {
+    void readsAreStillSentWhileWritesWaitForSpaceInTheDeduplicationWindow() throws Exception {
         try (ScriptedServer server = new ScriptedServer(FIRST_LAST);
                 WebSocketTransport client = TransportFixtures.of(server)) {
             List<Call<Value>> writes = new ArrayList<>();

@@ -172,7 +172,7 @@ final class WorkTest {
     }
 
     @Test
-    void aFullBatchDoesNotWait() {
+    void fullBatchIsDispatchedWithoutWaitingForLingerTime() {
         List<Integer> sizes = Collections.synchronizedList(new ArrayList<>());
         WorkOptions options = WorkOptions.of(1).withBatches(10, Duration.ofHours(1));
         try (Worker _ = start(options, Handler.ofMany(items -> sizes.add(items.size())))) {
@@ -240,7 +240,7 @@ final class WorkTest {
     }
 
     @Test
-    void heartbeatCoversRunningAndPrefetchedItems() {
+    void heartbeatExtendsLeasesOfRunningAndPrefetchedItems() {
         CountDownLatch go = new CountDownLatch(1);
         WorkOptions options = WorkOptions.of(1).withAhead(2).withBeat(Duration.ofMillis(5), Duration.ofMinutes(1));
         try (Worker _ = start(options, Handler.ofOne(item -> go.await()))) {

@@ -6,11 +6,12 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.state.ShardDigestRange;
 
 /**
- * The store for one data type that a shard holds in addition to keys: queues, rooms, topics, sessions or system
- * records. Confined to its shard's lock, except {@link #usedBytes}.
+ * The store for one data type that a shard holds in addition to keys: queues, rooms (streams), topics, idempotency
+ * sessions or system records. Confined to its shard's lock, except {@link #usedBytes}.
  *
  * <p>A store is deterministic: its decisions depend only on its state, the operation and the operation's time. Its
- * state consists of copy-on-write units, which shard images save; see {@link CopyOnWriteUnitRegistry}.
+ * state consists of copy-on-write units, which are written as items to the shard's images (snapshots); see
+ * {@link CopyOnWriteUnitRegistry}. Operations and items are passed as native addresses.
  */
 public interface DataTypeStore {
     /**

@@ -3,7 +3,8 @@ package io.synap.engine.family;
 import io.synap.engine.kv.KeyValueEntry;
 
 /**
- * Receives the entries, messages or events that an operation returns, by their address. It runs under the shard's lock.
+ * Receives the key entries, messages or events that an operation returns, as native addresses. It runs under the
+ * shard's lock. ADVANCE is the operation that removes expired data.
  */
 @FunctionalInterface
 public interface OperationResultSink {

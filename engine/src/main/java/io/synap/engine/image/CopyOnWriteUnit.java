@@ -3,12 +3,14 @@ package io.synap.engine.image;
 import java.util.Arrays;
 
 /**
- * A part of a shard's state that an image (a point-in-time copy) saves as a whole: a page of messages, a chunk of a
- * room, or an object's metadata. Confined to its shard's lock.
+ * A part of a shard's state that an image (a point-in-time snapshot) saves as a whole: a page of messages, a chunk of a
+ * stream, or an object's metadata. Each open image has a reusable slot index and a mark, which is its unique,
+ * increasing serial number. Confined to its shard's lock.
  *
- * <p>Its owner registers it with {@link CopyOnWriteUnitRegistry#add}, calls
+ * <p>The unit's owner registers it with {@link CopyOnWriteUnitRegistry#add}, calls
  * {@link CopyOnWriteUnitRegistry#beforeChange} before each change, and {@link CopyOnWriteUnitRegistry#remove} when it
- * is removed. Alternatively, {@link CopyOnWriteUnitRegistry#detach} lets the owner free it later, incrementally.
+ * is removed. Alternatively, {@link CopyOnWriteUnitRegistry#detach} takes it out of the live state, and lets the owner
+ * free it later, incrementally.
  */
 public abstract class CopyOnWriteUnit {
     private static final long[] NO_MARKS = {};
@@ -21,7 +23,10 @@ public abstract class CopyOnWriteUnit {
      */
     long detachedAtMark = Long.MAX_VALUE;
 
-    /** For each image slot, the mark of the last image that no longer needs this unit. */
+    /**
+     * For each image slot, the mark of the last image that has already saved this unit, or was opened before the unit
+     * existed.
+     */
     private long[] marks = NO_MARKS;
 
     /** The maximum number of bytes that {@link #writeTo} adds. */

@@ -4,12 +4,14 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All copy-on-write units of a shard, and the open images that read them. Confined to the shard's lock.
+ * Implements copy-on-write snapshots (images) for a shard's data other than keys. That data is divided into units, such
+ * as pages of messages. Before a unit changes, it is copied to each open image that has not read it yet. Confined to
+ * the shard's lock.
  *
- * <p>Each open image has a reusable slot and a unique, increasing mark. For each slot, a unit stores the mark of the
- * last image that has read it, so the unit alone shows whether it must be saved before a change. A new unit gets the
- * marks of all open images, because they do not contain it. Units keep their index until they are removed, so an image
- * can read them in slices without missing any.
+ * <p>Each open image has a reusable slot index and a mark, which is its unique, increasing serial number. For each
+ * slot, a unit stores the mark of the last image that has read it, so the unit alone shows whether it must be saved
+ * before a change. An added unit gets the marks of all open images, because they do not contain it. Units keep their
+ * index until they are removed, so an image can read them in slices without missing any.
  */
 public final class CopyOnWriteUnitRegistry {
     /** Receives a unit that is about to change and that this image has not read yet. */
@@ -117,6 +119,10 @@ public final class CopyOnWriteUnitRegistry {
         }
     }
 
+    /**
+     * Whether the image in this slot still needs the unit: it has not read the unit, and was opened before any detach
+     * of it.
+     */
     private boolean isUnsaved(CopyOnWriteUnit unit, int slot) {
         return !unit.isMarked(slot, marks[slot]) && marks[slot] <= unit.lastImage();
     }

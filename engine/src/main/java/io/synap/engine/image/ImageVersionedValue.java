@@ -4,10 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A value that many units write to their items, such as the name of a room. It can change without saving these units, because
- * each open image sees the value that it had when the image was opened. Confined to its shard's lock.
+ * A multi-version value: each open shard snapshot (an image) sees the value as it was when the image was opened.
+ * Confined to its shard's lock.
+ *
+ * <p>It is used for a value that is written with many copy-on-write units, such as the name of a stream with each of
+ * its chunks. Renaming the stream then does not have to copy all chunks. Images are identified by marks, which are
+ * increasing serial numbers.
  */
 public final class ImageVersionedValue<T> {
+    /** A replaced value, with the mark of the last image that was opened before the replacement. */
     private record OldVersion<T>(T value, long lastImage) {}
 
     private T value;
@@ -22,22 +27,26 @@ public final class ImageVersionedValue<T> {
         return value;
     }
 
+    /**
+     * Replaces the value. An old version is retained only if an image that was opened during its lifetime is still
+     * open.
+     */
     public void set(T newValue, CopyOnWriteUnitRegistry units) {
         List<OldVersion<T>> candidates = new ArrayList<>(oldVersions);
         candidates.add(new OldVersion<>(value, units.lastImage()));
-        List<OldVersion<T>> kept = new ArrayList<>();
+        List<OldVersion<T>> neededVersions = new ArrayList<>();
         long previousMark = 0;
         for (OldVersion<T> version : candidates) {
             if (units.hasOpenImage(previousMark, version.lastImage())) {
-                kept.add(version);
+                neededVersions.add(version);
             }
             previousMark = version.lastImage();
         }
-        oldVersions = List.copyOf(kept);
+        oldVersions = List.copyOf(neededVersions);
         value = newValue;
     }
 
-    /** The value for the image to which a unit is being written. */
+    /** Returns the version that belongs to the image that is currently being written. */
     public T inImage(CopyOnWriteUnitRegistry units) {
         for (OldVersion<T> version : oldVersions) {
             if (units.writingMark() <= version.lastImage()) {

@@ -9,13 +9,16 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * A buffer for the items of a shard image. It is filled under the shard's lock, and drained to the sink without the
- * lock. Confined to its current owner.
+ * An off-heap buffer for the items of a shard snapshot (an image). It is filled under the shard's lock, and drained to
+ * the sink without the lock. Confined to its current owner.
  *
- * <p>An item is an i64 version followed by an encoded operation. A large value is not copied, only retained; its
- * complete item is assembled when it is passed to the sink.
+ * <p>An item is an i64 version followed by an encoded operation. A large value is not copied; the buffer only retains a
+ * reference to it, and assembles the complete item when it is passed to the sink.
  */
 public final class ShardImageBuffer implements AutoCloseable {
+    /** The offset of the i32 value length in the header of an encoded operation. */
+    private static final int VALUE_LENGTH_OFFSET = 8;
+
     public static final int VERSION_BYTES = 8;
 
     private ScratchMemoryRegion region;
@@ -84,7 +87,8 @@ public final class ShardImageBuffer implements AutoCloseable {
 
     /** Starts an item with a name and without flags; the caller writes its body. */
     public ShardImageItemWriter begin(long version, byte type, byte[] name) {
-        long nameAddress = begin(version, type, 0, name.length, 0, 0, 0);
+        long nameAddress = begin(
+                version, type, /* flags= */ 0, name.length, /* valueLength= */ 0, /* deadline= */ 0, /* argument= */ 0);
         RawMemory.copy(name, 0, nameAddress, name.length);
         return new ShardImageItemWriter(nameAddress + name.length);
     }
@@ -104,17 +108,19 @@ public final class ShardImageBuffer implements AutoCloseable {
         long operation = region.address() + length + VERSION_BYTES;
         int headBytes = EncodedOperation.prefixLength(EncodedOperation.flags(operation))
                 + EncodedOperation.keyLength(operation);
-        RawMemory.putInt(operation + 8, (int) (end - operation - headBytes));
+        RawMemory.putInt(operation + VALUE_LENGTH_OFFSET, (int) (end - operation - headBytes));
         length = end - region.address();
     }
 
     /** Completes an item whose large value follows the part that ends at this address, and retains the value. */
-    public void endWithLarge(long end, LargeValueAllocator owner, long pieces) {
+    public void endWithLarge(long end, LargeValueAllocator owner, long largeValueAddress) {
         long item = length;
         end(end);
         long operation = region.address() + item + VERSION_BYTES;
-        RawMemory.putInt(operation + 8, EncodedOperation.valueLength(operation) + LargeValueAllocator.length(pieces));
-        owner.retain(pieces);
+        RawMemory.putInt(
+                operation + VALUE_LENGTH_OFFSET,
+                EncodedOperation.valueLength(operation) + LargeValueAllocator.length(largeValueAddress));
+        owner.retain(largeValueAddress);
         if (largeCount == largeStarts.length) {
             int capacity = Math.max(16, 2 * largeCount);
             largeStarts = Arrays.copyOf(largeStarts, capacity);
@@ -124,10 +130,10 @@ public final class ShardImageBuffer implements AutoCloseable {
         }
         largeStarts[largeCount] = item;
         largeEnds[largeCount] = length;
-        largeValues[largeCount] = pieces;
+        largeValues[largeCount] = largeValueAddress;
         largeAllocators[largeCount] = owner;
         largeCount++;
-        largeBytes += LargeValueAllocator.length(pieces);
+        largeBytes += LargeValueAllocator.length(largeValueAddress);
     }
 
     /** Passes the items to the sink in order, and removes them. */
@@ -154,7 +160,7 @@ public final class ShardImageBuffer implements AutoCloseable {
 
     private void clear() {
         while (largeReleased < largeCount) {
-            release();
+            releaseNextLargeValue();
         }
         length = 0;
         largeCount = 0;
@@ -164,19 +170,19 @@ public final class ShardImageBuffer implements AutoCloseable {
 
     /** Passes the item at this offset to the sink; returns the offset after it. */
     private long drainLarge(long offset, ShardImage.Sink sink) throws IOException {
-        long pieces = largeValues[largeReleased];
-        int valueBytes = LargeValueAllocator.length(pieces);
+        long largeValueAddress = largeValues[largeReleased];
+        int valueBytes = LargeValueAllocator.length(largeValueAddress);
         int headBytes = (int) (largeEnds[largeReleased] - offset);
         try (ScratchMemoryRegion assembled = ScratchMemoryRegion.map((long) headBytes + valueBytes)) {
             RawMemory.copy(region.address() + offset, assembled.address(), headBytes);
-            LargeValueAllocator.copy(pieces, 0, valueBytes, assembled.address() + headBytes);
+            LargeValueAllocator.copy(largeValueAddress, 0, valueBytes, assembled.address() + headBytes);
             sink.items(assembled.address(), (long) headBytes + valueBytes);
         }
-        release();
+        releaseNextLargeValue();
         return offset + headBytes;
     }
 
-    private void release() {
+    private void releaseNextLargeValue() {
         largeAllocators[largeReleased].release(largeValues[largeReleased]);
         largeReleased++;
     }

@@ -27,6 +27,8 @@ public final class OrderedIndex {
     }
 
     private final SlabAllocator slab;
+
+    /** The native address of the root node; 0 if the tree is empty. All nodes are passed by address. */
     private long root;
     /** The number of levels above the leaves. */
     private int height;
@@ -169,6 +171,7 @@ public final class OrderedIndex {
         long count = 0;
         for (int index = 0; index <= last; index++) {
             long child = OrderedIndexNode.payload(node, index);
+            // A leaf before the boundary child lies entirely below the limit, so it is counted without a search.
             count += level == 1 && index < last ? OrderedIndexNode.count(child) : countBelow(child, level - 1, major);
         }
         return count;
@@ -238,7 +241,8 @@ public final class OrderedIndex {
             OrderedIndexNode.insert(node, index, major, minor, payload);
             return 0;
         }
-        // Items usually arrive in rising order, so the left node stays nearly full.
+        // Keys usually arrive in ascending order, so an append splits 90:10 and leaves the left node nearly full. Other
+        // inserts split evenly.
         int splitIndex = index == count ? count - count / 10 : count / 2;
         long right = newNode(OrderedIndexNode.ITEMS_MAX);
         OrderedIndexNode.move(node, splitIndex, right);

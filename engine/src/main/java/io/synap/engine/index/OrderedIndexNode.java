@@ -11,6 +11,9 @@ import io.synap.protocol.memory.RawMemory;
  * </pre>
  */
 final class OrderedIndexNode {
+    private static final int MINOR_OFFSET = 8;
+    private static final int PAYLOAD_OFFSET = 16;
+
     /** The number of items that fit into 4 KiB. */
     static final int ITEMS_MAX = 169;
 
@@ -37,11 +40,11 @@ final class OrderedIndexNode {
     }
 
     static long minor(long node, int index) {
-        return RawMemory.getLong(item(node, index) + 8);
+        return RawMemory.getLong(item(node, index) + MINOR_OFFSET);
     }
 
     static long payload(long node, int index) {
-        return RawMemory.getLong(item(node, index) + 16);
+        return RawMemory.getLong(item(node, index) + PAYLOAD_OFFSET);
     }
 
     static boolean hasKeyAt(long node, int index, long major, long minor) {
@@ -80,8 +83,8 @@ final class OrderedIndexNode {
     static void put(long node, int index, long major, long minor, long payload) {
         long item = item(node, index);
         RawMemory.putLong(item, major);
-        RawMemory.putLong(item + 8, minor);
-        RawMemory.putLong(item + 16, payload);
+        RawMemory.putLong(item + MINOR_OFFSET, minor);
+        RawMemory.putLong(item + PAYLOAD_OFFSET, payload);
     }
 
     static void delete(long node, int index) {

@@ -10,11 +10,12 @@ import java.util.Arrays;
 import java.util.function.LongPredicate;
 
 /**
- * Maps increasing, non-negative numbers, such as message ids, to off-heap blocks. The blocks' addresses are stored in
- * off-heap pages. Confined to its shard's lock.
+ * Maps increasing, non-negative numbers, such as message ids, to the addresses of off-heap blocks. It works like a page
+ * table: a number's high bits select a page, and its low bits an 8-byte slot in that page. An empty page is freed, so
+ * old numbers use no memory. Confined to its shard's lock.
  *
- * <p>Each page is a copy-on-write unit of shard images. A lookup finds the page and then the slot. An empty page is
- * freed, so old numbers use no memory.
+ * <p>Each page is a copy-on-write unit: before it changes, its blocks are copied to the open shard snapshots (images)
+ * that still need them.
  */
 public final class PagedIndex {
     /** The owner, which knows the content of the blocks. */
@@ -35,12 +36,15 @@ public final class PagedIndex {
     /** The size of a page object on the heap. */
     private static final int PAGE_OBJECT_BYTES = 64;
 
-    private final int shift;
-    private final int mask;
+    private final int pageShift;
+    private final int slotMask;
     private final SlabAllocator slab;
     private final CopyOnWriteUnitRegistry units;
     private final BlockOwner blockOwner;
-    /** The mark of the last image that contains this index's pages. */
+    /**
+     * The mark (serial number) of the last image that contains this index's pages; Long.MAX_VALUE until
+     * {@link #retire}.
+     */
     private long lastImage = Long.MAX_VALUE;
     /**
      * The pages, sorted by number, from {@code first} (inclusive) to {@code last} (exclusive). A ring buffer would save
@@ -63,8 +67,8 @@ public final class PagedIndex {
      *     page are long-lived
      */
     public PagedIndex(SlabAllocator slab, CopyOnWriteUnitRegistry units, BlockOwner blockOwner, int pageSlots) {
-        this.mask = pageSlots - 1;
-        this.shift = Integer.bitCount(mask);
+        this.slotMask = pageSlots - 1;
+        this.pageShift = Integer.bitCount(slotMask);
         this.slab = slab;
         this.units = units;
         this.blockOwner = blockOwner;
@@ -98,38 +102,38 @@ public final class PagedIndex {
 
     /** The block with this number; 0 if there is none. */
     public long get(long number) {
-        int pageIndex = findPage(number >>> shift);
-        return pageIndex < 0 ? 0 : RawMemory.getLong(pages[pageIndex].slots + slotOffset(number));
+        int pageIndex = findPage(number >>> pageShift);
+        return pageIndex < 0 ? 0 : RawMemory.getLong(pages[pageIndex].slotsAddress + slotOffset(number));
     }
 
     /** Must be called before each change of the block with this number, which must exist. */
     public void beforeChange(long number) {
-        units.beforeChange(pages[findPage(number >>> shift)]);
+        units.beforeChange(pages[findPage(number >>> pageShift)]);
     }
 
     /** Adds a block; the number must not be used yet. */
     public void put(long number, long block) {
-        Page page = pageFor(number >>> shift);
+        Page page = getOrCreatePage(number >>> pageShift);
         units.beforeChange(page);
-        RawMemory.putLong(page.slots + slotOffset(number), block);
+        RawMemory.putLong(page.slotsAddress + slotOffset(number), block);
         page.count++;
         size++;
     }
 
     /** Updates the address of a block that was relocated without changing its content. */
     public void updateAddress(long number, long block) {
-        RawMemory.putLong(pages[findPage(number >>> shift)].slots + slotOffset(number), block);
+        RawMemory.putLong(pages[findPage(number >>> pageShift)].slotsAddress + slotOffset(number), block);
     }
 
     /** Removes the block with this number, which must exist. */
     public void remove(long number) {
-        int pageIndex = findPage(number >>> shift);
+        int pageIndex = findPage(number >>> pageShift);
         Page page = pages[pageIndex];
         units.beforeChange(page);
-        RawMemory.putLong(page.slots + slotOffset(number), 0);
+        RawMemory.putLong(page.slotsAddress + slotOffset(number), 0);
         size--;
         if (--page.count == 0) {
-            slab.free(page.slots);
+            slab.free(page.slotsAddress);
             units.remove(page);
             removePage(pageIndex);
         }
@@ -140,13 +144,13 @@ public final class PagedIndex {
      * the target has no page for these numbers. Open images keep the page. Returns whether it was moved.
      */
     public boolean movePageIfAll(long number, LongPredicate predicate, PagedIndex target) {
-        int insertIndex = target.findPage(number >>> shift);
+        int insertIndex = target.findPage(number >>> pageShift);
         if (insertIndex >= 0) {
             return false;
         }
-        int pageIndex = findPage(number >>> shift);
+        int pageIndex = findPage(number >>> pageShift);
         Page page = pages[pageIndex];
-        for (int slot = 0; slot <= mask; slot++) {
+        for (int slot = 0; slot <= slotMask; slot++) {
             if (page.block(slot) != 0 && !predicate.test(page.block(slot))) {
                 return false;
             }
@@ -162,17 +166,17 @@ public final class PagedIndex {
     /** The lowest used number that is not below this one; -1 if there is none. */
     public long ceiling(long number) {
         long from = Math.max(0, number);
-        int pageIndex = findPage(from >>> shift);
-        int slot = (int) from & mask;
+        int pageIndex = findPage(from >>> pageShift);
+        int slot = (int) from & slotMask;
         if (pageIndex < 0) {
             pageIndex = ~pageIndex;
             slot = 0;
         }
         while (pageIndex < last) {
             Page page = pages[pageIndex];
-            for (; slot <= mask; slot++) {
-                if (RawMemory.getLong(page.slots + 8L * slot) != 0) {
-                    return (page.number << shift) + slot;
+            for (; slot <= slotMask; slot++) {
+                if (RawMemory.getLong(page.slotsAddress + 8L * slot) != 0) {
+                    return (page.number << pageShift) + slot;
                 }
             }
             slot = 0;
@@ -183,51 +187,51 @@ public final class PagedIndex {
 
     /** The highest used number that is not above this one; -1 if there is none. */
     public long floor(long number) {
-        int pageIndex = findPage(number >>> shift);
-        int slot = (int) number & mask;
+        int pageIndex = findPage(number >>> pageShift);
+        int slot = (int) number & slotMask;
         if (pageIndex < 0) {
             pageIndex = ~pageIndex - 1;
-            slot = mask;
+            slot = slotMask;
         }
         while (pageIndex >= first) {
             Page page = pages[pageIndex];
             for (; slot >= 0; slot--) {
-                if (RawMemory.getLong(page.slots + 8L * slot) != 0) {
-                    return (page.number << shift) + slot;
+                if (RawMemory.getLong(page.slotsAddress + 8L * slot) != 0) {
+                    return (page.number << pageShift) + slot;
                 }
             }
-            slot = mask;
+            slot = slotMask;
             pageIndex--;
         }
         return -1;
     }
 
     private long slotOffset(long number) {
-        return 8 * (number & mask);
+        return 8 * (number & slotMask);
     }
 
     /** The position of a page, or the complement of where it would be inserted. */
-    private int findPage(long number) {
+    private int findPage(long pageNumber) {
         if (first == last) {
             return ~first;
         }
-        if (pages[last - 1].number == number) {
+        if (pages[last - 1].number == pageNumber) {
             return last - 1;
         }
         int low = first;
         int high = last - 1;
-        // Usually there are no gaps between the pages.
-        long guess = first + (number - pages[first].number);
-        if (guess >= low && guess <= high && pages[(int) guess].number == number) {
+        // Page numbers are usually consecutive, so try the computed position before the binary search.
+        long guess = first + (pageNumber - pages[first].number);
+        if (guess >= low && guess <= high && pages[(int) guess].number == pageNumber) {
             return (int) guess;
         }
         while (low <= high) {
             int middle = (low + high) >>> 1;
             long middleNumber = pages[middle].number;
-            if (middleNumber == number) {
+            if (middleNumber == pageNumber) {
                 return middle;
             }
-            if (middleNumber < number) {
+            if (middleNumber < pageNumber) {
                 low = middle + 1;
             } else {
                 high = middle - 1;
@@ -236,15 +240,15 @@ public final class PagedIndex {
         return ~low;
     }
 
-    private Page pageFor(long number) {
-        int pageIndex = findPage(number);
+    private Page getOrCreatePage(long pageNumber) {
+        int pageIndex = findPage(pageNumber);
         if (pageIndex >= 0) {
             return pages[pageIndex];
         }
-        int bytes = 8 * (mask + 1);
-        long slots = slab.allocate(bytes);
-        RawMemory.fill(slots, bytes, (byte) 0);
-        Page page = new Page(this, number, slots);
+        int bytes = 8 * (slotMask + 1);
+        long slotsAddress = slab.allocate(bytes);
+        RawMemory.fill(slotsAddress, bytes, (byte) 0);
+        Page page = new Page(this, pageNumber, slotsAddress);
         insertPage(~pageIndex, page);
         units.add(page);
         return page;
@@ -287,13 +291,13 @@ public final class PagedIndex {
     public static final class Page extends CopyOnWriteUnit {
         private PagedIndex owner;
         private final long number;
-        private final long slots;
+        private final long slotsAddress;
         private int count;
 
-        Page(PagedIndex owner, long number, long slots) {
+        Page(PagedIndex owner, long number, long slotsAddress) {
             this.owner = owner;
             this.number = number;
-            this.slots = slots;
+            this.slotsAddress = slotsAddress;
         }
 
         /** The number of blocks in the page. */
@@ -303,17 +307,17 @@ public final class PagedIndex {
 
         /** The number of slots in the page. */
         public int slots() {
-            return owner.mask + 1;
+            return owner.slotMask + 1;
         }
 
         /** The number that belongs to a slot, counted from 0. */
         public long number(int slot) {
-            return (number << owner.shift) + slot;
+            return (number << owner.pageShift) + slot;
         }
 
         /** The block in a slot, counted from 0; 0 if there is none. */
         public long block(int slot) {
-            return RawMemory.getLong(slots + 8L * slot);
+            return RawMemory.getLong(slotsAddress + 8L * slot);
         }
 
         @Override

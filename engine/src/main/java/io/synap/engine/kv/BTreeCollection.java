@@ -8,8 +8,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A large collection, stored in up to two B-trees. Its entry's value has three i64s: the logical bytes of the trees,
- * and the two roots. For a hash with field deadlines, the trailer that {@link KeyValueEntry#TIMED} describes follows.
+ * A large collection, stored in up to two B-trees. Its entry's value has three i64s: the logical bytes of the trees
+ * (their size as charged to the memory budget), and the addresses of the two roots. For a hash with field deadlines,
+ * the trailer that {@link KeyValueEntry#TIMED} describes follows.
  *
  * <p>The member tree orders items by the hash of their member or, for a list, by rank. The order tree orders by score.
  * It has all members of a sorted set, or the fields of a hash that have a deadline, with the deadline as their score.
@@ -76,13 +77,14 @@ final class BTreeCollection extends EncodedCollection {
     /** Writes the entry's value at the target address, and returns the patch that stores it. */
     ValuePatch toValuePatch(ValuePatch content, long target, boolean changedInPlace) {
         int length = putRoots(target);
-        boolean timed = type == ValueType.HASH && order.root != 0;
-        if (timed) {
-            long last = order.count() == count() ? deadlineAt(count() - 1) : Long.MAX_VALUE;
-            length += KeyValueEntry.putDeadlineTrailer(target + length, deadlineAt(0), last);
+        boolean hasFieldDeadlines = type == ValueType.HASH && order.root != 0;
+        if (hasFieldDeadlines) {
+            // The hash expires as a whole only if every field has a deadline.
+            long lastDeadline = order.count() == count() ? deadlineAt(count() - 1) : Long.MAX_VALUE;
+            length += KeyValueEntry.putDeadlineTrailer(target + length, deadlineAt(0), lastDeadline);
         }
         return content.collection(
-                KeyValueEntry.encodingFlags(type) | KeyValueEntry.TREES | (timed ? KeyValueEntry.TIMED : 0),
+                KeyValueEntry.encodingFlags(type) | KeyValueEntry.TREES | (hasFieldDeadlines ? KeyValueEntry.TIMED : 0),
                 target,
                 length,
                 changedInPlace);
@@ -96,6 +98,7 @@ final class BTreeCollection extends EncodedCollection {
         return 3 * Long.BYTES;
     }
 
+    /** The logical bytes of a tree: those of its items, plus half a page of fixed overhead. */
     private static long bytes(long root) {
         return root == 0 ? 0 : BTreePage.weight(root) + BTreePage.BYTES / 2;
     }
@@ -106,7 +109,10 @@ final class BTreeCollection extends EncodedCollection {
         return (long) item.value.score();
     }
 
-    /** Returns a digest of the items. A sampled range covers only one slice of them. */
+    /**
+     * Mixes the items into a digest for comparing replicas. If the range is a sample (its bits are not 0), only one
+     * slice of the items is read.
+     */
     long digest(long state, ShardDigestRange range) {
         long count = count();
         int sliceCount = range.bits() == 0
@@ -127,6 +133,7 @@ final class BTreeCollection extends EncodedCollection {
         return digest;
     }
 
+    /** The tree that defines the ranks and the item count. */
     private BTreeCursor rankedTree() {
         return type == ValueType.SORTED_SET ? order : members;
     }
@@ -210,7 +217,7 @@ final class BTreeCollection extends EncodedCollection {
 
     private void addToOrder(CollectionElement element) {
         var _ = searchOrder(element);
-        editor().put(order, BTreePage.PAIRS, BTreeCursor.keyOf(element.value.score()), element, false);
+        editor().put(order, BTreePage.PAIRS, BTreeCursor.keyOf(element.value.score()), element, /* replaces= */ false);
     }
 
     private void removeFromOrder() {

@@ -13,7 +13,9 @@ final class BTreeCursor {
     /** An unreachable height: sparse neighbours are merged, so a tree of this height would not fit in any memory. */
     private static final int LEVELS_MAX = 24;
 
+    /** The addresses of the pages on the path, indexed by level; level 0 is the leaf. */
     final long[] pages = new long[LEVELS_MAX];
+
     final int[] slots = new int[LEVELS_MAX];
     /** The address of the root page; 0 for an empty tree. */
     long root;
@@ -39,7 +41,9 @@ final class BTreeCursor {
 
     /** The key of a score in a score-ordered tree. 0.0 and -0.0 have the same key. */
     static long keyOf(double score) {
+        // Adding 0.0 turns -0.0 into 0.0.
         long bits = Double.doubleToRawLongBits(score + 0.0);
+        // Inverting all but the sign bit of a negative double makes the bits sort like the number.
         return (bits ^ (bits >> 63 >>> 1)) & BTreePage.KEY_MASK;
     }
 
@@ -61,6 +65,7 @@ final class BTreeCursor {
         for (int level = height(); level > 0; level--) {
             int index = 0;
             long total = BTreePage.count(page);
+            // Scan the children from the end of the page that is nearer to the rank.
             if (remaining <= total / 2) {
                 for (long count; remaining >= (count = BTreePage.childCount(page, index)); index++) {
                     remaining -= count;
@@ -99,13 +104,13 @@ final class BTreeCursor {
             int level = descent.level;
             int index =
                     byScore ? BTreePage.lowerBound(page, descent.firstKeyedSlot(), key) : descent.lowerBoundByHash();
-            int found = descent.hasKeyAt(index) ? searchTies(page, index, key, probe, tie) : ~index;
+            int slotOrComplement = descent.hasKeyAt(index) ? searchTies(page, index, key, probe, tie) : ~index;
             pages[level] = page;
             if (level == 0) {
-                slots[0] = found >= 0 ? found : ~found;
-                return found >= 0;
+                slots[0] = slotOrComplement >= 0 ? slotOrComplement : ~slotOrComplement;
+                return slotOrComplement >= 0;
             }
-            slots[level] = found >= 0 ? found : ~found - 1;
+            slots[level] = slotOrComplement >= 0 ? slotOrComplement : ~slotOrComplement - 1;
             descent.descend(slots[level]);
         }
     }
@@ -129,6 +134,7 @@ final class BTreeCursor {
         return ~low;
     }
 
+    /** Compares the probe with the first item in the subtree of a slot. */
     private int compare(long key, CollectionElement probe, int tie, long page, int slot) {
         long leaf = page;
         int index = slot;
@@ -162,6 +168,7 @@ final class BTreeCursor {
     /** Moves to the next item (1) or the previous one (-1), which must exist. */
     void step(int direction) {
         int level = 0;
+        // Climb to the first page that has a slot in this direction. The unsigned comparison also catches index -1.
         while (Integer.compareUnsigned(slots[level] + direction, BTreePage.slots(pages[level])) >= 0) {
             level++;
         }
@@ -194,13 +201,13 @@ final class BTreeCursor {
         var _ = item.read(BTreePage.record(pages[0], slots[0]), BTreePage.hasPairs(pages[0]));
     }
 
-    /** Adds to the totals of the pages from a level upwards. */
+    /** Adds to the item count and the logical bytes (weight) of the pages on the path, from a level up to the root. */
     void addTotals(int from, long count, long weight) {
         BTreePage.addTotals(pages[from], count, weight);
         for (int level = from + 1, height = height(); level <= height; level++) {
             BTreePage.addTotals(pages[level], count, weight);
-            long childCount = BTreePage.record(pages[level], slots[level]) + 8;
-            RawMemory.putLong(childCount, RawMemory.getLong(childCount) + count);
+            long childCountAddress = BTreePage.record(pages[level], slots[level]) + 8;
+            RawMemory.putLong(childCountAddress, RawMemory.getLong(childCountAddress) + count);
         }
     }
 }

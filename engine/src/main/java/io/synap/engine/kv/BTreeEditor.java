@@ -11,6 +11,9 @@ import io.synap.protocol.memory.RawMemory;
  * <p>A full page is split in the middle. At either end of the tree it is split at the insertion point instead, so that
  * lists and increasing scores fill their pages. A page that is less than a quarter full is merged with a neighbour if
  * the result is at most three quarters full.
+ *
+ * <p>Pages are off-heap addresses, and level 0 is a leaf. Each page stores two <em>totals</em> for its subtree: the
+ * item count, and the <em>weight</em>, which is the logical bytes charged to the memory budget.
  */
 final class BTreeEditor {
     private static final int SPARSE_BELOW = BTreePage.CAPACITY_BYTES / 4;
@@ -19,7 +22,10 @@ final class BTreeEditor {
     private static final int COMPACTED_MAX = BTreePage.CAPACITY_BYTES * 15 / 16;
 
     private final BTreePageAllocator pages;
+
+    /** The encoded item or child pointer that is being inserted. */
     private final NativeBuffer record = new NativeBuffer(CollectionElement.TREE_BYTES_MAX);
+
     private final CollectionElement measured = new CollectionElement();
 
     BTreeEditor(BTreePageAllocator pages) {
@@ -54,7 +60,7 @@ final class BTreeEditor {
             pages.releaseRecord(leaf, index);
             BTreePage.removeSlots(leaf, index, 1, oldLength);
         }
-        if (hasCapacity(leaf, length)) {
+        if (tryMakeSpace(leaf, length)) {
             BTreePage.insert(leaf, index, key, recordAddress, length);
         } else {
             split(cursor, 0, index, key, length, cursor.isAtEitherEnd());
@@ -62,7 +68,7 @@ final class BTreeEditor {
     }
 
     /** Whether a page has free space for a record. It compacts the page if that frees enough space. */
-    private boolean hasCapacity(long page, int length) {
+    private boolean tryMakeSpace(long page, int length) {
         if (BTreePage.gap(page) >= length + BTreePage.SLOT_BYTES) {
             return true;
         }
@@ -102,6 +108,7 @@ final class BTreeEditor {
                     cursor.root,
                     BTreePage.count(left) + BTreePage.count(right),
                     BTreePage.weight(left) + BTreePage.weight(right));
+            // This record is a placeholder. It is overwritten below with the pointer to the left page.
             BTreePage.insert(cursor.root, 0, 0, record.address(), BTreePage.CHILD_BYTES);
             cursor.pages[level + 1] = cursor.root;
             cursor.slots[level + 1] = 0;
@@ -110,7 +117,7 @@ final class BTreeEditor {
         int slot = cursor.slots[level + 1];
         BTreePage.putChild(BTreePage.record(parent, slot), left);
         BTreePage.putChild(record.address(), right);
-        if (hasCapacity(parent, BTreePage.CHILD_BYTES)) {
+        if (tryMakeSpace(parent, BTreePage.CHILD_BYTES)) {
             BTreePage.insert(parent, slot + 1, BTreePage.key(right, 0), record.address(), BTreePage.CHILD_BYTES);
         } else {
             split(cursor, level + 1, slot + 1, BTreePage.key(right, 0), BTreePage.CHILD_BYTES, atEnd);
@@ -126,6 +133,7 @@ final class BTreeEditor {
         return index;
     }
 
+    /** Rewrites a page without the gaps that removed records have left. */
     private void compact(long page) {
         if (BTreePage.gap(page) + BTreePage.usedBytes(page) < BTreePage.CAPACITY_BYTES) {
             long copy = pages.plainCopy(page);
@@ -208,6 +216,7 @@ final class BTreeEditor {
         return lowestLevel;
     }
 
+    /** Merges the sparse pages on the path with a neighbour, then removes roots that have only one child. */
     private void balance(BTreeCursor cursor, int lowestLevel) {
         if (cursor.root == 0) {
             return;

@@ -11,8 +11,10 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /**
- * Queues the large collections that a shard image has reached, and writes them in chunks. Confined to the shard's lock,
- * except {@link #write}, which needs no lock and is confined to the image's thread.
+ * Writes the B-tree collections of a shard image, which is a point-in-time snapshot of a shard. The image's key scan
+ * only queues a collection and retains its copy-on-write trees; the items are written later, in chunks.
+ *
+ * <p>Confined to the shard's lock, except {@link #write}, which needs no lock and is confined to the image's thread.
  */
 public final class BTreeImageWriter {
     /**
@@ -22,7 +24,7 @@ public final class BTreeImageWriter {
     private static final int HELD_BYTES = BTreePage.BYTES;
 
     /** A copy of an entry, which holds references to its trees. */
-    @SuppressWarnings("ArrayRecordComponent") // It is never compared.
+    @SuppressWarnings("ArrayRecordComponent") // The record's equals and hashCode are never used.
     private record QueuedCollection(
             BTreePageAllocator pages, byte[] entry, int database, long membersRoot, long orderRoot) {}
 
@@ -49,7 +51,10 @@ public final class BTreeImageWriter {
         return bytes;
     }
 
-    /** Whether there is something to {@link #write}. */
+    /**
+     * Returns whether there is something to {@link #write}. If no collection is being written, this opens the next
+     * queued one.
+     */
     public boolean hasMore() {
         if (!writing && !queue.isEmpty()) {
             open(queue.remove());
@@ -60,7 +65,8 @@ public final class BTreeImageWriter {
     private void open(QueuedCollection queued) {
         bytes -= HELD_BYTES + queued.entry.length;
         RawMemory.copy(queued.entry, 0, entry.ensure(queued.entry.length, 0), queued.entry.length);
-        // Expired fields are a part of the state until they are removed.
+        // With the time Long.MIN_VALUE, no field counts as expired. Expired fields belong in the image until they are
+        // removed.
         cursor.open(queued.pages, entry.address(), Long.MIN_VALUE).adopt();
         writing = true;
         database = queued.database;

@@ -24,6 +24,9 @@ import io.synap.protocol.memory.RawMemory;
  * and an inclusive upper bound for the previous child; the key of the first slot is unused. No page is empty.
  */
 final class BTreePage {
+    private static final int LEVEL_OFFSET = 4;
+    private static final int SHAPE_OFFSET = 5;
+    private static final int HAS_LARGE_OFFSET = 6;
     static final int BYTES = 4080;
     static final int CHILD_BYTES = 16;
     static final int SLOT_BYTES = 8;
@@ -46,6 +49,7 @@ final class BTreePage {
 
     private BTreePage() {}
 
+    /** Initializes an empty page with one reference, and returns its address. */
     static long format(long page, int level, int shape) {
         RawMemory.putLong(page, 1 | (long) level << 32 | (long) shape << 40);
         clear(page);
@@ -56,6 +60,7 @@ final class BTreePage {
 
     /** Removes the slots and records. */
     static void clear(long page) {
+        // One write sets three fields: no slots, the lowest record at the end of the page, and no record bytes.
         RawMemory.putLong(page + SLOT_COUNT_OFFSET, (long) BYTES << 16);
     }
 
@@ -68,11 +73,11 @@ final class BTreePage {
     }
 
     static int level(long page) {
-        return RawMemory.getByte(page + 4);
+        return RawMemory.getByte(page + LEVEL_OFFSET);
     }
 
     static int shape(long page) {
-        return RawMemory.getByte(page + 5);
+        return RawMemory.getByte(page + SHAPE_OFFSET);
     }
 
     static boolean hasPairs(long page) {
@@ -80,11 +85,11 @@ final class BTreePage {
     }
 
     static boolean hasLarge(long page) {
-        return RawMemory.getByte(page + 6) != 0;
+        return RawMemory.getByte(page + HAS_LARGE_OFFSET) != 0;
     }
 
     static void markLarge(long page) {
-        RawMemory.putByte(page + 6, (byte) 1);
+        RawMemory.putByte(page + HAS_LARGE_OFFSET, (byte) 1);
     }
 
     static int slots(long page) {
@@ -182,7 +187,10 @@ final class BTreePage {
         return from + (int) ((slotAddress - first) >>> 3);
     }
 
-    /** Returns 1 if the slot's key is below the given key, otherwise 0. Branch-free. */
+    /**
+     * Returns 1 if the slot's key is below the given key, otherwise 0. To avoid a branch, it takes the sign bit of the
+     * difference; halving both sides prevents overflow.
+     */
     private static int isBelow(long page, int index, long key) {
         return (int) (((RawMemory.getLong(slot(page, index)) >> 1) - (key >> 1)) >>> 63);
     }

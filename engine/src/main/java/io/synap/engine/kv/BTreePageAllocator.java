@@ -43,7 +43,7 @@ public final class BTreePageAllocator {
         this.largeValues = new LargeValueAllocator(pool);
     }
 
-    /** The physical bytes of blocks. */
+    /** The slab memory that is held for pages and large values, in bytes. */
     public long slabBytes() {
         return slab.pageBytes() + largeValues.slabBytes();
     }
@@ -81,6 +81,7 @@ public final class BTreePageAllocator {
             return false;
         }
         peakPages = allocatedPages;
+        // Defragment only if the slab holds over 25% more memory than the allocated pages need.
         return slab.pageBytes() > allocatedPages * BTreePage.BYTES * 5 / 4;
     }
 
@@ -197,6 +198,7 @@ public final class BTreePageAllocator {
         return unusedHead != 0;
     }
 
+    /** The number of slots to inspect for references to child pages or large values; 0 if the page cannot have any. */
     private static int referringSlots(long page) {
         return BTreePage.level(page) > 0 || BTreePage.hasLarge(page) ? BTreePage.slots(page) : 0;
     }

@@ -221,6 +221,7 @@ public final class CollectionCursor implements AutoCloseable {
             return 0;
         }
         BTreeCursor members = trees.members;
+        // The cursor is a tree key without its offset bits. Restore the key, with the sign bit cleared.
         long key = (cursor << (BTreePage.OFFSET_BITS + 1)) >>> 1;
         var _ = members.search(key, probe, -1);
         long first = members.rank();
@@ -229,6 +230,7 @@ public final class CollectionCursor implements AutoCloseable {
             if (rank > first) {
                 members.step(1);
             }
+            // Stop only between different keys, because a cursor cannot point into a run of equal keys.
             if (rank - first >= Math.max(1, countHint) && members.key() != key) {
                 return members.key() >>> BTreePage.OFFSET_BITS;
             }

@@ -68,6 +68,10 @@ final class CollectionEditor {
         return collection.count() - collection.countExpired(now);
     }
 
+    /**
+     * Returns the collection for a mutation. Before the first in-place change, open shard snapshots get the chance to
+     * save the entry.
+     */
     private EncodedCollection prepareChange() {
         if (!changed && inPlace) {
             keys.pages.drainPendingReleases();
@@ -118,6 +122,10 @@ final class CollectionEditor {
         return prepareChange().removeExpired(now, countMax);
     }
 
+    /**
+     * Removes a range of ranks. A long range of a large sorted set is cut from the score-ordered tree only; the member
+     * tree is then rebuilt or cleaned up lazily.
+     */
     void removeRange(long from, long count) {
         long remaining = prepareChange().count() - count;
         if (collection != trees || trees.type != ValueType.SORTED_SET || count < SortedSetLazyDeleter.RANGE_MIN) {
@@ -140,7 +148,7 @@ final class CollectionEditor {
         for (int rank = 0; rank < packed.count(); rank++) {
             packed.seek(rank);
             if (packed.type == ValueType.LIST) {
-                trees.putAt(rank, packed.item, false);
+                trees.putAt(rank, packed.item, /* replaces= */ false);
             } else {
                 trees.put(packed.item, trees.find(packed.item));
             }

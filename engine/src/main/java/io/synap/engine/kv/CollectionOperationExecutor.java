@@ -18,7 +18,12 @@ import io.synap.protocol.operation.ValueType;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Executes the operations that {@link CollectionOperationWriter} describes, and the expiry of fields. Confined to its shard's lock. */
+/**
+ * Executes the hash, list, set and sorted set operations that {@link CollectionOperationWriter} encodes, and expires
+ * hash fields. Operations, entries and hash table slots are off-heap addresses. Confined to its shard's lock.
+ *
+ * <p><em>Leftovers</em> are members of a removed sorted set range that {@link SortedSetLazyDeleter} has yet to free.
+ */
 public final class CollectionOperationExecutor {
     private static final int LEFTOVERS_PER_RECLAIM = 128;
     private static final int LEFTOVERS_PER_NEW_MEMBER = 2;
@@ -33,11 +38,15 @@ public final class CollectionOperationExecutor {
     @Nullable
     StagedCollection offered;
 
-    // The current operation.
+    // The collection type of the current operation.
     private ValueType type = ValueType.SET;
     private int options;
     private long now;
+
+    /** The number of items that the current operation has added or removed. */
     private long resultCount;
+
+    /** The number of existing items whose value, score or deadline the current operation has set. */
     private long updatedCount;
 
     public CollectionOperationExecutor(KeySpace keys) {
@@ -66,12 +75,14 @@ public final class CollectionOperationExecutor {
         long bytes = 0;
         while (body.hasMore()) {
             readItem(verb);
-            int trees = type == ValueType.SORTED_SET || element.deadline != 0 ? 2 : 1;
-            bytes += element.bytesMax(type == ValueType.HASH) * trees * 3 / 2;
+            // A sorted set member, or a field with a deadline, is stored in two trees. The factor 3/2 assumes pages
+            // that are two thirds full.
+            int treeCount = type == ValueType.SORTED_SET || element.deadline != 0 ? 2 : 1;
+            bytes += element.bytesMax(type == ValueType.HASH) * treeCount * 3 / 2;
         }
         boolean isNew = bytes > 0 && (currentEntry == 0 || hasOption(REPLACE));
         return bytes
-                + (isNew ? KeyValueEntry.bytes(EncodedOperation.keyLength(operation), true, 0) : 0)
+                + (isNew ? KeyValueEntry.bytes(EncodedOperation.keyLength(operation), /* deadline= */ true, 0) : 0)
                 - replacedBytes;
     }
 
@@ -159,6 +170,7 @@ public final class CollectionOperationExecutor {
             applyItems(verb, EncodedOperation.argument(operation));
         }
         long size = editor.size(now);
+        // A PUT that replaces an existing key is stored even without items, which deletes the key.
         if (editor.isChanged() || (currentEntry != baseEntry && verb == CollectionVerb.PUT)) {
             editor.store(size, version, deadline, now);
             outcome.markApplied(size == 0 ? 0 : version);
@@ -167,6 +179,7 @@ public final class CollectionOperationExecutor {
                         verb == CollectionVerb.PUT ? LEFTOVERS_PER_NEW_MEMBER * resultCount : 0);
             }
         }
+        // The outcome carries three counts: items added or removed, items updated, and the resulting size.
         outcome.setNumber(resultCount);
         outcome.addItem(null, updatedCount);
         outcome.addItem(null, size);
@@ -192,11 +205,11 @@ public final class CollectionOperationExecutor {
             if (type != ValueType.LIST) {
                 changeMember(verb);
             } else if (verb == CollectionVerb.SET) {
-                updatedCount += putAt(rank, count - 1, true);
+                updatedCount += putAt(rank, count - 1, /* replaces= */ true);
             } else {
                 long targetRank =
                         verb == CollectionVerb.PUT ? count : verb == CollectionVerb.INSERT ? rank + resultCount : 0;
-                resultCount += putAt(targetRank, count, false);
+                resultCount += putAt(targetRank, count, /* replaces= */ false);
             }
         }
     }
@@ -218,6 +231,7 @@ public final class CollectionOperationExecutor {
         }
     }
 
+    /** Inserts or replaces a list item. Returns 1, or 0 if the rank is out of range. */
     private int putAt(long rank, long rankMax, boolean replaces) {
         if (rank < 0 || rank > rankMax) {
             return 0;
@@ -245,7 +259,7 @@ public final class CollectionOperationExecutor {
             if (element.isExpired(now)) {
                 editor.removeFound();
             } else {
-                editor.put(element, true);
+                editor.put(element, /* found= */ true);
             }
             updatedCount++;
         }
@@ -260,7 +274,7 @@ public final class CollectionOperationExecutor {
             editor.removeFound();
             var _ = editor.collection().find(element);
         }
-        editor.put(element, false);
+        editor.put(element, /* found= */ false);
         resultCount++;
     }
 

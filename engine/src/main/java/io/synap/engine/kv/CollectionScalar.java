@@ -40,6 +40,8 @@ final class CollectionScalar {
     private static final int HUNDREDTHS = 14;
 
     private static final int PIECE_BYTES = LargeValueAllocator.CHUNK_BYTES;
+
+    /** A double represents every integer up to this magnitude exactly. */
     private static final long EXACT_MAX = 1L << 53;
 
     /** BYTES, INTEGER, LARGE, DOUBLE or HUNDREDTHS. */
@@ -61,6 +63,7 @@ final class CollectionScalar {
         return this;
     }
 
+    /** Sets a score in the first encoding that is exact: an integer, hundredths, or the 8 bytes of the double. */
     CollectionScalar setScore(double score) {
         long bits = Double.doubleToRawLongBits(score);
         long truncated = (long) score;
@@ -108,11 +111,13 @@ final class CollectionScalar {
     static long skip(long encoded) {
         long cursor = encoded;
         int lastByte = RawMemory.getByte(cursor++);
+        // The low bits 10 identify the tags NEGATIVE, LARGE, DOUBLE and HUNDREDTHS.
         if ((lastByte & 3) == 2) {
             if (lastByte != NEGATIVE && lastByte != HUNDREDTHS) {
                 return cursor + Long.BYTES;
             }
-            // A varint follows, as if it were the rest of an integer.
+            // A varint follows the tag. With -1, the loop below skips it (continuation bit set) and expects no text
+            // after it (low bit set).
             lastByte = -1;
         }
         boolean hasBytes = (lastByte & 1) == 0;
@@ -125,8 +130,8 @@ final class CollectionScalar {
     }
 
     /**
-     * A quick pre-check for equality: false if the text encoded between the two addresses certainly differs. Only for
-     * packed collections.
+     * A quick pre-check for equality: false if the text encoded between the two addresses certainly differs. It
+     * compares the last byte of a text, or the first encoded byte of an integer. Only for packed collections.
      */
     boolean mayEqualEncoded(long encoded, long end) {
         if (kind == BYTES) {
@@ -146,6 +151,7 @@ final class CollectionScalar {
         return cursor + Long.BYTES;
     }
 
+    /** Reads a varint into {@link #number}, and returns the address after it. */
     private long readVarint(long encoded) {
         long cursor = encoded;
         int lastByte = RawMemory.getByte(cursor++);

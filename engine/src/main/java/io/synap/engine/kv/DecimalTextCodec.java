@@ -15,11 +15,17 @@ import org.jspecify.annotations.Nullable;
  * rounded to 17 places, so every machine gets the same result. Redis' hexadecimal floats are not supported.
  */
 public final class DecimalTextCodec {
+    /** A longer exponent is rejected without being parsed. */
+    private static final int EXPONENT_CHARS_MAX = 6;
+
     /** A longer text is not accepted as a number. */
     static final int DECIMAL_BYTES_MAX = 5119;
 
     private static final int DECIMAL_PLACES = 17;
+
+    /** The largest decimal exponent of the 80-bit long double that Redis uses. */
     private static final int MAGNITUDE_MAX = 4932;
+
     private static final int MAGNITUDE_MIN = -4951;
     private static final Pattern DECIMAL =
             Pattern.compile("[+-]?(?:[0-9]++(?:\\.[0-9]*+)?|\\.[0-9]++)(?:[eE]([+-]?[0-9]++))?");
@@ -42,7 +48,7 @@ public final class DecimalTextCodec {
             return null;
         }
         String exponent = matcher.group(1);
-        if (exponent != null && exponent.length() > 6) {
+        if (exponent != null && exponent.length() > EXPONENT_CHARS_MAX) {
             return null;
         }
         BigDecimal number = new BigDecimal(text);

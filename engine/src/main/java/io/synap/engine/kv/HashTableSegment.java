@@ -22,13 +22,24 @@ import io.synap.protocol.memory.RawMemory;
  * splitting and merging do not access entries, and the position of a scan stays valid.
  */
 public final class HashTableSegment {
+    private static final int COUNT_OFFSET = 4;
+    private static final int START_OFFSET = 8;
     public static final int SLOTS = 1014;
+
+    /**
+     * The number of shard images (point-in-time snapshots) that can be open at once. Each has one mark in the header,
+     * which it sets when it has saved the segment.
+     */
     public static final int MARKS = 4;
 
     private static final int BYTES = 8176;
     private static final int HEADER_BYTES = 64;
     private static final int MARKS_OFFSET = 16;
+
+    /** A segment is split at this count, which is a load factor of 87%. */
     private static final int ENTRIES_MAX = 882;
+
+    /** Two buddy segments can be merged if each has fewer entries than this. */
     private static final int SPARSE_BELOW = 160;
 
     private static final int ADDRESS_BITS = 44;
@@ -44,7 +55,7 @@ public final class HashTableSegment {
         long segment = slab.allocate(BYTES);
         RawMemory.fill(segment, BYTES, (byte) 0);
         RawMemory.putInt(segment, depth);
-        RawMemory.putLong(segment + 8, start);
+        RawMemory.putLong(segment + START_OFFSET, start);
         return segment;
     }
 
@@ -53,11 +64,11 @@ public final class HashTableSegment {
     }
 
     static int count(long segment) {
-        return RawMemory.getInt(segment + 4);
+        return RawMemory.getInt(segment + COUNT_OFFSET);
     }
 
     public static long start(long segment) {
-        return RawMemory.getLong(segment + 8);
+        return RawMemory.getLong(segment + START_OFFSET);
     }
 
     /** The first hash after this segment; 0 after the last segment. */
@@ -108,6 +119,7 @@ public final class HashTableSegment {
         return bit >= PREFIX_FIRST && bit < PREFIX_FIRST + PREFIX_BITS;
     }
 
+    /** Reads a bit of the key's hash, counted from the highest, by shifting it into the slot's sign bit. */
     static boolean prefixBit(long slot, int bit) {
         return slot << (bit - PREFIX_FIRST) < 0;
     }
@@ -195,7 +207,7 @@ public final class HashTableSegment {
             index = next(index);
         }
         RawMemory.putLong(address(segment, index), slot);
-        RawMemory.putInt(segment + 4, count(segment) + 1);
+        RawMemory.putInt(segment + COUNT_OFFSET, count(segment) + 1);
     }
 
     static void insertAll(long source, long target) {
@@ -219,7 +231,7 @@ public final class HashTableSegment {
             index = next(index);
         }
         RawMemory.putLong(address(segment, hole), 0);
-        RawMemory.putInt(segment + 4, count(segment) - 1);
+        RawMemory.putInt(segment + COUNT_OFFSET, count(segment) - 1);
     }
 
     static int next(int index) {
@@ -230,6 +242,7 @@ public final class HashTableSegment {
         return to >= from ? to - from : to - from + SLOTS;
     }
 
+    /** The 20 bits of a hash that a slot stores, shifted to their position in the slot. */
     private static long tag(long hash) {
         long prefix = hash << PREFIX_FIRST >>> (64 - PREFIX_BITS);
         return (prefix << HOME_BITS | (hash & HOME_MASK)) << ADDRESS_BITS;

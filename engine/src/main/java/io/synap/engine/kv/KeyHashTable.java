@@ -51,6 +51,8 @@ public final class KeyHashTable {
 
     /** The segment that covers a hash. */
     public long segment(long hash) {
+        // Take the highest depth bits. This needs two shifts, because Java treats a shift by 64 (at depth 0) as a shift
+        // by 0.
         return directory[(int) (hash >>> 1 >>> (63 - depth))];
     }
 
@@ -85,7 +87,10 @@ public final class KeyHashTable {
         HashTableSegment.insert(segment, HashTableSegment.slotValue(hash, entry));
     }
 
-    /** Removes the entry in a slot. Segments are merged only while no image reads them. */
+    /**
+     * Removes the entry in a slot. {@code mayMerge} must be false while an image (a shard snapshot) reads the segments;
+     * a merge is then postponed.
+     */
     void remove(long hash, long slot, boolean mayMerge) {
         long segment = segment(hash);
         HashTableSegment.remove(segment, slot);

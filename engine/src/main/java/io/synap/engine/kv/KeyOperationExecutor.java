@@ -22,11 +22,12 @@ import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the operations on keys, with the semantics of Redis 7. Confined to its shard's lock.
+ * Executes the operations on keys, with the semantics of Redis 7. Confined to its shard's lock. Operations, keys,
+ * entries and hash table slots are off-heap addresses.
  *
  * <p>A key is absent if it has no entry or an expired one. If an operation changes something, everything it touches
- * gets the new version; otherwise the state stays exactly the same. Decisions depend only on the operation, its time
- * and the state.
+ * gets the operation's sequence number as its version; otherwise the state stays exactly the same. Decisions depend
+ * only on the operation, its time and the state.
  */
 public final class KeyOperationExecutor {
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -43,7 +44,7 @@ public final class KeyOperationExecutor {
     private final long scratch =
             Arena.global().allocate(RateLimiterValueCodec.BYTES_MAX).address();
 
-    // The current operation.
+    // The address of the encoded operation that is being executed.
     private long operation;
     private int flags;
     private long key;
@@ -121,7 +122,10 @@ public final class KeyOperationExecutor {
         valueBytesMax = limit;
     }
 
-    /** Executes an operation with this sequence; the outcome shows whether the sequence was used. */
+    /**
+     * Executes an operation. The sequence number is consumed only if the outcome is "applied". {@code limit} is the
+     * maximum value size in bytes.
+     */
     public void execute(
             long op, long sequence, long time, int limit, OperationOutcome outcome, OperationResultSink sink) {
         begin(op, sequence, time, limit);
@@ -265,6 +269,7 @@ public final class KeyOperationExecutor {
         }
         long delta = EncodedOperation.argument(operation);
         long sum = base + delta;
+        // The sum has overflowed if its sign differs from that of both operands.
         if (((base ^ sum) & (delta ^ sum)) < 0) {
             outcome.markRejected(ErrorCode.OVERFLOW, currentVersion());
             return;
@@ -326,8 +331,8 @@ public final class KeyOperationExecutor {
             outcome.setNumber(oldLength);
             return;
         }
-        // A string above a lowered limit can be changed in place, so BITFIELD and PFADD are refused only before their
-        // first write.
+        // A string that is already longer than the limit may still be overwritten within its length. So BITFIELD and
+        // PFADD, which write several ranges, are not refused halfway.
         if (offset > Math.max(valueBytesMax, oldLength) - (long) length) {
             outcome.markRejected(ErrorCode.VALUE_TOO_LARGE, currentVersion());
             return;
@@ -340,8 +345,8 @@ public final class KeyOperationExecutor {
     }
 
     /**
-     * Takes tokens from a rate limiter, using the generic cell rate algorithm (GCRA). The outcome's number is the time
-     * until the bucket is full again, in nanoseconds.
+     * Takes tokens from a rate limiter, using the generic cell rate algorithm (GCRA). Cost and capacity are given as
+     * nanoseconds of refill time. The outcome's number is the time until the bucket is full again, in nanoseconds.
      */
     private void takeTokens(OperationOutcome outcome) {
         long fullAtNanos = currentEntry == 0 ? 0 : RateLimiterValueCodec.fullAt(currentEntry);
@@ -372,8 +377,12 @@ public final class KeyOperationExecutor {
         }
     }
 
-    /** Removes at most this many expired keys and fields, each after the sink has received it; returns how many. */
-    public long advance(long countMax, long sequence, long time, OperationResultSink sink) {
+    /**
+     * Removes at most this many expired keys and fields, each after the sink has received it; returns how many. An item
+     * of a deadline index has the deadline as major key, the entry's version as minor key, and the key's hash as
+     * payload.
+     */
+    public long removeExpired(long countMax, long sequence, long time, OperationResultSink sink) {
         long removed = 0;
         while (removed < countMax && !sink.isFull() && keys.deadlines.firstMajor() <= time) {
             long dueHash = keys.deadlines.firstPayload();
@@ -388,7 +397,8 @@ public final class KeyOperationExecutor {
             boolean allExpired = KeyValueEntry.isExpired(KeySpace.entryAt(dueSlot), time);
             sink.fieldsExpired(KeySpace.entryAt(dueSlot), allExpired);
             if (!allExpired) {
-                // Only one key may get the sequence as its version.
+                // Stop after this hash: it gets the sequence number as its version, and versions must be unique,
+                // because the deadline indexes identify entries by them.
                 return removed + keys.collections().expireFields(dueHash, dueSlot, countMax - removed, sequence, time);
             }
             keys.remove(dueHash, dueSlot);

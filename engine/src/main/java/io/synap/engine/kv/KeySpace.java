@@ -48,6 +48,8 @@ public final class KeySpace {
     public final BTreePageAllocator pages;
     public final LargeValueAllocator largeValues;
     public final LruLfuClock accessClock;
+
+    /** The shard images (point-in-time snapshots) that are still reading this key space. */
     public final OpenShardImages images = new OpenShardImages();
 
     private final SlabAllocator entries;
@@ -180,7 +182,7 @@ public final class KeySpace {
     public void remove(long hash, long slot) {
         long entry = entryAt(slot);
         images.beforeChange(table, hash, entry);
-        untrack(entry, false);
+        untrack(entry, /* keepsTrees= */ false);
         table.remove(hash, slot, images.isEmpty());
         free(entry);
     }
@@ -234,16 +236,16 @@ public final class KeySpace {
 
     /** Moves an entry to a new block. The block may be free, which only a lookup in the hash table reveals. */
     private void relocate(long block) {
-        // A free block starts with an address, whose upper 16 bits are 0, so it looks like an entry with an empty
-        // key.
+        // Reading a free block is safe. It starts with a free-list pointer, whose zero upper 16 bits overlay the key
+        // length, so it looks like an entry with an empty key.
         int keyLength = KeyValueEntry.keyLength(block);
         long hash = table.hashOf(KeyValueEntry.key(block), keyLength);
         long slot = table.slotOfEntry(hash, block);
         if (slot == 0) {
             return;
         }
-        int content = KeyValueEntry.isLarge(block) ? PIECES_ADDRESS_BYTES : KeyValueEntry.valueLength(block);
-        int bytes = KeyValueEntry.blockBytes(keyLength, KeyValueEntry.hasDeadline(block), content);
+        int valueBytes = KeyValueEntry.isLarge(block) ? PIECES_ADDRESS_BYTES : KeyValueEntry.valueLength(block);
+        int bytes = KeyValueEntry.blockBytes(keyLength, KeyValueEntry.hasDeadline(block), valueBytes);
         long entry = entries.allocate(bytes);
         RawMemory.copy(block, entry, bytes);
         RawMemory.putLong(slot, HashTableSegment.slotValue(hash, entry));
@@ -272,6 +274,10 @@ public final class KeySpace {
         return range.containsHash(hash) ? KeyValueEntry.digest(entry, range) : 0;
     }
 
+    /**
+     * Overwrites an entry in its current block. Returns false, without a change, if the value needs another block or
+     * must not be overwritten.
+     */
     private boolean storeInPlace(
             long entry, int keyLength, long version, long deadline, ValuePatch content, int access) {
         int valueLength = content.totalLength();
@@ -310,7 +316,13 @@ public final class KeySpace {
             RawMemory.copy(content.source, value + content.offset, content.length);
         }
         KeyValueEntry.putHeader(
-                entry, version, keyLength, deadline, large ? KeyValueEntry.LARGE : content.form, valueLength, access);
+                entry,
+                version,
+                keyLength,
+                deadline,
+                large ? KeyValueEntry.LARGE : content.encodingFlags,
+                valueLength,
+                access);
         return true;
     }
 
@@ -319,7 +331,13 @@ public final class KeySpace {
         boolean large = isLarge(valueLength);
         long entry = entries.allocate(KeyValueEntry.blockBytes(keyLength, deadline != 0, large ? 8 : valueLength));
         KeyValueEntry.putHeader(
-                entry, version, keyLength, deadline, large ? KeyValueEntry.LARGE : content.form, valueLength, access);
+                entry,
+                version,
+                keyLength,
+                deadline,
+                large ? KeyValueEntry.LARGE : content.encodingFlags,
+                valueLength,
+                access);
         RawMemory.copy(key, KeyValueEntry.key(entry), keyLength);
         if (large) {
             boolean moved = content.keepsLarge();
@@ -339,6 +357,7 @@ public final class KeySpace {
         return entry;
     }
 
+    /** Allocates a large value, which is stored in 64 KiB pieces outside its entry, and fills it from the patch. */
     private long buildPieces(int valueLength, ValuePatch content) {
         long value = largeValues.create(valueLength);
         int baseLength = content.baseLength();

@@ -24,6 +24,10 @@ import io.synap.protocol.state.ShardDigestRange;
  * </pre>
  */
 public final class KeyValueEntry {
+    private static final int KEY_LENGTH_OFFSET = 6;
+    private static final int FLAGS_OFFSET = 8;
+    private static final int VALUE_LENGTH_OFFSET = 12;
+
     /** The maximum size of an inline value. Longer values are "large", and are stored outside the entry, in pieces. */
     public static final int INLINE_VALUE_BYTES_MAX = 16 << 10;
 
@@ -34,6 +38,7 @@ public final class KeyValueEntry {
     private static final int DEADLINE_BYTES = 32;
 
     private static final int HEADER_BYTES = 16;
+
     /** The size of the header before the value, for an entry without key and deadline. */
     public static final int BARE_HEAD_BYTES = HEADER_BYTES;
 
@@ -61,7 +66,7 @@ public final class KeyValueEntry {
     private KeyValueEntry() {}
 
     public static int keyLength(long entry) {
-        return RawMemory.getUnsignedShort(entry + 6);
+        return RawMemory.getUnsignedShort(entry + KEY_LENGTH_OFFSET);
     }
 
     /** The key's address. */
@@ -108,7 +113,7 @@ public final class KeyValueEntry {
     }
 
     public static int valueLength(long entry) {
-        return RawMemory.getInt(entry + 12);
+        return RawMemory.getInt(entry + VALUE_LENGTH_OFFSET);
     }
 
     /** The shard's sequence when the key was last changed. */
@@ -213,11 +218,11 @@ public final class KeyValueEntry {
     }
 
     public static int access(long entry) {
-        return RawMemory.getInt(entry + 8) >>> 8;
+        return RawMemory.getInt(entry + FLAGS_OFFSET) >>> 8;
     }
 
     public static void setAccess(long entry, int access) {
-        RawMemory.putInt(entry + 8, flags(entry) | access << 8);
+        RawMemory.putInt(entry + FLAGS_OFFSET, flags(entry) | access << 8);
     }
 
     /** The address of a large value's pieces. */
@@ -239,7 +244,14 @@ public final class KeyValueEntry {
      * {@link #BARE_HEAD_BYTES} after the start.
      */
     public static long putBare(long target, long version, int valueLength) {
-        putHeader(target, version, 0, 0, 0, valueLength, 0);
+        putHeader(
+                target,
+                version,
+                /* keyLength= */ 0,
+                /* deadline= */ 0,
+                /* encodingFlags= */ 0,
+                valueLength,
+                /* access= */ 0);
         return target + HEADER_BYTES;
     }
 
@@ -248,8 +260,8 @@ public final class KeyValueEntry {
             long entry, long version, int keyLength, long deadline, int encodingFlags, int valueLength, int access) {
         int flags = (deadline != 0 ? HAS_DEADLINE : 0) | encodingFlags;
         RawMemory.putLong(entry, (version & VERSION_MASK) | (long) keyLength << 48);
-        RawMemory.putInt(entry + 8, flags | access << 8);
-        RawMemory.putInt(entry + 12, valueLength);
+        RawMemory.putInt(entry + FLAGS_OFFSET, flags | access << 8);
+        RawMemory.putInt(entry + VALUE_LENGTH_OFFSET, valueLength);
         if (deadline != 0) {
             RawMemory.putLong(entry + HEADER_BYTES, deadline);
         }
@@ -270,6 +282,6 @@ public final class KeyValueEntry {
     }
 
     private static int flags(long entry) {
-        return RawMemory.getUnsignedByte(entry + 8);
+        return RawMemory.getUnsignedByte(entry + FLAGS_OFFSET);
     }
 }

@@ -12,7 +12,10 @@ public final class LruLfuClock {
     private static final int MINUTE_MASK = 0xffff;
     private static final int COUNTER_MAX = 255;
     private static final int INITIAL_COUNTER = 5;
+
+    /** The default of Redis's lfu-log-factor: the higher it is, the more accesses an increment of the counter takes. */
     private static final int LOG_FACTOR = 10;
+
     private static final long MILLIS_PER_MINUTE = 60_000;
 
     private LruLfuMode mode;
@@ -91,6 +94,7 @@ public final class LruLfuClock {
         return (int) (now / 1000) & STAMP_MASK;
     }
 
+    /** Marsaglia's xorshift64 generator. */
     private long nextRandom() {
         random ^= random << 13;
         random ^= random >>> 7;

@@ -3,10 +3,10 @@ package io.synap.engine.kv;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open images (point-in-time readers) of a key space. Confined to its shard's lock.
+ * The open images (point-in-time snapshots) of a key space. Confined to its shard's lock.
  *
- * <p>Each image has a slot in the marks that every hash table segment stores, so the segment alone shows which images
- * have saved its remaining entries.
+ * <p>Each image has a slot number and a unique id, its <em>mark</em>. When it has saved a hash table segment, it writes
+ * the mark to that slot of the segment's header. So the segment alone shows which images still need its entries.
  */
 public final class OpenShardImages {
     private final @Nullable KeyCopyOnWriteListener[] listeners = new KeyCopyOnWriteListener[HashTableSegment.MARKS];

@@ -108,7 +108,7 @@ final class PackedCollection extends EncodedCollection {
                         + (hasDeadlines
                                 ? KeyValueEntry.putDeadlineTrailer(address + length, firstDeadline, lastDeadline)
                                 : 0),
-                false);
+                /* inPlace= */ false);
     }
 
     /** Whether the collection stays within the packed limits with this element. */
@@ -209,7 +209,7 @@ final class PackedCollection extends EncodedCollection {
         if (found) {
             removeFound();
         }
-        putAt(countBefore(element, 0), element, false);
+        putAt(countBefore(element, 0), element, /* replaces= */ false);
     }
 
     @Override

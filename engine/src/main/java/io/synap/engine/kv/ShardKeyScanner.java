@@ -45,6 +45,8 @@ public final class ShardKeyScanner {
         int itemsLeft = Math.max(1, countHint);
         while (true) {
             long segment = keys.table.segment(position);
+            // A lower depth means that the segment may have been merged since the cursor was issued, so scan it from
+            // its start.
             if (HashTableSegment.depth(segment) < depth) {
                 from = 0;
             }
@@ -55,6 +57,8 @@ public final class ShardKeyScanner {
                 if (slot == 0 && (itemsLeft <= 0 || slotsLeft <= 0) && at + 1 < HashTableSegment.SLOTS) {
                     return cursor(HashTableSegment.start(segment), depth, at + 1);
                 }
+                // The home slot is where linear probing for an entry starts. Entries that wrapped around the segment's
+                // end are left to visitWrapped.
                 if (slot != 0 && HashTableSegment.home(slot) <= at && visit(slot, time, visitor)) {
                     itemsLeft--;
                 }
@@ -156,6 +160,7 @@ public final class ShardKeyScanner {
         return coldest != 0 ? coldest : firstToExpire(excludedEntry);
     }
 
+    /** Returns the least recently or least frequently used of a few sampled entries. */
     private long sampleColdest(long random, long excludedEntry, long time) {
         long coldest = 0;
         long maxColdness = -1;
@@ -193,6 +198,10 @@ public final class ShardKeyScanner {
         return found ? entryOf(deadlineItem) : 0;
     }
 
+    /**
+     * Resolves an item of the deadline index, whose payload is the key's hash and whose minor key is the entry's
+     * version.
+     */
     private long entryOf(OrderedIndex.Item deadline) {
         return KeySpace.entryAt(keys.table.slotOfVersion(deadline.payload, deadline.minor));
     }

@@ -17,28 +17,30 @@ final class SipHash {
     private SipHash() {}
 
     static long hash(long address, int length, long key) {
-        long a = 0x736f6d6570736575L ^ key;
-        long b = 0x646f72616e646f6dL;
-        long c = 0x6c7967656e657261L ^ key;
-        long d = 0x7465646279746573L;
+        long v0 = 0x736f6d6570736575L ^ key;
+        long v1 = 0x646f72616e646f6dL;
+        long v2 = 0x6c7967656e657261L ^ key;
+        long v3 = 0x7465646279746573L;
         int words = length >>> 3;
         long last = lastWord(address, length);
+        // Each iteration is one SipRound: one per full word, one for the last partial word, then the finalization
+        // rounds, which start by XORing 0xff into v2.
         for (int i = 0; i <= words + FINALIZATION_ROUNDS; i++) {
             long word = i < words ? RawMemory.getLong(address + 8L * i) : i == words ? last : 0;
-            c ^= i == words + 1 ? 0xff : 0;
-            d ^= word;
-            a += b;
-            b = Long.rotateLeft(b, 13) ^ a;
-            c += d;
-            d = Long.rotateLeft(d, 16) ^ c;
-            a = Long.rotateLeft(a, 32) + d;
-            d = Long.rotateLeft(d, 21) ^ a;
-            c += b;
-            b = Long.rotateLeft(b, 17) ^ c;
-            c = Long.rotateLeft(c, 32);
-            a ^= word;
+            v2 ^= i == words + 1 ? 0xff : 0;
+            v3 ^= word;
+            v0 += v1;
+            v1 = Long.rotateLeft(v1, 13) ^ v0;
+            v2 += v3;
+            v3 = Long.rotateLeft(v3, 16) ^ v2;
+            v0 = Long.rotateLeft(v0, 32) + v3;
+            v3 = Long.rotateLeft(v3, 21) ^ v0;
+            v2 += v1;
+            v1 = Long.rotateLeft(v1, 17) ^ v2;
+            v2 = Long.rotateLeft(v2, 32);
+            v0 ^= word;
         }
-        return a ^ b ^ c ^ d;
+        return v0 ^ v1 ^ v2 ^ v3;
     }
 
     private static long lastWord(long address, int length) {

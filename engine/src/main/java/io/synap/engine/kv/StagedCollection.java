@@ -40,9 +40,9 @@ public final class StagedCollection implements AutoCloseable {
         itemCount++;
         firstFieldDeadline = item.deadline == 0 ? firstFieldDeadline : Math.min(firstFieldDeadline, item.deadline);
         if (trees.type == ValueType.LIST) {
-            trees.putAt(trees.count(), item, false);
+            trees.putAt(trees.count(), item, /* replaces= */ false);
         } else if (!trees.find(item)) {
-            trees.put(item, false);
+            trees.put(item, /* found= */ false);
         }
     }
 

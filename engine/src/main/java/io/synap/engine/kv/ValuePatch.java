@@ -16,7 +16,7 @@ public final class ValuePatch {
 
     int length;
     /** See {@link KeyValueEntry#encodingFlags(long)}. */
-    int form;
+    int encodingFlags;
     /**
      * Whether the value reuses the trees of the existing entry, which were modified after
      * {@link KeySpace#beforeTreesChange}.
@@ -24,9 +24,9 @@ public final class ValuePatch {
     boolean changedInPlace;
 
     /** Describes a collection value. The entry takes ownership of the collection's trees, if it has any. */
-    public ValuePatch collection(int newForm, long newSource, int newLength, boolean inPlace) {
+    public ValuePatch collection(int newEncodingFlags, long newSource, int newLength, boolean inPlace) {
         replacing(newSource, newLength);
-        form = newForm;
+        encodingFlags = newEncodingFlags;
         changedInPlace = inPlace;
         return this;
     }
@@ -36,7 +36,7 @@ public final class ValuePatch {
     }
 
     ValuePatch keeping(long entry) {
-        return patching(entry, 0, 0, 0);
+        return patching(entry, /* newOffset= */ 0, /* newSource= */ 0, /* newLength= */ 0);
     }
 
     ValuePatch patching(long entry, int newOffset, long newSource, int newLength) {
@@ -44,7 +44,7 @@ public final class ValuePatch {
         offset = newOffset;
         source = newSource;
         length = newLength;
-        form = entry == 0 ? 0 : KeyValueEntry.encodingFlags(entry);
+        encodingFlags = entry == 0 ? 0 : KeyValueEntry.encodingFlags(entry);
         changedInPlace = false;
         return this;
     }

@@ -19,6 +19,7 @@ public final class KeyHash {
         long state = seed ^ P0;
         long a;
         long b;
+        // Two reads, which may overlap, cover a short input. A longer input is folded in 16 bytes at a time.
         if (length <= 16) {
             if (length >= 8) {
                 a = RawMemory.getLong(address);

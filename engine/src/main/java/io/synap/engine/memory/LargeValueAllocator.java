@@ -26,10 +26,21 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Every chunk is one page, except that the last chunk may be a smaller slab block.
  */
 public final class LargeValueAllocator {
+    private static final int NEXT_UNREFERENCED_OFFSET = 8;
+    private static final int NEXT_OWNED_OFFSET = 16;
+    private static final int PREVIOUS_OWNED_OFFSET = 24;
+    private static final int LENGTH_OFFSET = 32;
+    private static final int CHUNK_COUNT_OFFSET = 36;
+    private static final int CHUNK_TABLE_OFFSET = 40;
     public static final int CHUNK_BYTES = PagePool.PAGE_BYTES;
 
     private static final int HEADER_BYTES = 48;
+
+    /**
+     * The largest last chunk that is stored in a slab block: two such blocks and the 64-byte slab header fill a page.
+     */
     private static final int TAIL_BLOCK_BYTES_MAX = CHUNK_BYTES / 2 - 32;
+
     private static final int TABLE_BYTES_MAX = 16 << 10;
     private static final int CHUNKS_FREED_PER_CHANGE = 32;
     private static final int SAMPLE_CHUNKS_MAX = 32;
@@ -37,6 +48,8 @@ public final class LargeValueAllocator {
     private final PagePool pool;
     private final SlabAllocator slab;
     private final AtomicLong unreferencedHead = new AtomicLong();
+
+    /** The first value in the doubly linked list of values that belong to an entry; 0 if there is none. */
     private long ownedHead;
     /** The head of the list of values that were taken from {@link #unreferencedHead} and are not freed yet. */
     private long freeingHead;
@@ -95,7 +108,7 @@ public final class LargeValueAllocator {
 
     /** Releases the first value of a chain, and returns the next one or 0. */
     public long releaseFirst(long chain) {
-        long next = RawMemory.getLong(chain + 16);
+        long next = RawMemory.getLong(chain + NEXT_OWNED_OFFSET);
         releaseFromEntry(chain);
         return next;
     }
@@ -121,7 +134,7 @@ public final class LargeValueAllocator {
             long next;
             do {
                 next = unreferencedHead.get();
-                RawMemory.putLong(value + 8, next);
+                RawMemory.putLong(value + NEXT_UNREFERENCED_OFFSET, next);
             } while (!unreferencedHead.compareAndSet(next, value));
         }
     }
@@ -142,8 +155,8 @@ public final class LargeValueAllocator {
                 freeingHead = unreferencedHead.getAndSet(0);
             }
             budget -= freeChunks(freeingHead, budget);
-            if (RawMemory.getInt(freeingHead + 36) == 0) {
-                long next = RawMemory.getLong(freeingHead + 8);
+            if (RawMemory.getInt(freeingHead + CHUNK_COUNT_OFFSET) == 0) {
+                long next = RawMemory.getLong(freeingHead + NEXT_UNREFERENCED_OFFSET);
                 freeDescriptor(freeingHead);
                 freeingHead = next;
             }
@@ -157,7 +170,7 @@ public final class LargeValueAllocator {
     }
 
     public static int length(long value) {
-        return RawMemory.getInt(value + 32);
+        return RawMemory.getInt(value + LENGTH_OFFSET);
     }
 
     public static void copy(long value, int from, int length, long target) {
@@ -232,7 +245,7 @@ public final class LargeValueAllocator {
         boolean ownTable = hasOwnTable(chunks);
         long value = slab.allocate(HEADER_BYTES + (ownTable ? 0 : chunks * 8));
         RawMemory.putLong(value, 1);
-        RawMemory.putLong(value + 40, ownTable ? pool.allocate(1) : value + HEADER_BYTES);
+        RawMemory.putLong(value + CHUNK_TABLE_OFFSET, ownTable ? pool.allocate(1) : value + HEADER_BYTES);
         linkOwned(value);
         return value;
     }
@@ -240,7 +253,7 @@ public final class LargeValueAllocator {
     /** Moves the chunks of an unshared value to a descriptor with a larger chunk table. */
     private long enlargeTable(long value, int chunks) {
         long larger = allocateDescriptor(chunks);
-        RawMemory.copy(chunkSlot(value, 0), chunkSlot(larger, 0), 8L * RawMemory.getInt(value + 36));
+        RawMemory.copy(chunkSlot(value, 0), chunkSlot(larger, 0), 8L * RawMemory.getInt(value + CHUNK_COUNT_OFFSET));
         unlink(value);
         slab.free(value);
         return larger;
@@ -248,7 +261,7 @@ public final class LargeValueAllocator {
 
     /** Whether the value's chunk table has the size for this many chunks. */
     private static boolean hasCapacity(long value, int chunks) {
-        int currentChunks = RawMemory.getInt(value + 36);
+        int currentChunks = RawMemory.getInt(value + CHUNK_COUNT_OFFSET);
         return chunks == currentChunks || hasOwnTable(currentChunks);
     }
 
@@ -262,8 +275,8 @@ public final class LargeValueAllocator {
         for (int i = from; i < chunks; i++) {
             RawMemory.putLong(chunkSlot(value, i), allocateChunk(chunkBytes(length, i)));
         }
-        RawMemory.putInt(value + 32, length);
-        RawMemory.putInt(value + 36, chunks);
+        RawMemory.putInt(value + LENGTH_OFFSET, length);
+        RawMemory.putInt(value + CHUNK_COUNT_OFFSET, chunks);
     }
 
     private long allocateChunk(int bytes) {
@@ -283,7 +296,7 @@ public final class LargeValueAllocator {
     }
 
     private int freeChunks(long value, int budget) {
-        int left = RawMemory.getInt(value + 36);
+        int left = RawMemory.getInt(value + CHUNK_COUNT_OFFSET);
         int length = length(value);
         int freed = 0;
         while (left > 0 && freed < budget) {
@@ -291,12 +304,12 @@ public final class LargeValueAllocator {
             freed++;
             freeChunk(RawMemory.getLong(chunkSlot(value, left)), chunkBytes(length, left));
         }
-        RawMemory.putInt(value + 36, left);
+        RawMemory.putInt(value + CHUNK_COUNT_OFFSET, left);
         return freed;
     }
 
     private void freeDescriptor(long value) {
-        long table = RawMemory.getLong(value + 40);
+        long table = RawMemory.getLong(value + CHUNK_TABLE_OFFSET);
         if (table != value + HEADER_BYTES) {
             pool.free(table, 1);
         }
@@ -304,24 +317,24 @@ public final class LargeValueAllocator {
     }
 
     private void linkOwned(long value) {
-        RawMemory.putLong(value + 16, ownedHead);
-        RawMemory.putLong(value + 24, 0);
+        RawMemory.putLong(value + NEXT_OWNED_OFFSET, ownedHead);
+        RawMemory.putLong(value + PREVIOUS_OWNED_OFFSET, 0);
         if (ownedHead != 0) {
-            RawMemory.putLong(ownedHead + 24, value);
+            RawMemory.putLong(ownedHead + PREVIOUS_OWNED_OFFSET, value);
         }
         ownedHead = value;
     }
 
     private void unlink(long value) {
-        long next = RawMemory.getLong(value + 16);
-        long previous = RawMemory.getLong(value + 24);
+        long next = RawMemory.getLong(value + NEXT_OWNED_OFFSET);
+        long previous = RawMemory.getLong(value + PREVIOUS_OWNED_OFFSET);
         if (next != 0) {
-            RawMemory.putLong(next + 24, previous);
+            RawMemory.putLong(next + PREVIOUS_OWNED_OFFSET, previous);
         }
         if (previous == 0) {
             ownedHead = next;
         } else {
-            RawMemory.putLong(previous + 16, next);
+            RawMemory.putLong(previous + NEXT_OWNED_OFFSET, next);
         }
     }
 
@@ -334,7 +347,7 @@ public final class LargeValueAllocator {
     }
 
     private static long chunkSlot(long value, int chunk) {
-        return RawMemory.getLong(value + 40) + 8L * chunk;
+        return RawMemory.getLong(value + CHUNK_TABLE_OFFSET) + 8L * chunk;
     }
 
     /** The address of one byte of a value. */

@@ -30,6 +30,7 @@ final class PagePoolChunk {
 
     /** Allocates one page or two adjacent ones; returns the address, or 0 if there are none. */
     long allocate(int pages) {
+        // For two pages, keep only the bits of free pages whose next page is free too.
         long candidates = pages == 1 ? freeMask : freeMask & freeMask >>> 1;
         if (candidates == 0) {
             return 0;

@@ -9,14 +9,22 @@ import java.util.Arrays;
  * where possible. The last class is two pages, for the longest keys.
  */
 public final class SizeClasses {
+    /** The index of a size class must fit into a signed byte. */
+    private static final int CLASSES_MAX = 127;
+
     /** The size of a page's header. */
     static final int HEADER_BYTES = 64;
 
     private static final int PAGE_CAPACITY = PagePool.PAGE_BYTES - HEADER_BYTES;
     private static final int SMALL_BYTES_MAX = 512;
     private static final int[] BYTES = sizes();
+
+    /** The size class for each size in units of 16 bytes. */
     private static final byte[] CLASS_OF_UNITS = classes();
+
     static final int COUNT = BYTES.length;
+
+    /** The number of blocks per page, by size class. */
     private static final int[] BLOCKS = blocks();
 
     /** The largest block. */
@@ -46,20 +54,21 @@ public final class SizeClasses {
     }
 
     private static int[] sizes() {
-        int[] sizes = new int[127];
+        int[] sizes = new int[CLASSES_MAX];
         int count = 0;
         int last = 0;
         while (last < SMALL_BYTES_MAX) {
             last += 16;
             sizes[count++] = last;
         }
-        int parts = PAGE_CAPACITY / last;
-        while (parts > 1) {
-            parts--;
-            while (parts > 1 && fraction(parts - 1) <= last + last / 8) {
-                parts--;
+        int blocksPerPage = PAGE_CAPACITY / last;
+        while (blocksPerPage > 1) {
+            blocksPerPage--;
+            // Skip to the largest size that is at most an eighth above the previous class.
+            while (blocksPerPage > 1 && blockBytesFor(blocksPerPage - 1) <= last + last / 8) {
+                blocksPerPage--;
             }
-            last = fraction(parts);
+            last = blockBytesFor(blocksPerPage);
             sizes[count++] = last;
         }
         sizes[count++] = 2 * PagePool.PAGE_BYTES - HEADER_BYTES;
@@ -74,8 +83,9 @@ public final class SizeClasses {
         return blocks;
     }
 
-    private static int fraction(int parts) {
-        return PAGE_CAPACITY / parts & -16;
+    /** The largest multiple of 16 bytes that fits into a page this many times. */
+    private static int blockBytesFor(int blocksPerPage) {
+        return PAGE_CAPACITY / blocksPerPage & -16;
     }
 
     private static byte[] classes() {

@@ -33,14 +33,16 @@ public final class SlabAllocator {
         void move(long block);
     }
 
-    private static final int USED = 4;
-    private static final int FREE = 8;
-    private static final int FRESH = 16;
-    private static final int LIST = 20;
-    private static final int NEXT = 24;
-    private static final int PREVIOUS = 32;
+    private static final int USED_COUNT_OFFSET = 4;
+    private static final int FREE_LIST_OFFSET = 8;
+    private static final int NEVER_USED_OFFSET = 16;
+    private static final int LIST_OFFSET = 20;
+    private static final int NEXT_OFFSET = 24;
+    private static final int PREVIOUS_OFFSET = 32;
 
-    /** The kinds of lists; each size class has one list of each kind. */
+    /**
+     * The kinds of page lists. A kind plus a size class is an index into {@link #lists}. OPEN pages serve allocations.
+     */
     private static final int OPEN = 0;
 
     private static final int FULL = SizeClasses.COUNT;
@@ -49,6 +51,7 @@ public final class SlabAllocator {
 
     /** Defragmentation starts when at least one page in this many is sparse. */
     private static final int SPARSE_ONE_IN = 8;
+
     /** The number of sparse pages compared to find the emptiest one. */
     private static final int SPARSE_COMPARED_MAX = 8;
 
@@ -88,16 +91,16 @@ public final class SlabAllocator {
         if (page == 0) {
             page = openPage(sizeClass);
         }
-        long block = RawMemory.getLong(page + FREE);
+        long block = RawMemory.getLong(page + FREE_LIST_OFFSET);
         if (block != 0) {
-            RawMemory.putLong(page + FREE, RawMemory.getLong(block));
+            RawMemory.putLong(page + FREE_LIST_OFFSET, RawMemory.getLong(block));
         } else {
-            int fresh = RawMemory.getInt(page + FRESH);
-            RawMemory.putInt(page + FRESH, fresh + SizeClasses.bytesOf(sizeClass));
+            int fresh = RawMemory.getInt(page + NEVER_USED_OFFSET);
+            RawMemory.putInt(page + NEVER_USED_OFFSET, fresh + SizeClasses.bytesOf(sizeClass));
             block = page + fresh;
         }
-        int used = RawMemory.getInt(page + USED) + 1;
-        RawMemory.putInt(page + USED, used);
+        int used = RawMemory.getInt(page + USED_COUNT_OFFSET) + 1;
+        RawMemory.putInt(page + USED_COUNT_OFFSET, used);
         if (used == SizeClasses.blocksOf(sizeClass)) {
             moveToList(page, FULL + sizeClass);
         }
@@ -108,16 +111,17 @@ public final class SlabAllocator {
         long page = block & -PagePool.PAGE_BYTES;
         int sizeClass = RawMemory.getInt(page);
         int blocks = SizeClasses.blocksOf(sizeClass);
-        int used = RawMemory.getInt(page + USED) - 1;
-        RawMemory.putLong(block, RawMemory.getLong(page + FREE));
-        RawMemory.putLong(page + FREE, block);
-        RawMemory.putInt(page + USED, used);
+        int used = RawMemory.getInt(page + USED_COUNT_OFFSET) - 1;
+        RawMemory.putLong(block, RawMemory.getLong(page + FREE_LIST_OFFSET));
+        RawMemory.putLong(page + FREE_LIST_OFFSET, block);
+        RawMemory.putInt(page + USED_COUNT_OFFSET, used);
         if (used == 0) {
             unlink(page);
             dropPage(page, sizeClass);
         } else if (used + 1 == blocks) {
             moveToList(page, OPEN + sizeClass);
         } else if (2 * used < blocks && 2 * (used + 1) >= blocks) {
+            // The page has just dropped below half full.
             moveToList(page, SPARSE + sizeClass);
         }
     }
@@ -132,7 +136,7 @@ public final class SlabAllocator {
      * own blocks.
      */
     public static boolean isInSparsePage(long block) {
-        return isSparse(RawMemory.getInt((block & -PagePool.PAGE_BYTES) + LIST));
+        return isSparse(RawMemory.getInt((block & -PagePool.PAGE_BYTES) + LIST_OFFSET));
     }
 
     /**
@@ -149,7 +153,7 @@ public final class SlabAllocator {
         int blockBytes = SizeClasses.bytesOf(RawMemory.getInt(evacuatingPage));
         int limit = Math.max(1, Math.min(SLICE_BLOCKS_MAX, SLICE_BYTES_MAX / blockBytes));
         for (int i = 0; i < limit && evacuatingPage != 0; i++) {
-            if (evacuationOffset == RawMemory.getInt(evacuatingPage + FRESH)) {
+            if (evacuationOffset == RawMemory.getInt(evacuatingPage + NEVER_USED_OFFSET)) {
                 throw new IllegalStateException("a page has used blocks without an owner");
             }
             long block = evacuatingPage + evacuationOffset;
@@ -204,10 +208,10 @@ public final class SlabAllocator {
         long emptiest = first;
         long page = first;
         for (int i = 0; i < SPARSE_COMPARED_MAX && page != 0; i++) {
-            if (RawMemory.getInt(page + USED) < RawMemory.getInt(emptiest + USED)) {
+            if (RawMemory.getInt(page + USED_COUNT_OFFSET) < RawMemory.getInt(emptiest + USED_COUNT_OFFSET)) {
                 emptiest = page;
             }
-            page = RawMemory.getLong(page + NEXT);
+            page = RawMemory.getLong(page + NEXT_OFFSET);
         }
         return emptiest;
     }
@@ -222,7 +226,7 @@ public final class SlabAllocator {
         return page;
     }
 
-    @SuppressWarnings("ReferenceEquality") // A copy of the shared array may be written.
+    @SuppressWarnings("ReferenceEquality") // Identity tells the shared read-only array from a slab's own copy.
     private long addPage(int sizeClass) {
         if (lists == NO_LISTS) {
             lists = NO_LISTS.clone();
@@ -234,9 +238,9 @@ public final class SlabAllocator {
         pages += count;
         pagesOfClass[sizeClass]++;
         RawMemory.putInt(page, sizeClass);
-        RawMemory.putInt(page + USED, 0);
-        RawMemory.putLong(page + FREE, 0);
-        RawMemory.putInt(page + FRESH, SizeClasses.HEADER_BYTES);
+        RawMemory.putInt(page + USED_COUNT_OFFSET, 0);
+        RawMemory.putLong(page + FREE_LIST_OFFSET, 0);
+        RawMemory.putInt(page + NEVER_USED_OFFSET, SizeClasses.HEADER_BYTES);
         link(page, OPEN + sizeClass);
         return page;
     }
@@ -261,29 +265,29 @@ public final class SlabAllocator {
             sparseOfClass[list - SPARSE]++;
         }
         long next = lists[list];
-        RawMemory.putInt(page + LIST, list);
-        RawMemory.putLong(page + NEXT, next);
-        RawMemory.putLong(page + PREVIOUS, 0);
+        RawMemory.putInt(page + LIST_OFFSET, list);
+        RawMemory.putLong(page + NEXT_OFFSET, next);
+        RawMemory.putLong(page + PREVIOUS_OFFSET, 0);
         if (next != 0) {
-            RawMemory.putLong(next + PREVIOUS, page);
+            RawMemory.putLong(next + PREVIOUS_OFFSET, page);
         }
         lists[list] = page;
     }
 
     private void unlink(long page) {
-        int list = RawMemory.getInt(page + LIST);
+        int list = RawMemory.getInt(page + LIST_OFFSET);
         if (isSparse(list)) {
             sparseOfClass[list - SPARSE]--;
         }
-        long next = RawMemory.getLong(page + NEXT);
-        long previous = RawMemory.getLong(page + PREVIOUS);
+        long next = RawMemory.getLong(page + NEXT_OFFSET);
+        long previous = RawMemory.getLong(page + PREVIOUS_OFFSET);
         if (next != 0) {
-            RawMemory.putLong(next + PREVIOUS, previous);
+            RawMemory.putLong(next + PREVIOUS_OFFSET, previous);
         }
         if (previous == 0) {
             lists[list] = next;
         } else {
-            RawMemory.putLong(previous + NEXT, next);
+            RawMemory.putLong(previous + NEXT_OFFSET, next);
         }
     }
 

@@ -15,6 +15,9 @@ import io.synap.protocol.operation.QueueOperationCodec;
  * dead-lettered again, by the rule of {@link RedriveJob}.
  */
 final class DeadLetterRedrive {
+    /** An upper bound for the serialized size of the fixed-length fields. */
+    private static final int IMAGE_FIXED_BYTES_MAX = 128;
+
     private static final long MICROS_PER_SECOND = 1_000_000;
     private static final long RETRY_MILLIS = 1_000;
 
@@ -27,10 +30,13 @@ final class DeadLetterRedrive {
     private final byte[] errorFilter;
     private final long deadLetteredFromMillis;
     private final long deadLetteredBeforeMillis;
+
+    /** The rate limit in messages per second; 0 for unlimited. */
     private final int perSecond;
     /** Dead letters from this number on are newer than the redrive. */
     private final long end;
 
+    /** The number of messages that the redrive may still republish. */
     private long remaining;
     /** The next dead letter to check. */
     private long position;
@@ -93,7 +99,7 @@ final class DeadLetterRedrive {
 
     /** Returns the maximum number of bytes that {@link #write} writes. */
     int imageBytes() {
-        return 128 + errorFilter.length;
+        return IMAGE_FIXED_BYTES_MAX + errorFilter.length;
     }
 
     /** Writes the redrive's state to a shard image. */

@@ -22,11 +22,19 @@ import io.synap.protocol.state.ShardDigestRange;
  * </pre>
  */
 final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.BlockOwner {
+    private static final int MESSAGE_ID_OFFSET = 8;
+    private static final int ID_LENGTH_OFFSET = 16;
     private static final int HEADER_BYTES = 18;
 
-    /** The message has left the queue, but not by a purge, so its deduplication id stays valid even after a purge. */
+    /**
+     * Flags a record whose message has left the queue other than by a purge, for example by an ack. A later purge does
+     * not invalidate such a record.
+     */
     private static final long DEQUEUED = 1L << 62;
-    /** The message was removed, so its deduplication id is no longer valid. */
+    /**
+     * Flags a record whose message was explicitly removed together with its deduplication id, so that the id can be
+     * reused.
+     */
     private static final long INVALIDATED = 1L << 61;
 
     private final QueueMemory memory;
@@ -38,7 +46,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
     /** The records, keyed by (expiry time, record number). */
     private final OrderedIndex byExpiry;
 
-    private final OrderedIndex.Item found = new OrderedIndex.Item();
+    private final OrderedIndex.Item indexItem = new OrderedIndex.Item();
     /**
      * A record with a lower message id is valid only if its message still exists or is {@link #DEQUEUED}; the other
      * messages were purged.
@@ -61,9 +69,9 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
     long find(Queue owner, long id, int length, long now) {
         long hash = KeyHash.hash(id, length, memory.hashSeed);
         long from = Long.MIN_VALUE;
-        while (byHash.seek(hash, from, found) && found.major == hash) {
-            from = found.minor + 1;
-            long block = records.get(newestFirst(found.minor));
+        while (byHash.seek(hash, from, indexItem) && indexItem.major == hash) {
+            from = indexItem.minor + 1;
+            long block = records.get(newestFirst(indexItem.minor));
             if (length(block) == length && RawMemory.same(block + HEADER_BYTES, id, length)) {
                 return expiryMillis(block) > now && isValid(owner, block) ? messageId(block) : 0;
             }
@@ -72,7 +80,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
     }
 
     private boolean isValid(Queue owner, long block) {
-        long flag = RawMemory.getLong(block + 8) & (DEQUEUED | INVALIDATED);
+        long flag = RawMemory.getLong(block + MESSAGE_ID_OFFSET) & (DEQUEUED | INVALIDATED);
         return flag == DEQUEUED
                 || (flag == 0 && (messageId(block) >= purgedBelow || owner.find(messageId(block)) != 0));
     }
@@ -106,7 +114,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
             long block = records.get(number);
             if (messageId(block) == messageId) {
                 records.beforeChange(number);
-                RawMemory.putLong(block + 8, messageId | flag);
+                RawMemory.putLong(block + MESSAGE_ID_OFFSET, messageId | flag);
                 return;
             }
             if (messageId(block) < messageId) {
@@ -122,7 +130,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
         for (long number = records.ceiling(0); number >= 0; number = records.ceiling(number + 1)) {
             long messageId = messageId(records.get(number));
             if (owner.find(messageId) == 0) {
-                RawMemory.putLong(records.get(number) + 8, messageId | DEQUEUED);
+                RawMemory.putLong(records.get(number) + MESSAGE_ID_OFFSET, messageId | DEQUEUED);
             }
         }
     }
@@ -130,8 +138,8 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
     void add(long number, long id, int length, long messageId, long expiryMillis) {
         long block = memory.nodes.allocate(HEADER_BYTES + length);
         RawMemory.putLong(block, expiryMillis);
-        RawMemory.putLong(block + 8, messageId);
-        RawMemory.putShort(block + 16, (short) length);
+        RawMemory.putLong(block + MESSAGE_ID_OFFSET, messageId);
+        RawMemory.putShort(block + ID_LENGTH_OFFSET, (short) length);
         RawMemory.copy(id, block + HEADER_BYTES, length);
         store(number, block);
         index(number, block);
@@ -227,7 +235,14 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
             long block = page.block(slot);
             if (block != 0) {
                 long number = page.number(slot);
-                long at = target.begin(number, OperationType.QUEUE_DEDUP_IMAGE, 0, queueName.length, 0, 0, 0);
+                long at = target.begin(
+                        number,
+                        OperationType.QUEUE_DEDUP_IMAGE,
+                        /* flags= */ 0,
+                        queueName.length,
+                        /* valueLength= */ 0,
+                        /* deadline= */ 0,
+                        /* argument= */ 0);
                 RawMemory.copy(queueName, 0, at, queueName.length);
                 int length = HEADER_BYTES + length(block);
                 RawMemory.putLong(at + queueName.length, number);
@@ -247,7 +262,10 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
         byteCounter.insert(byHash, hash(block), newestFirst(number), 0);
     }
 
-    /** Converts a number, 0 or more, to a negative one that falls as the number rises, and back. */
+    /**
+     * Maps a record number to its sort key in {@link #byHash}, and back. The complement reverses the order, so that the
+     * newest record comes first.
+     */
     private static long newestFirst(long number) {
         return ~number;
     }
@@ -262,11 +280,11 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
     }
 
     private static long messageId(long block) {
-        return RawMemory.getLong(block + 8) & ~(DEQUEUED | INVALIDATED);
+        return RawMemory.getLong(block + MESSAGE_ID_OFFSET) & ~(DEQUEUED | INVALIDATED);
     }
 
     private static int length(long block) {
-        return RawMemory.getUnsignedShort(block + 16);
+        return RawMemory.getUnsignedShort(block + ID_LENGTH_OFFSET);
     }
 
     private static long bytes(long block) {

@@ -17,8 +17,9 @@ final class DeliveryFailureHandler {
      * Handles a lease that ended without an ack. Requeues the message, or dead-letters it if this was its last allowed
      * delivery.
      *
-     * @param delay the redelivery delay in milliseconds, 0 for none, or one of the negative values in
-     *     {@link QueueOperationCodec}
+     * @param delay the redelivery delay in milliseconds, 0 for none, or a negative code of
+     *     {@link QueueOperationCodec}: BACKOFF (use the queue's backoff), REQUEUE_AT_TAIL, RELEASE (returned
+     *     unprocessed), LOST (the consumer's subscription ended) and others
      */
     static void onLeaseEnded(
             Queue queue,
@@ -46,6 +47,7 @@ final class DeliveryFailureHandler {
         long delayMillis =
                 delay >= 0 ? delay : backoffMillis(queue, updated, failureKind, consecutiveLosses(updated, delay));
         if (failureKind == DeliveryFailureKind.LOST || delay == QueueOperationCodec.RELEASE) {
+            // A lost or released delivery does not count towards the delivery limit.
             QueueMessageBlock.uncountDelivery(updated);
         }
         queue.backlog.requeue(updated, delayMillis == 0 ? 0 : now + delayMillis, now);
@@ -143,13 +145,19 @@ final class DeliveryFailureHandler {
     static void republish(Queue queue, long letter, int job, boolean withoutTtl, long now) {
         queue.deadLetters.remove(letter);
         long message = QueueMessageBlockFactory.withEvent(
-                queue.memory, letter, DeliveryHistoryEventType.REDRIVEN, 0, 0, 0, now);
+                queue.memory,
+                letter,
+                DeliveryHistoryEventType.REDRIVEN,
+                /* error= */ 0,
+                /* errorLength= */ 0,
+                /* reason= */ 0,
+                now);
         queue.memory.messages.free(letter);
         DeliveryHistory.setJob(QueueMessageBlock.historyAt(message), job);
         QueueMessageBlock.resetDeliveryCount(message);
         if (QueueMessageBlock.ttlDeadline(message) <= now
                 || (withoutTtl && QueueMessageBlock.has(message, QueueMessageBlock.HAS_TTL))) {
-            // A redriven message is meant to be received, so its TTL is removed.
+            // Remove the TTL on request, or if it has passed, because the message would otherwise expire again at once.
             QueueMessageBlock.setTtlDeadline(message, Long.MAX_VALUE);
         }
         queue.increment(QueueCounter.REDRIVEN, 1);

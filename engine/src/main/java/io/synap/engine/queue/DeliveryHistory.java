@@ -19,6 +19,14 @@ import io.synap.protocol.memory.RawMemory;
  * </pre>
  */
 final class DeliveryHistory {
+    private static final int EVENT_COUNT_OFFSET = 1;
+    private static final int ERROR_LENGTH_OFFSET = 2;
+    private static final int DEAD_LETTER_COUNT_OFFSET = 4;
+    private static final int FIRST_DEAD_LETTERED_OFFSET = 8;
+    private static final int LAST_DEAD_LETTERED_OFFSET = 16;
+    private static final int REDRIVE_JOB_OFFSET = 24;
+    private static final int EVENT_DELIVERY_OFFSET = 8;
+    private static final int EVENT_TYPE_OFFSET = 12;
     static final int HEADER_BYTES = 28;
     static final int EVENT_BYTES = 13;
     static final int EVENTS_MAX = 8;
@@ -31,28 +39,28 @@ final class DeliveryHistory {
     }
 
     static int deadLetterCount(long history) {
-        return RawMemory.getInt(history + 4);
+        return RawMemory.getInt(history + DEAD_LETTER_COUNT_OFFSET);
     }
 
     static long firstDeadLetteredMillis(long history) {
-        return RawMemory.getLong(history + 8);
+        return RawMemory.getLong(history + FIRST_DEAD_LETTERED_OFFSET);
     }
 
     static long lastDeadLetteredMillis(long history) {
-        return RawMemory.getLong(history + 16);
+        return RawMemory.getLong(history + LAST_DEAD_LETTERED_OFFSET);
     }
 
     /** Returns the redrive job that last republished the message, or 0. */
     static int job(long history) {
-        return RawMemory.getInt(history + 24);
+        return RawMemory.getInt(history + REDRIVE_JOB_OFFSET);
     }
 
     static void setJob(long history, int job) {
-        RawMemory.putInt(history + 24, job);
+        RawMemory.putInt(history + REDRIVE_JOB_OFFSET, job);
     }
 
     static int eventCount(long history) {
-        return RawMemory.getUnsignedByte(history + 1);
+        return RawMemory.getUnsignedByte(history + EVENT_COUNT_OFFSET);
     }
 
     static long error(long history) {
@@ -60,7 +68,7 @@ final class DeliveryHistory {
     }
 
     static int errorLength(long history) {
-        return RawMemory.getUnsignedShort(history + 2);
+        return RawMemory.getUnsignedShort(history + ERROR_LENGTH_OFFSET);
     }
 
     static int bytes(long history) {
@@ -71,9 +79,9 @@ final class DeliveryHistory {
         for (int i = 0; i < eventCount(history); i++) {
             long event = history + HEADER_BYTES + (long) i * EVENT_BYTES;
             visitor.event(
-                    DeliveryHistoryEventType.ofCode(RawMemory.getUnsignedByte(event + 12)),
+                    DeliveryHistoryEventType.ofCode(RawMemory.getUnsignedByte(event + EVENT_TYPE_OFFSET)),
                     RawMemory.getLong(event),
-                    RawMemory.getInt(event + 8));
+                    RawMemory.getInt(event + EVENT_DELIVERY_OFFSET));
         }
     }
 
@@ -82,7 +90,7 @@ final class DeliveryHistory {
         int count = 0;
         long last = history + HEADER_BYTES + (long) (eventCount(history) - 1) * EVENT_BYTES;
         while (count < eventCount(history)
-                && RawMemory.getUnsignedByte(last - (long) count * EVENT_BYTES + 12) == event.code()) {
+                && RawMemory.getUnsignedByte(last - (long) count * EVENT_BYTES + EVENT_TYPE_OFFSET) == event.code()) {
             count++;
         }
         return count;
@@ -106,28 +114,28 @@ final class DeliveryHistory {
         }
         long at = first + (long) eventCount * EVENT_BYTES;
         RawMemory.putLong(at, now);
-        RawMemory.putInt(at + 8, deliveryNumber);
-        RawMemory.putByte(at + 12, (byte) event.code());
-        RawMemory.putByte(history + 1, (byte) (eventCount + 1));
+        RawMemory.putInt(at + EVENT_DELIVERY_OFFSET, deliveryNumber);
+        RawMemory.putByte(at + EVENT_TYPE_OFFSET, (byte) event.code());
+        RawMemory.putByte(history + EVENT_COUNT_OFFSET, (byte) (eventCount + 1));
     }
 
     static void clearError(long history) {
-        RawMemory.putShort(history + 2, (short) 0);
+        RawMemory.putShort(history + ERROR_LENGTH_OFFSET, (short) 0);
     }
 
     /** Replaces the error. The section must have capacity for it. */
     static void putError(long history, long error, int length) {
-        RawMemory.putShort(history + 2, (short) length);
+        RawMemory.putShort(history + ERROR_LENGTH_OFFSET, (short) length);
         RawMemory.copy(error, error(history), length);
     }
 
     static void recordDeadLettering(long history, int reason, long now) {
         int deadLetterCount = deadLetterCount(history) + 1;
         RawMemory.putByte(history, (byte) reason);
-        RawMemory.putInt(history + 4, deadLetterCount);
+        RawMemory.putInt(history + DEAD_LETTER_COUNT_OFFSET, deadLetterCount);
         if (deadLetterCount == 1) {
-            RawMemory.putLong(history + 8, now);
+            RawMemory.putLong(history + FIRST_DEAD_LETTERED_OFFSET, now);
         }
-        RawMemory.putLong(history + 16, now);
+        RawMemory.putLong(history + LAST_DEAD_LETTERED_OFFSET, now);
     }
 }

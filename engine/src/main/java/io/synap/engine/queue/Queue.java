@@ -61,8 +61,8 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     long nextDeadLetterNumber = 1;
     long nextDedupNumber = 1;
     /**
-     * The lower 40 bits count deliveries, and the upper bits count the calls of {@link #skipIds}. The value decides
-     * which deliveries take a message of the lowest priority.
+     * The lower 40 bits count deliveries, and the upper bits count the calls of {@link #skipIds}. To prevent
+     * starvation, the count periodically selects a delivery that serves the lowest priority first.
      */
     long deliveryCounter;
 
@@ -112,7 +112,10 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         deliveryCounter += 1L << ID_EPOCH_SHIFT;
     }
 
-    /** The id epoch: 0 if ids were never skipped, else 1 to 2047, then from 1 again. */
+    /**
+     * Returns the id epoch, which is part of every delivery number, so that receipts from before a crash do not match
+     * later deliveries. It is 0 until {@link #skipIds} is called, and then cycles from 1 to 2047.
+     */
     int idEpoch() {
         long skips = deliveryCounter >>> ID_EPOCH_SHIFT;
         return skips == 0 ? 0 : (int) ((skips - 1) % ID_EPOCH_MAX) + 1;
@@ -171,7 +174,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         return consumers.activeCount();
     }
 
-    /** Whether a consumer has messages in flight, or had some recently. Not a part of the state. */
+    /** Whether a consumer has messages in flight, or had some recently. The result may differ between replicas. */
     public boolean knowsConsumer(long consumer, int length) {
         return consumers.find(consumer, length) != null;
     }

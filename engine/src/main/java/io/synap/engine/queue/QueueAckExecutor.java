@@ -10,8 +10,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Executes operations on messages by their ids: ack, nack, reject, extend, redrive, remove. Confined to its shard's
  * lock.
+ *
+ * <p>Operations and messages are off-heap addresses. A receipt is a message id and a delivery number, where 0 matches
+ * any delivery. The second state word of a leased message is the number of its consumer.
  */
 final class QueueAckExecutor {
+    /** The flag that restricts a remove operation to dead letters. */
+    private static final int DEAD_LETTERS_ONLY = 1;
+
     private final OperationBodyReader body = new OperationBodyReader();
     /** Why the last receipt was not accepted. */
     private @Nullable ErrorCode error;
@@ -106,7 +112,7 @@ final class QueueAckExecutor {
     void remove(Queue queue, long operation, long now, OperationOutcome outcome) {
         begin(operation);
         int flags = body.getByte();
-        boolean deadLettersOnly = (flags & 1) != 0;
+        boolean deadLettersOnly = (flags & DEAD_LETTERS_ONLY) != 0;
         while (body.hasMore()) {
             id = body.getLong();
             long message = deadLettersOnly ? queue.deadLetters.find(id) : queue.find(id);

@@ -4,14 +4,16 @@ import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
 
 /**
- * The messages of a queue except dead letters, found by id, state, deadline and ordering key. Confined to its shard's
- * lock.
+ * The messages of a queue except dead letters, indexed by id, state, deadline and ordering key. Messages are passed as
+ * the off-heap addresses of their blocks. Confined to its shard's lock.
  *
- * <p>Of the messages with the same ordering key at most one is active, that is READY, DELAYED or LEASED; the others are
- * WAITING. The active one is the oldest, unless an older one was redriven while it was LEASED.
+ * <p>The messages with the same ordering key form a <em>chain</em>. At most one of them is active, that is READY,
+ * DELAYED or LEASED; the others are WAITING. The active one is the oldest, unless an older one was redriven while it
+ * was LEASED.
  *
  * <p>Each message has at most one timer: the end of its lease, or else the earlier of its delay and its time to live;
- * see {@link QueueMessageBlock#timer}.
+ * see {@link QueueMessageBlock#timer}. The two <em>state words</em> of a LEASED message hold its lease deadline and its
+ * consumer. In a DELAYED or WAITING message, the first holds the earliest delivery time.
  */
 final class QueueBacklog implements QueueMemory.Reclaimable {
     private final QueueMemory memory;
@@ -27,7 +29,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     /** The DELAYED and WAITING messages, keyed by (message id, 0). */
     private final OrderedIndex heldBack;
 
-    private final OrderedIndex.Item found = new OrderedIndex.Item();
+    private final OrderedIndex.Item indexItem = new OrderedIndex.Item();
     private final long[] counts = new long[QueueMessageState.COUNT];
     private long bytes;
     private long leasedBytes;
@@ -263,6 +265,8 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         boolean isImageOpen = memory.units.hasOpenImage(memory.units.lastImage());
         boolean hasKeys = !other.chains.isEmpty();
         leases.forEachMinor(id -> {
+            // Move a whole index page if all its messages are leased, otherwise only this message. It may already have
+            // moved with its page.
             if (messages.get(id) == 0 && !other.messages.movePageIfAll(id, QueueBacklog::isLeased, messages)) {
                 messages.put(id, other.transfer(id, isImageOpen));
             }
@@ -424,6 +428,6 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
 
     /** The id of the oldest message of a chain; 0 if there is none. */
     private long headOf(long chain) {
-        return chains.seek(chain, 0, found) && found.major == chain ? found.minor : 0;
+        return chains.seek(chain, 0, indexItem) && indexItem.major == chain ? indexItem.minor : 0;
     }
 }

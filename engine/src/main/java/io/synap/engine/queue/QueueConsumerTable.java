@@ -73,6 +73,8 @@ final class QueueConsumerTable {
      * @param queueCount the number of queues in the shard
      */
     Consumer add(long name, int length, int queueCount) {
+        // The allowed number of idle consumers is this queue's share of the shard's budget or, if larger, a fraction of
+        // its consumers, up to IDLE_MAX.
         if (byName.size() - activeCount
                 > Math.clamp(Math.max(IDLE_PER_SHARD / queueCount, nextNumber / ACTIVE_PER_IDLE), 1, IDLE_MAX)) {
             evictIdle();

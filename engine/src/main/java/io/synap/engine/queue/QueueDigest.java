@@ -36,10 +36,16 @@ final class QueueDigest {
     }
 
     private static long ofMessage(Queue queue, long message, long state, ShardDigestRange range) {
+        // Mix in the first 28 bytes of the QueueMessageBlock header: id, queue, publish time, payload length, delivery
+        // counts, state and flags.
         long digest = KeyHash.mix(state, RawMemory.getLong(message));
         digest = KeyHash.mix(digest, RawMemory.getLong(message + 8));
         digest = KeyHash.mix(digest, RawMemory.getLong(message + 16));
+        // The flags are the highest byte of this word. OUT_OF_ORDER is left out, because it only says which local index
+        // holds the message.
         digest = KeyHash.mix(digest, RawMemory.getInt(message + 24) & ~(QueueMessageBlock.OUT_OF_ORDER << 24));
+        // The state words of a READY message are local list pointers and are left out, unless they hold its position
+        // after a requeue at the tail.
         if (QueueMessageBlock.state(message) != QueueMessageState.READY) {
             digest = KeyHash.mix(digest, QueueMessageBlock.firstStateWord(message));
         } else if (QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)) {
@@ -48,6 +54,7 @@ final class QueueDigest {
                     QueueMessageBlock.secondStateWord(message));
         }
         if (QueueMessageBlock.state(message) == QueueMessageState.LEASED) {
+            // Use the consumer's name, because its number may differ between replicas.
             digest = KeyHash.mix(digest, queue.consumerOf(message));
         }
         long sections = message + QueueMessageBlock.HEADER_BYTES;

@@ -33,6 +33,16 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class QueueMessageBlock {
+    private static final int PUBLISHED_OFFSET = 8;
+    private static final int MAX_DELIVERIES_OFFSET = 14;
+    private static final int PAYLOAD_LENGTH_OFFSET = 16;
+    private static final int DELIVERY_NUMBER_OFFSET = 20;
+    private static final int DELIVERY_COUNT_OFFSET = 24;
+    private static final int STATE_AND_PRIORITY_OFFSET = 26;
+    private static final int FLAGS_OFFSET = 27;
+    private static final int FIRST_STATE_WORD_OFFSET = 28;
+    private static final int SECOND_STATE_WORD_OFFSET = 36;
+
     /** Receives headers. */
     @FunctionalInterface
     public interface HeaderVisitor {
@@ -80,17 +90,17 @@ public final class QueueMessageBlock {
     }
 
     public static QueueMessageState state(long message) {
-        return QueueMessageState.ofCode(RawMemory.getByte(message + 26) & 0xf);
+        return QueueMessageState.ofCode(RawMemory.getByte(message + STATE_AND_PRIORITY_OFFSET) & 0xf);
     }
 
     /** Returns the priority, from 0 to 9; 9 is delivered first. */
     public static int priority(long message) {
-        return RawMemory.getUnsignedByte(message + 26) >>> 4;
+        return RawMemory.getUnsignedByte(message + STATE_AND_PRIORITY_OFFSET) >>> 4;
     }
 
     /** Returns the publish time in milliseconds since 1970. */
     public static long publishedMillis(long message) {
-        return RawMemory.getLong(message + 8) & MILLIS_MASK;
+        return RawMemory.getLong(message + PUBLISHED_OFFSET) & MILLIS_MASK;
     }
 
     /**
@@ -98,7 +108,7 @@ public final class QueueMessageBlock {
      * See {@link #countDelivery}.
      */
     public static int deliveryNumber(long message) {
-        return RawMemory.getInt(message + 20);
+        return RawMemory.getInt(message + DELIVERY_NUMBER_OFFSET);
     }
 
     /** The number of all deliveries, which is never reset. */
@@ -113,12 +123,12 @@ public final class QueueMessageBlock {
 
     /** The number of deliveries since it was published or redriven. */
     public static int deliveryCount(long message) {
-        return RawMemory.getUnsignedShort(message + 24);
+        return RawMemory.getUnsignedShort(message + DELIVERY_COUNT_OFFSET);
     }
 
     /** Returns the message's own delivery limit, or 0 if the queue's setting applies. */
     public static int maxDeliveries(long message) {
-        return RawMemory.getUnsignedShort(message + 14);
+        return RawMemory.getUnsignedShort(message + MAX_DELIVERIES_OFFSET);
     }
 
     /** When its lease ends, in milliseconds since 1970; 0 unless it is LEASED. */
@@ -132,7 +142,7 @@ public final class QueueMessageBlock {
     }
 
     public static int payloadLength(long message) {
-        return RawMemory.getInt(message + 16);
+        return RawMemory.getInt(message + PAYLOAD_LENGTH_OFFSET);
     }
 
     /**
@@ -232,34 +242,34 @@ public final class QueueMessageBlock {
     }
 
     static boolean has(long message, int flag) {
-        return (RawMemory.getByte(message + 27) & flag) != 0;
+        return (RawMemory.getByte(message + FLAGS_OFFSET) & flag) != 0;
     }
 
     static void setFlag(long message, int flag, boolean on) {
-        int flags = RawMemory.getUnsignedByte(message + 27);
-        RawMemory.putByte(message + 27, (byte) (on ? flags | flag : flags & ~flag));
+        int flags = RawMemory.getUnsignedByte(message + FLAGS_OFFSET);
+        RawMemory.putByte(message + FLAGS_OFFSET, (byte) (on ? flags | flag : flags & ~flag));
     }
 
     static void setState(long message, QueueMessageState state) {
-        RawMemory.putByte(message + 26, (byte) (state.code() | priority(message) << 4));
+        RawMemory.putByte(message + STATE_AND_PRIORITY_OFFSET, (byte) (state.code() | priority(message) << 4));
     }
 
     /** Returns the word at offset 28, whose meaning depends on the state; see the class comment. */
     static long firstStateWord(long message) {
-        return RawMemory.getLong(message + 28);
+        return RawMemory.getLong(message + FIRST_STATE_WORD_OFFSET);
     }
 
     static void setFirstStateWord(long message, long value) {
-        RawMemory.putLong(message + 28, value);
+        RawMemory.putLong(message + FIRST_STATE_WORD_OFFSET, value);
     }
 
     /** Returns the word at offset 36, whose meaning depends on the state; see the class comment. */
     static long secondStateWord(long message) {
-        return RawMemory.getLong(message + 36);
+        return RawMemory.getLong(message + SECOND_STATE_WORD_OFFSET);
     }
 
     static void setSecondStateWord(long message, long value) {
-        RawMemory.putLong(message + 36, value);
+        RawMemory.putLong(message + SECOND_STATE_WORD_OFFSET, value);
     }
 
     /**
@@ -268,17 +278,17 @@ public final class QueueMessageBlock {
      */
     static void countDelivery(long message, int idEpoch) {
         int last = idEpoch == 0 ? deliveryNumber(message) : idEpoch << DELIVERY_BITS | deliveriesTotal(message);
-        RawMemory.putInt(message + 20, last + 1);
-        RawMemory.putShort(message + 24, (short) Math.min(0xffff, deliveryCount(message) + 1));
+        RawMemory.putInt(message + DELIVERY_NUMBER_OFFSET, last + 1);
+        RawMemory.putShort(message + DELIVERY_COUNT_OFFSET, (short) Math.min(0xffff, deliveryCount(message) + 1));
     }
 
     /** Removes the last delivery from the count. */
     static void uncountDelivery(long message) {
-        RawMemory.putShort(message + 24, (short) Math.max(0, deliveryCount(message) - 1));
+        RawMemory.putShort(message + DELIVERY_COUNT_OFFSET, (short) Math.max(0, deliveryCount(message) - 1));
     }
 
     static void resetDeliveryCount(long message) {
-        RawMemory.putShort(message + 24, (short) 0);
+        RawMemory.putShort(message + DELIVERY_COUNT_OFFSET, (short) 0);
     }
 
     static void setTtlDeadline(long message, long deadline) {
@@ -298,7 +308,8 @@ public final class QueueMessageBlock {
 
     /** The address of the history, or where it would be. */
     static long historyAt(long message) {
-        if (RawMemory.getByte(message + 27) == 0) {
+        // Fast path: a message without flags has no optional sections.
+        if (RawMemory.getByte(message + FLAGS_OFFSET) == 0) {
             return message + HEADER_BYTES;
         }
         long at = headers(message);
@@ -341,12 +352,12 @@ public final class QueueMessageBlock {
             int payloadLength,
             int priorityAndFlags) {
         RawMemory.putLong(message, id | (long) queue << 48);
-        RawMemory.putLong(message + 8, (published & MILLIS_MASK) | (long) maxDeliveries << 48);
-        RawMemory.putInt(message + 16, payloadLength);
-        RawMemory.putInt(message + 20, 0);
-        RawMemory.putInt(message + 24, priorityAndFlags);
-        RawMemory.putLong(message + 28, 0);
-        RawMemory.putLong(message + 36, 0);
+        RawMemory.putLong(message + PUBLISHED_OFFSET, (published & MILLIS_MASK) | (long) maxDeliveries << 48);
+        RawMemory.putInt(message + PAYLOAD_LENGTH_OFFSET, payloadLength);
+        RawMemory.putInt(message + DELIVERY_NUMBER_OFFSET, 0);
+        RawMemory.putInt(message + DELIVERY_COUNT_OFFSET, priorityAndFlags);
+        RawMemory.putLong(message + FIRST_STATE_WORD_OFFSET, 0);
+        RawMemory.putLong(message + SECOND_STATE_WORD_OFFSET, 0);
     }
 
     /** Combines priority and flags for {@link #putHeader}. */

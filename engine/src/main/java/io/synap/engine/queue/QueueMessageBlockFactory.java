@@ -4,7 +4,12 @@ import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.protocol.memory.RawMemory;
 
-/** Creates the blocks of messages. Stateless. */
+/**
+ * Allocates and fills the off-heap blocks of queue messages. Stateless.
+ *
+ * <p>A block has a header, the optional sections (i64 TTL deadline, ordering key with a u16 length, headers with a u32
+ * length, delivery history), and the payload or its address; see {@link QueueMessageBlock}.
+ */
 final class QueueMessageBlockFactory {
     private QueueMessageBlockFactory() {}
 
@@ -95,7 +100,7 @@ final class QueueMessageBlockFactory {
         int tailLength = QueueMessageBlock.length(message) - headLength - oldBytes;
         long copy = memory.messages.allocate(headLength + newBytes + tailLength);
         RawMemory.copy(message, copy, headLength);
-        QueueMessageBlock.setFlag(copy, QueueMessageBlock.HAS_HISTORY, true);
+        QueueMessageBlock.setFlag(copy, QueueMessageBlock.HAS_HISTORY, /* on= */ true);
         long history = copy + headLength;
         if (hasHistory) {
             RawMemory.copy(oldHistory, history, oldBytes - (errorLength > 0 ? oldErrorLength : 0));

@@ -8,10 +8,13 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 
 /**
- * Writes and reads queue messages as shard image items. An item is the message's block, with a large payload inlined in
- * place of its address. Confined to its shard's lock.
+ * Writes and reads queue messages as items of a shard image (a snapshot). An item is the message's block, with a large
+ * payload inlined in place of its 8-byte address. Confined to its shard's lock.
  */
 final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
+    /** The header byte whose low four bits are the message's state. */
+    private static final int STATE_OFFSET = 26;
+
     private final byte[] queueName;
     private final QueueMemory memory;
 
@@ -44,14 +47,21 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
         boolean large = QueueMessageBlock.isLarge(message);
         int length = QueueMessageBlock.length(message) - (large ? 8 : 0);
         long at = target.begin(
-                QueueMessageBlock.id(message), OperationType.QUEUE_MESSAGE_IMAGE, 0, queueName.length, 0, 0, 0);
+                QueueMessageBlock.id(message),
+                OperationType.QUEUE_MESSAGE_IMAGE,
+                /* flags= */ 0,
+                queueName.length,
+                /* valueLength= */ 0,
+                /* deadline= */ 0,
+                /* argument= */ 0);
         RawMemory.copy(queueName, 0, at, queueName.length);
         long copy = at + queueName.length;
         RawMemory.copy(message, copy, length);
         if (QueueMessageBlock.state(message) == QueueMessageState.READY
                 && !QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)) {
-            // The links between messages are not a part of the state.
-            QueueMessageBlock.setFlag(copy, QueueMessageBlock.OUT_OF_ORDER, false);
+            // The state words of a READY message are list pointers. They are only valid in this process, and are
+            // rebuilt on restore.
+            QueueMessageBlock.setFlag(copy, QueueMessageBlock.OUT_OF_ORDER, /* on= */ false);
             QueueMessageBlock.setFirstStateWord(copy, 0);
             QueueMessageBlock.setSecondStateWord(copy, 0);
         }
@@ -86,7 +96,7 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
     /** The length of everything before the payload; it reads nothing after the given length. */
     private static int headLength(long source, int length) {
         check(length >= QueueMessageBlock.HEADER_BYTES);
-        check((RawMemory.getByte(source + 26) & 0xf) < QueueMessageState.COUNT);
+        check((RawMemory.getByte(source + STATE_OFFSET) & 0xf) < QueueMessageState.COUNT);
         check(QueueMessageBlock.priority(source) < ReadyMessages.PRIORITIES);
         OperationBodyReader body = new OperationBodyReader()
                 .of(source + QueueMessageBlock.HEADER_BYTES, length - QueueMessageBlock.HEADER_BYTES);

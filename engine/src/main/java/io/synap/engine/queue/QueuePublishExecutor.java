@@ -11,7 +11,10 @@ import io.synap.protocol.operation.QueueSetting;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Publishes messages. Confined to its shard's lock. */
+/**
+ * Executes PUBLISH on a queue: checks the capacity, skips duplicates and adds the messages. A full queue rejects the
+ * operation or, if its OVERFLOW setting is not 0, dead-letters its oldest messages. Confined to its shard's lock.
+ */
 final class QueuePublishExecutor {
     /** The maximum messages dropped per operation, so that a lowered limit is reached gradually. */
     private static final int DROPPED_MAX = 20_000;
@@ -49,10 +52,11 @@ final class QueuePublishExecutor {
         if (!hasMessages) {
             return;
         }
-        if (queue.setting(QueueSetting.OVERFLOW) != 0 && !overshoots(operation)) {
+        if (queue.setting(QueueSetting.OVERFLOW) != 0 && !mayExceedLimits(operation)) {
             dropOldest(queue, newMessage.dropsById(), now);
         }
-        // Purged messages no longer count as used memory, so they must be freed faster than others take their place.
+        // Purged messages are freed lazily and no longer count as used memory. Free two for each published message, so
+        // that they cannot pile up.
         var _ = queue.memory.freeRetired(2 * outcome.count());
         outcome.markApplied(0);
         outcome.setNumber(outcome.count());
@@ -73,12 +77,12 @@ final class QueuePublishExecutor {
                 bytes += newMessage.bytes(queue) + newMessage.dedupIdLength + INDEXES_BYTES_MAX;
             }
         }
-        return count == 1 && queue.setting(QueueSetting.OVERFLOW) != 0 && !overshoots(operation)
+        return count == 1 && queue.setting(QueueSetting.OVERFLOW) != 0 && !mayExceedLimits(operation)
                 ? bytes - bytesFreedByOverflow(queue)
                 : bytes;
     }
 
-    private static boolean overshoots(long operation) {
+    private static boolean mayExceedLimits(long operation) {
         return EncodedOperation.has(operation, OperationFlags.OVERSHOOTS);
     }
 
@@ -136,7 +140,7 @@ final class QueuePublishExecutor {
     ErrorCode checkCapacity(Queue queue, long operation, long now, @Nullable PlannedMessages planned) {
         long depthMax = queue.setting(QueueSetting.MAX_DEPTH);
         long bytesMax = queue.setting(QueueSetting.MAX_BYTES);
-        if ((depthMax == 0 && bytesMax == 0) || overshoots(operation)) {
+        if ((depthMax == 0 && bytesMax == 0) || mayExceedLimits(operation)) {
             return null;
         }
         long count = 0;
@@ -156,6 +160,8 @@ final class QueuePublishExecutor {
             return ErrorCode.MESSAGE_TOO_LARGE;
         }
         boolean dropsOldest = queue.setting(QueueSetting.OVERFLOW) != 0;
+        // Count only messages that cannot be dropped to make space. A drop-oldest queue counts the bytes of its leased
+        // messages only with DROPS_BY_ID.
         long depth = dropsOldest ? queue.count(QueueMessageState.LEASED) : queue.depth();
         long retainedBytes = !dropsOldest ? queue.bytes() : newMessage.dropsById() ? queue.backlog.leasedBytes() : 0;
         if (planned != null && !dropsOldest) {

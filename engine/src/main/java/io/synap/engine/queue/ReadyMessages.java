@@ -11,6 +11,10 @@ import io.synap.engine.memory.SlabAllocator;
  * <p>Each priority has an intrusive linked list in id order. A message is linked at either end if its id fits there.
  * Requeued messages that belong in the middle, and messages requeued at the tail, go to a separate out-of-order index.
  * The delivery order does not depend on which structure holds a message.
+ *
+ * <p>Messages are off-heap addresses. The first and second <em>state word</em> of a linked message point to the
+ * previous and next message. After a requeue at the tail, they hold the id that the message follows and its requeue
+ * number.
  */
 final class ReadyMessages {
     static final int PRIORITIES = 10;
@@ -25,7 +29,7 @@ final class ReadyMessages {
     /** The messages that were requeued at the tail, keyed by (message id, 0). */
     private final OrderedIndex requeuedAtTail;
 
-    private final OrderedIndex.Item found = new OrderedIndex.Item();
+    private final OrderedIndex.Item indexItem = new OrderedIndex.Item();
     private final long[] heads = new long[PRIORITIES];
     private final long[] tails = new long[PRIORITIES];
     private final long[] counts = new long[PRIORITIES];
@@ -77,13 +81,13 @@ final class ReadyMessages {
         if (outOfOrderCounts[priority] == 0) {
             return head;
         }
-        if (!outOfOrder.seek(major(priority, 0), 0, found)) {
+        if (!outOfOrder.seek(major(priority, 0), 0, indexItem)) {
             throw new IllegalStateException("a returned message is missing");
         }
         // On a tie the head wins, because the other message was requeued after it.
-        return head != 0 && major(priority, QueueMessageBlock.id(head)) <= found.major
+        return head != 0 && major(priority, QueueMessageBlock.id(head)) <= indexItem.major
                 ? head
-                : messages.get(found.payload);
+                : messages.get(indexItem.payload);
     }
 
     void add(long message) {
@@ -110,7 +114,7 @@ final class ReadyMessages {
     }
 
     private void addOutOfOrder(long message) {
-        QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, true);
+        QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ true);
         outOfOrder.insert(major(message), minor(message), QueueMessageBlock.id(message));
         outOfOrderCounts[QueueMessageBlock.priority(message)]++;
     }
@@ -118,7 +122,7 @@ final class ReadyMessages {
     /** Orders a message after the message with {@code afterId}, for as long as it stays READY. */
     void moveToTail(long message, long afterId, long requeueNumber) {
         remove(message);
-        QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, true);
+        QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, /* on= */ true);
         QueueMessageBlock.setFirstStateWord(message, afterId);
         QueueMessageBlock.setSecondStateWord(message, requeueNumber);
         add(message);
@@ -127,13 +131,13 @@ final class ReadyMessages {
     void remove(long message) {
         int priority = QueueMessageBlock.priority(message);
         if (QueueMessageBlock.has(message, QueueMessageBlock.OUT_OF_ORDER)) {
-            QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, false);
+            QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ false);
             if (!outOfOrder.remove(major(message), minor(message))) {
                 throw new IllegalStateException("a returned message is missing");
             }
             outOfOrderCounts[priority]--;
             if (QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)) {
-                QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, false);
+                QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, /* on= */ false);
                 byteCounter.remove(requeuedAtTail, QueueMessageBlock.id(message), 0);
                 byteCounter.add(-QueueMemory.INDEX_ITEM_BYTES);
             }

@@ -9,7 +9,8 @@ package io.synap.engine.queue;
  * @param deadLetteredAgain the number of republished messages that were dead-lettered again
  */
 public record RedriveStatus(boolean active, boolean halted, long redriven, long deadLetteredAgain) {
-    static final RedriveStatus NONE = new RedriveStatus(false, false, 0, 0);
+    static final RedriveStatus NONE =
+            new RedriveStatus(/* active= */ false, /* halted= */ false, /* redriven= */ 0, /* deadLetteredAgain= */ 0);
 
     /** Whether the redrive makes progress without intervention. */
     public boolean isRunning() {

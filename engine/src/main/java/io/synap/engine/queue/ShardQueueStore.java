@@ -134,6 +134,7 @@ public final class ShardQueueStore implements DataTypeStore {
             case OperationType.QUEUE_END_REDRIVE -> endRedrive(queue, outcome);
             default -> throw new IllegalArgumentException("unknown operation type " + type);
         }
+        // With a prefetch limit, settling messages can unblock a consumer even if no message became ready.
         boolean mayReceiveMore = outcome.count() > 0 && queue.setting(QueueSetting.PREFETCH) > 0;
         afterChange(queue, outcome.applied() && mayReceiveMore);
     }
@@ -305,7 +306,7 @@ public final class ShardQueueStore implements DataTypeStore {
             }
             processed += fired;
             // Expired messages may have been in front of messages that can be received.
-            afterChange(queue, true);
+            afterChange(queue, /* mayReceiveMore= */ true);
         }
         return processed;
     }

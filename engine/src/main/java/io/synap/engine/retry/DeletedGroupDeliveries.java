@@ -5,9 +5,11 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * The last delivery numbers of recently deleted shared groups. A re-created room reuses its offsets, so a group with
- * the same room and group name continues these numbers, and a stale receipt cannot settle its events. Confined to its
- * shard's lock.
+ * The last delivery numbers of recently deleted shared consumer groups. Confined to its shard's lock.
+ *
+ * <p>A consumer acknowledges an event with a receipt: its offset and delivery number. A re-created room (stream) reuses
+ * its offsets, so a receipt of the deleted group could match a different event. To prevent that, a group with the same
+ * room and group name continues the old delivery numbers.
  *
  * <p>This is not part of the replicated state: the operation that creates a group carries the number.
  */

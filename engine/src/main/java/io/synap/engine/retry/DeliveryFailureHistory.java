@@ -16,6 +16,10 @@ import io.synap.protocol.memory.RawMemory;
  * </pre>
  */
 public final class DeliveryFailureHistory {
+    private static final int ATTEMPT_COUNT_OFFSET = 4;
+    private static final int ATTEMPT_CONSUMER_OFFSET = 8;
+    private static final int ATTEMPT_CAUSE_OFFSET = 12;
+
     /** The maximum attempts recorded. */
     public static final int ATTEMPTS_MAX = 8;
 
@@ -36,7 +40,7 @@ public final class DeliveryFailureHistory {
 
     /** The number of remembered attempts; 0 for address 0. */
     public static int attempts(long failures) {
-        return failures == 0 ? 0 : RawMemory.getInt(failures + 4);
+        return failures == 0 ? 0 : RawMemory.getInt(failures + ATTEMPT_COUNT_OFFSET);
     }
 
     /** When an attempt ended, in milliseconds since 1970. */
@@ -46,12 +50,12 @@ public final class DeliveryFailureHistory {
 
     /** The number of the consumer that made the attempt. */
     public static int consumer(long failures, int attempt) {
-        return RawMemory.getInt(attemptAddress(failures, attempt) + 8);
+        return RawMemory.getInt(attemptAddress(failures, attempt) + ATTEMPT_CONSUMER_OFFSET);
     }
 
     /** Returns the cause of a failure, from {@link #LEASE_EXPIRED} to {@link #EVENT_REMOVED}. */
     public static int cause(long failures, int attempt) {
-        return RawMemory.getInt(attemptAddress(failures, attempt) + 12);
+        return RawMemory.getInt(attemptAddress(failures, attempt) + ATTEMPT_CAUSE_OFFSET);
     }
 
     public static int errorLength(long failures) {
@@ -83,14 +87,14 @@ public final class DeliveryFailureHistory {
         int length = hasError ? ErrorTextTruncator.truncatedLength(error, errorLength) : errorLength(previous);
         long updated = slab.allocate(HEADER_BYTES + (kept + 1) * ATTEMPT_BYTES + length);
         RawMemory.putInt(updated, length);
-        RawMemory.putInt(updated + 4, kept + 1);
+        RawMemory.putInt(updated + ATTEMPT_COUNT_OFFSET, kept + 1);
         if (kept > 0) {
             RawMemory.copy(attemptAddress(previous, dropped), attemptAddress(updated, 0), (long) kept * ATTEMPT_BYTES);
         }
         long last = attemptAddress(updated, kept);
         RawMemory.putLong(last, endedAt);
-        RawMemory.putInt(last + 8, consumer);
-        RawMemory.putInt(last + 12, cause);
+        RawMemory.putInt(last + ATTEMPT_CONSUMER_OFFSET, consumer);
+        RawMemory.putInt(last + ATTEMPT_CAUSE_OFFSET, cause);
         if (length > 0) {
             RawMemory.copy(hasError ? error : error(previous), error(updated), length);
         }

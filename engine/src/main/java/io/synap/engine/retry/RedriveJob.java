@@ -19,11 +19,14 @@ public final class RedriveJob {
     /** The maximum result of {@link #nextBatchSize}. */
     public static final int STEP_MAX = 64;
 
-    private static final int THOUSANDTHS = 1000;
+    private static final int CREDIT_PER_ITEM = 1000;
+
     /** A delayed job accumulates rate credit for at most this long. */
     private static final long CATCH_UP_MILLIS_MAX = 1000;
 
     private static final long STEP_MILLIS_MIN = 10;
+
+    /** An upper bound for the bytes that {@link #write} writes besides the error text. */
     private static final int FIXED_BYTES = 1 + 4 + 12 * 8 + 4 + 4 + 1;
 
     private final int number;
@@ -40,7 +43,10 @@ public final class RedriveJob {
     private long deadLetteredAgain;
     private boolean active = true;
     private boolean paused;
-    /** The rate credit, in thousandths of an item, as of {@code creditAt}. */
+    /**
+     * The token bucket of the rate limit, in thousandths of an item, as of {@code creditAt}. It gains {@code perSecond}
+     * every millisecond.
+     */
     private long credit;
 
     private long creditAt;
@@ -71,7 +77,7 @@ public final class RedriveJob {
         this.itemsMax = itemsMax;
         this.perSecond = perSecond;
         this.startedMillis = now;
-        this.credit = THOUSANDTHS;
+        this.credit = CREDIT_PER_ITEM;
         this.creditAt = now;
         this.dueMillis = now;
     }
@@ -142,7 +148,7 @@ public final class RedriveJob {
             credit += Math.min(CATCH_UP_MILLIS_MAX, now - creditAt) * perSecond;
             creditAt = now;
         }
-        long limit = perSecond == 0 ? STEP_MAX : Math.min(STEP_MAX, credit / THOUSANDTHS);
+        long limit = perSecond == 0 ? STEP_MAX : Math.min(STEP_MAX, credit / CREDIT_PER_ITEM);
         return (int) (itemsMax == 0 ? limit : Math.min(limit, itemsMax - redriven));
     }
 
@@ -155,8 +161,8 @@ public final class RedriveJob {
             dueMillis = now;
             return;
         }
-        credit -= (long) items * THOUSANDTHS;
-        long missing = THOUSANDTHS - credit;
+        credit -= (long) items * CREDIT_PER_ITEM;
+        long missing = CREDIT_PER_ITEM - credit;
         dueMillis = missing <= 0 ? now : now + Math.max(STEP_MILLIS_MIN, (missing + perSecond - 1) / perSecond);
     }
 
@@ -192,7 +198,7 @@ public final class RedriveJob {
         return true;
     }
 
-    /** The length of {@link #write}. */
+    /** The maximum number of bytes that {@link #write} writes. */
     public int bytes() {
         return FIXED_BYTES + error.length;
     }

@@ -11,7 +11,11 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 import org.jspecify.annotations.Nullable;
 
-/** A shard's cached results of one session. Confined to its shard's lock. */
+/**
+ * The results that a shard caches for one client session, so that a retried request is answered without being executed
+ * again. The session numbers its requests, and a <em>part</em> is the index of an operation within a request. Confined
+ * to its shard's lock.
+ */
 final class IdempotencySession extends CopyOnWriteUnit {
     /** The logical size of a session without its results. */
     private static final int OVERHEAD_BYTES = 400;
@@ -85,7 +89,12 @@ final class IdempotencySession extends CopyOnWriteUnit {
                 result -> IdempotentResult.number(result) == number && IdempotentResult.part(result) == part);
     }
 
-    /** Prepares for an operation: removes results that the client has received, and those outside the window. */
+    /**
+     * Prepares for an operation: removes results that the client has received, and those more than
+     * {@link IdempotencyLimits#WINDOW} requests old.
+     *
+     * @param answeredBelow the client has received the responses to all lower request numbers
+     */
     void advanceWindow(long number, int part, long answeredBelow) {
         if (isAboveHighest(number, part)) {
             highest = number;
@@ -117,6 +126,7 @@ final class IdempotencySession extends CopyOnWriteUnit {
         long[] digest = {KeyHash.mix(KeyHash.mix(seed, high), low)};
         digest[0] = KeyHash.mix(KeyHash.mix(digest[0], lastMillis), lastSequence);
         digest[0] = KeyHash.mix(KeyHash.mix(KeyHash.mix(digest[0], floor), highest), highestPart);
+        // The predicate never matches, so find visits every result.
         var _ = results.find(result -> {
             digest[0] = KeyHash.mix(digest[0], KeyHash.hash(result, IdempotentResult.length(result), 0));
             return false;
@@ -131,7 +141,14 @@ final class IdempotencySession extends CopyOnWriteUnit {
 
     @Override
     protected void writeTo(ShardImageBuffer target) {
-        long at = target.begin(0, OperationType.SESSION_ITEM, 0, IdempotencySessionId.BYTES, 0, 0, 0);
+        long at = target.begin(
+                /* version= */ 0,
+                OperationType.SESSION_ITEM,
+                /* flags= */ 0,
+                IdempotencySessionId.BYTES,
+                /* valueLength= */ 0,
+                /* deadline= */ 0,
+                /* argument= */ 0);
         RawMemory.copy(new IdempotencySessionId(high, low).toArray(), 0, at, IdempotencySessionId.BYTES);
         long[] end = {at + IdempotencySessionId.BYTES};
         for (long field : new long[] {lastMillis, lastSequence, floor, highest, highestPart}) {

@@ -53,7 +53,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
         TOO_MANY_SESSIONS
     }
 
-    /** The bytes that one batch can add to a full session: at least the header of each result. */
+    /** The bytes that one batch can add to a full session: a result header for each of up to 65,536 operations. */
     private static final int BATCH_BYTES_MAX = 0x10000 * IdempotentResult.HEAD_BYTES;
 
     private final CopyOnWriteUnitRegistry units;
@@ -142,8 +142,8 @@ public final class IdempotencySessionStore implements DataTypeStore {
         }
         cachedResult = session.find(number, part);
         if (cachedResult == 0) {
-            // Operations in ascending order remove old results themselves; only other operations could grow without
-            // limit.
+            // The operation arrived out of order. Caching a result evicts only results of lower request numbers, so
+            // such operations could grow the session without limit. They are refused once it is full.
             return session.results.bytes() <= bytesMax ? RequestStatus.NEW : RequestStatus.OUT_OF_WINDOW;
         }
         return NoOpRecordCodec.matchesType(cachedResult, EncodedOperation.type(operation))
@@ -156,7 +156,8 @@ public final class IdempotencySessionStore implements DataTypeStore {
      * Does not change the state.
      */
     public boolean replayOrReject(long operation, OperationOutcome outcome, OperationResultSink sink) {
-        // A batch that was accepted is executed completely.
+        // The size limit was checked before the batch began. Use a higher limit here, so that an accepted batch is not
+        // refused halfway.
         RequestStatus status = requestStatus(operation, IdempotencyLimits.SESSION_BYTES_MAX + BATCH_BYTES_MAX);
         executed = status == RequestStatus.NEW;
         switch (status) {

@@ -17,7 +17,10 @@ import java.util.function.LongPredicate;
  * </pre>
  */
 final class IdempotentResultList {
+    private static final int CAPACITY_OFFSET = 8;
+    private static final int FILLED_OFFSET = 12;
     private static final int HEADER_BYTES = 16;
+
     /**
      * The minimum block size. Most sessions have few unacknowledged results; with many, the next block is half as large
      * as all results together.
@@ -29,7 +32,7 @@ final class IdempotentResultList {
     private final SlabAllocator slab;
     private long head;
     /** The offset of the first result in the first block. */
-    private int first;
+    private int firstOffset;
 
     private long tail;
     private int bytes;
@@ -49,19 +52,19 @@ final class IdempotentResultList {
 
     /** The first result; there must be one. */
     long first() {
-        return head + first;
+        return head + firstOffset;
     }
 
     /** Adds a result of this length at the end, and writes its length. */
     long append(int length) {
-        if (tail != 0 && isEmpty() && filled(tail) + length > end(tail)) {
+        if (tail != 0 && isEmpty() && filled(tail) + length > capacity(tail)) {
             clear();
         }
         if (tail == 0) {
             head = newBlock(Math.max(BLOCK_BYTES_MIN, HEADER_BYTES + length));
             tail = head;
-            first = HEADER_BYTES;
-        } else if (filled(tail) + length > end(tail)) {
+            firstOffset = HEADER_BYTES;
+        } else if (filled(tail) + length > capacity(tail)) {
             int size = Math.clamp(bytes / 2, BLOCK_BYTES_MIN, BLOCK_BYTES_MAX);
             long block = newBlock(Math.max(size, HEADER_BYTES + length));
             RawMemory.putLong(tail, block);
@@ -78,24 +81,25 @@ final class IdempotentResultList {
     void dropFirst() {
         int length = RawMemory.getInt(first());
         bytes -= length;
-        first += length;
-        if (first < filled(head)) {
+        firstOffset += length;
+        if (firstOffset < filled(head)) {
             return;
         }
         long next = RawMemory.getLong(head);
-        if (next == 0 && end(head) <= SizeClasses.blockBytes(BLOCK_BYTES_MIN)) {
+        // Keep the last block for reuse if it has the minimum size.
+        if (next == 0 && capacity(head) <= SizeClasses.blockBytes(BLOCK_BYTES_MIN)) {
             setFilled(head, HEADER_BYTES);
         } else {
             slab.free(head);
             head = next;
             tail = next == 0 ? 0 : tail;
         }
-        first = HEADER_BYTES;
+        firstOffset = HEADER_BYTES;
     }
 
     /** The first result that matches the condition; 0 if there is none. */
     long find(LongPredicate condition) {
-        int from = first;
+        int from = firstOffset;
         for (long block = head; block != 0 && bytes > 0; block = RawMemory.getLong(block)) {
             for (int at = from; at < filled(block); at += RawMemory.getInt(block + at)) {
                 if (condition.test(block + at)) {
@@ -122,20 +126,20 @@ final class IdempotentResultList {
     private long newBlock(int size) {
         long block = slab.allocate(size);
         RawMemory.putLong(block, 0);
-        RawMemory.putInt(block + 8, SizeClasses.blockBytes(size));
+        RawMemory.putInt(block + CAPACITY_OFFSET, SizeClasses.blockBytes(size));
         setFilled(block, HEADER_BYTES);
         return block;
     }
 
-    private static int end(long block) {
-        return RawMemory.getInt(block + 8);
+    private static int capacity(long block) {
+        return RawMemory.getInt(block + CAPACITY_OFFSET);
     }
 
     private static int filled(long block) {
-        return RawMemory.getInt(block + 12);
+        return RawMemory.getInt(block + FILLED_OFFSET);
     }
 
     private static void setFilled(long block, int end) {
-        RawMemory.putInt(block + 12, end);
+        RawMemory.putInt(block + FILLED_OFFSET, end);
     }
 }

@@ -34,6 +34,7 @@ final class IdempotentResultReader {
         }
     }
 
+    /** Decodes the run-length encoded items that {@link IdempotentResultWriter} describes. */
     private void readItems(int items, OperationOutcome outcome) {
         long last = -1;
         int left = items;
@@ -52,6 +53,7 @@ final class IdempotentResultReader {
         }
     }
 
+    /** Decodes the delta-encoded ids of appended events, and passes an event without fields to the sink for each. */
     private void replayEventIds(OperationOutcome outcome, OperationResultSink sink) {
         long millis = 0;
         long number = 0;

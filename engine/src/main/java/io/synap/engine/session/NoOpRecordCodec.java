@@ -13,12 +13,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Encodes the outcome of an operation that changed nothing as a REMEMBER operation, and reads it from the stored result. Confined to
- * its shard's lock.
+ * Caches the outcome of an operation that changed nothing (a no-op), so that a retry gets the same reply. A no-op is
+ * not logged, so its outcome is wrapped in a REMEMBER operation, whose only effect is to store its value in the
+ * client's idempotency session. Confined to its shard's lock.
  *
- * <p>The REMEMBER operation has the session, number and part of the no-op. Its argument is {@link #MARK} plus the no-op's type. Its
- * value is an {@link IdempotentResult}, followed by the name of the error if there was one. A shard stores the value without
- * reading it, so replay does not depend on this encoding.
+ * <p>The REMEMBER operation has the session, request number and part (index within the request) of the no-op. Its
+ * argument is {@link #MARK} plus the no-op's type. Its value is an {@link IdempotentResult}, followed by the name of
+ * the error if there was one. A shard stores the value without reading it, so replay does not depend on this encoding.
  */
 final class NoOpRecordCodec {
     /** The type of a record that matches an operation of any type. */
@@ -74,6 +75,8 @@ final class NoOpRecordCodec {
     /** Sets the outcome that the no-op had, and passes what it returned to the sink. */
     static void replay(long result, IdempotentResultReader reader, OperationOutcome outcome, OperationResultSink sink) {
         reader.replay(result, outcome, reply -> {
+            // The stored reply is a length, the no-op's own result, and the error name, which is empty if there was no
+            // error.
             long inner = reply + Integer.BYTES;
             int length = IdempotentResult.length(inner);
             reader.replay(inner, outcome, sink);

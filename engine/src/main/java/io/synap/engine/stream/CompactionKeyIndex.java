@@ -11,7 +11,9 @@ import io.synap.protocol.operation.StreamEventFieldFormat;
 final class CompactionKeyIndex {
     private static final int FREED_PER_SLICE = 256;
 
+    /** One item per event: the hash of its key is the major key, and its offset the minor key. */
     private final OrderedIndex offsets;
+
     private final long seed;
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
     private final StreamEventFieldCursor otherCursor = new StreamEventFieldCursor();

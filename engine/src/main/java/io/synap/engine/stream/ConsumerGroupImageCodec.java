@@ -19,8 +19,16 @@ import io.synap.protocol.operation.SharedGroupOperationCodec;
  * each with its consumer number and failure history. A byte string is an i32 length, then the bytes.
  */
 final class ConsumerGroupImageCodec {
+    /** The size of the fields that {@link #putConfig} writes, in their order. */
     private static final int CONFIG_BYTES = 8 + 4 + 8 + 8 + 1 + 4 + 4;
+
+    /**
+     * Group number, settings, five i64s of position and delivery counter, last consumer and redrive number, counters,
+     * redrive flag and consumer count.
+     */
     private static final int FIXED_BYTES = 4 + CONFIG_BYTES + 5 * 8 + 2 * 4 + ConsumerGroupCounters.BYTES + 1 + 4;
+
+    /** A consumer's number, name length, creation time and last activity time. */
     private static final int CONSUMER_BYTES = 4 + 4 + 8 + 8;
     /** The size of a pending event: seven i64, three i32, two u8, an i32 length. */
     private static final int ENTRY_BYTES = 7 * 8 + 3 * 4 + 2 + 4;

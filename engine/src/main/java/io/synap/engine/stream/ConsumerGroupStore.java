@@ -184,8 +184,8 @@ final class ConsumerGroupStore {
     }
 
     /**
-     * Returns the event to deliver. For a sealed event that was {@linkplain ShardHistory#stage staged}, this is the
-     * copy with its fields.
+     * Returns the event to deliver. If the event is sealed (its fields were moved to a history file), this is the
+     * complete copy that was {@linkplain ShardHistory#stage staged} in memory before the operation.
      */
     long staged(long event) {
         return rooms.historyFiles.fieldReader.staged(event);
@@ -220,7 +220,10 @@ final class ConsumerGroupStore {
         }
     }
 
-    /** Skips numbers, so that a receipt that may have been lost is not used again. */
+    /**
+     * Skips a range of delivery numbers. A crash may have lost deliveries whose receipts consumers still hold, and
+     * these must not match later deliveries.
+     */
     void skipDeliveryNumbers(SharedConsumerGroup group) {
         units.beforeChange(group);
         group.deliveryCounter += EpochSequenceNumbers.SKIPPED;
@@ -277,7 +280,7 @@ final class ConsumerGroupStore {
     }
 
     GroupConsumer createConsumer(SharedConsumerGroup group, byte[] name, long now) {
-        // After an overflow, 0 is left out: in an image it stands for no consumer.
+        // Skip 0 when the counter wraps around, because 0 means "no consumer" in a shard image.
         group.lastConsumerNumber += group.lastConsumerNumber == -1 ? 2 : 1;
         GroupConsumer consumer = new GroupConsumer(name, group.lastConsumerNumber, now);
         group.addConsumer(consumer);
@@ -422,6 +425,7 @@ final class ConsumerGroupStore {
         return !retiredGroups.isEmpty();
     }
 
+    /** Relocates a pending entry of a live or removed group for defragmentation. Does nothing if the block is free. */
     private void move(long block) {
         SharedConsumerGroup group = groups.get(PendingStreamEntry.group(block));
         for (RetiredGroup retired : retiredGroups) {

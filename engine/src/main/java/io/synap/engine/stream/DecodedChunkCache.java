@@ -9,10 +9,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An LRU cache of a shard's sealed chunks, decoded into events without fields. Confined to its shard's lock. It is not
- * part of the replicated state. An event's address is valid until {@link #CHUNKS_MAX} other chunks were used.
+ * An LRU cache of a shard's sealed chunks, which are runs of events that were moved to history files on disk. A decoded
+ * event has its header and, instead of its fields, a reference into the file.
+ *
+ * <p>Confined to its shard's lock, and not part of the replicated state. An event's address is valid until
+ * {@link #CHUNKS_MAX} other chunks were used.
  */
 final class DecodedChunkCache {
+    /** The position of the field count in a {@link StoredStreamEvent}. */
+    private static final int FIELD_COUNT_OFFSET = 7;
+
     private static final int CHUNKS_MAX = 8;
     private static final int EVENT_BYTES_MAX =
             StoredStreamEvent.HEADER_BYTES_MAX + SealedEventReference.BYTES + StreamEventChunk.SLOT_BYTES;
@@ -44,7 +50,7 @@ final class DecodedChunkCache {
     }
 
     private StreamEventChunk decode(StreamRoom room, SealedHistoryFile file, int chunkIndex) {
-        StreamEventChunk chunk = new StreamEventChunk(room, file.baseOffset(chunkIndex), false);
+        StreamEventChunk chunk = new StreamEventChunk(room, file.baseOffset(chunkIndex), /* retained= */ false);
         chunk.historyFile = file;
         // Only two block sizes are used, so that the slab needs few pages.
         int capacity = file.count(chunkIndex) <= 64 ? 64 : StreamEventChunk.EVENTS_MAX;
@@ -56,7 +62,7 @@ final class DecodedChunkCache {
                 long event = chunk.reserve(slab, length, reader.offset, reader.millis);
                 StoredStreamEvent.putHeader(event, flags, reader.number, reader.time(), reader.appendPosition());
                 // Marks the field count as unknown, so that reading it fails.
-                RawMemory.putByte(event + 7, (byte) (StoredStreamEvent.FIELDS_COUNTED_MAX + 1));
+                RawMemory.putByte(event + FIELD_COUNT_OFFSET, (byte) (StoredStreamEvent.FIELDS_COUNTED_MAX + 1));
                 SealedEventReference.write(event, file, reader.position, reader.length, reader.index);
                 chunk.commit(event);
             }

@@ -23,7 +23,9 @@ final class EventCorrelationIndex {
     /** The items that a query scans per event that it may return. */
     private static final int SCANNED_PER_EVENT = 4;
 
+    /** Maps (hash of the id, append position) to the event's chunk and offset, as does {@link #causations}. */
     private final OrderedIndex correlations;
+
     private final OrderedIndex causations;
     private final long seed;
     private final HandleTable<StreamEventChunk> chunks;
@@ -69,7 +71,13 @@ final class EventCorrelationIndex {
         return items;
     }
 
-    /** Searches a field of the events in memory and of the sealed ones, see {@link ShardStreamStore#correlated}. */
+    /**
+     * Passes events whose field equals the id to the sink, see {@link ShardStreamStore#correlated}. It merges the
+     * matches in memory with the sealed ones (those in history files) by append position, which orders the events of
+     * all rooms in the shard.
+     *
+     * @return the append position to continue after, or -1 if there are no more matches
+     */
     long find(
             int field,
             long id,
@@ -83,17 +91,18 @@ final class EventCorrelationIndex {
         long key = SealedHistoryFile.causeKey(field, StreamEventFieldCursor.hash(id, length, 0));
         SealedCauseIndex.Slice<StreamRoom> sealed = files.causes.search(key, afterPosition, limit);
         long position = afterPosition;
-        int found = 0;
+        int matchCount = 0;
         for (int scanned = 0; ; scanned++) {
             long inMemory = index.seek(hash, position + 1, item) && item.major == hash ? item.minor : Long.MAX_VALUE;
             Map.Entry<Long, SealedCauseIndex.Candidate<StreamRoom>> candidate =
                     sealed.candidates().firstEntry();
             long next = candidate == null ? inMemory : Math.min(inMemory, candidate.getKey());
+            // The slice of sealed candidates is complete only up to this position, so the next call continues there.
             if (next > sealed.lastAppendPosition()) {
                 return sealed.lastAppendPosition();
             } else if (next == Long.MAX_VALUE) {
                 return -1;
-            } else if (found == limit || scanned >= (long) limit * SCANNED_PER_EVENT) {
+            } else if (matchCount == limit || scanned >= (long) limit * SCANNED_PER_EVENT) {
                 return position;
             }
             StreamRoom room;
@@ -102,7 +111,9 @@ final class EventCorrelationIndex {
             if (candidate != null && candidate.getKey() == next) {
                 room = candidate.getValue().room();
                 event = files.fieldReader.read(room.event(candidate.getValue().offset()));
-                if (event == 0 && found == 0) {
+                // 0 means that the event's file range is not cached. Return the matches so far or, if there are none,
+                // request the range.
+                if (event == 0 && matchCount == 0) {
                     throw cacheMiss(sealed);
                 } else if (event == 0) {
                     return position;
@@ -115,7 +126,7 @@ final class EventCorrelationIndex {
             }
             position = next;
             if (room != null && event != 0 && cursor.of(event).seek(field) && cursor.valueIs(id, length)) {
-                found++;
+                matchCount++;
                 sink.event(room, event);
             }
         }

@@ -35,7 +35,7 @@ final class GroupAckExecutor {
         boolean wasFull = group.isFull();
         long successCount = 0;
         while (body.hasMore()) {
-            long block = readTarget(group, false);
+            long block = readTarget(group, /* mustBeLeased= */ false);
             outcome.addItem(refusal, block == 0 ? -1 : PendingStreamEntry.offset(block));
             if (block != 0) {
                 // A claim can record a delivery time that is in the future.
@@ -57,7 +57,7 @@ final class GroupAckExecutor {
         int errorLength = body.bytesLength();
         long successCount = 0;
         while (body.hasMore()) {
-            long block = readTarget(group, true);
+            long block = readTarget(group, /* mustBeLeased= */ true);
             outcome.addItem(refusal, block == 0 ? -1 : PendingStreamEntry.offset(block));
             if (block != 0) {
                 nackEntry(group, block, now, error, errorLength, retry);
@@ -97,7 +97,7 @@ final class GroupAckExecutor {
         long leaseEnd = group.leaseEnd(now, body.getLong());
         long successCount = 0;
         while (body.hasMore()) {
-            long block = readTarget(group, true);
+            long block = readTarget(group, /* mustBeLeased= */ true);
             outcome.addItem(refusal, block == 0 ? -1 : leaseEnd);
             if (block != 0) {
                 group.pendingEntries.extend(block, leaseEnd);
@@ -109,23 +109,27 @@ final class GroupAckExecutor {
     }
 
     /**
-     * Reads the next target of the operation and returns its pending entry. Returns 0 and sets {@code refusal} if it
-     * may not be settled.
+     * Reads the next target of the operation and returns the address of its pending entry. A target is an event id
+     * (milliseconds and sequence), an offset (followed by 0), or a receipt (offset and delivery number). Returns 0 and
+     * sets {@code refusal} if it may not be settled.
      */
-    private long readTarget(SharedConsumerGroup group, boolean mustBeHeld) {
+    private long readTarget(SharedConsumerGroup group, boolean mustBeLeased) {
         int kind = body.getByte();
-        long first = body.getLong();
-        long second = body.getLong();
+        long millisOrOffset = body.getLong();
+        long sequenceOrDelivery = body.getLong();
         boolean byId = kind == SharedGroupOperationCodec.TARGET_ID;
-        long block = byId ? group.pendingEntries.findById(first, second) : first < 0 ? 0 : group.pending(first);
-        boolean isReceipt = !byId && second != 0;
+        long block = byId
+                ? group.pendingEntries.findById(millisOrOffset, sequenceOrDelivery)
+                : millisOrOffset < 0 ? 0 : group.pending(millisOrOffset);
+        boolean isReceipt = !byId && sequenceOrDelivery != 0;
         refusal = null;
         if (block == 0) {
             refusal = isReceipt ? ErrorCode.LEASE_LOST : ErrorCode.EVENT_NOT_FOUND;
             return 0;
         }
-        boolean held = PendingStreamEntry.state(block) == PendingStreamEntry.LEASED;
-        if ((isReceipt && (!held || PendingStreamEntry.deliveryNumber(block) != second)) || (mustBeHeld && !held)) {
+        boolean isLeased = PendingStreamEntry.state(block) == PendingStreamEntry.LEASED;
+        if ((isReceipt && (!isLeased || PendingStreamEntry.deliveryNumber(block) != sequenceOrDelivery))
+                || (mustBeLeased && !isLeased)) {
             refusal = ErrorCode.LEASE_LOST;
             return 0;
         }

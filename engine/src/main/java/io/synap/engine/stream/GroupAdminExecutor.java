@@ -123,7 +123,8 @@ final class GroupAdminExecutor {
             group.lastIdMillis = room.lastIdMillis();
             group.lastIdNumber = room.lastIdNumber();
         } else {
-            // The highest id before that of the event.
+            // Set the last delivered id to the id just before this event's. The parts are unsigned, so sequence number
+            // 0 wraps to the maximum of the previous millisecond.
             long event = room.event(next);
             long number = StoredStreamEvent.idNumber(event);
             group.lastIdMillis =
@@ -143,6 +144,7 @@ final class GroupAdminExecutor {
 
     /** The offset of the first event with a greater id; -1 if there is none. */
     static long offsetAfterId(StreamRoom room, long millis, long number) {
+        // Both parts of an id are unsigned, so -1 is their maximum.
         if (number != -1) {
             return room.ceilingOfId(millis, number + 1);
         }

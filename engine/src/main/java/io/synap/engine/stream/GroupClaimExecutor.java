@@ -92,11 +92,12 @@ final class GroupClaimExecutor {
             if (offset < 0) {
                 continue;
             }
-            GroupConsumer claimer = claimer(group, now, outcome);
+            GroupConsumer claimer = findOrCreateClaimer(group, now, outcome);
             if (claimer == null) {
                 break;
             }
-            // Looked up only here, because an event that becomes pending is no longer a dead letter.
+            // A forced claim may name an event that is not pending. Its entry is added only after all checks, because
+            // adding it also deletes the event's dead letter.
             long existing = group.pending(offset);
             long block = existing == 0 ? group.pendingEntries.add(group.room.event(offset)) : existing;
             int count = deliveries >= 0 ? (int) Math.min(deliveries, Integer.MAX_VALUE) : nextDeliveryCount(block);
@@ -115,12 +116,17 @@ final class GroupClaimExecutor {
         }
     }
 
-    /** The offset of the event with this id if it may be claimed, whether it is pending or not; else -1. */
+    /**
+     * Returns the offset of the event with this id if it may be claimed, otherwise -1. A pending event must have been
+     * idle long enough; any other event needs {@code force}. As a side effect, a pending entry whose event no longer
+     * exists is dead-lettered.
+     */
     private long claimableOffset(SharedConsumerGroup group, long millis, long number, boolean force, long now) {
         StreamRoom room = group.room;
         long block = group.pendingEntries.findById(millis, number);
         long offset = room.ceilingOfId(millis, number);
         boolean exists = offset >= 0 && StoredStreamEvent.compareId(room.event(offset), millis, number) == 0;
+        // An event that was removed from the room may still be retained for the group.
         if (!exists && block != 0 && group.event(block) != 0) {
             offset = PendingStreamEntry.offset(block);
         } else if (!exists) {
@@ -136,7 +142,7 @@ final class GroupClaimExecutor {
         return isClaimable ? offset : -1;
     }
 
-    private @Nullable GroupConsumer claimer(SharedConsumerGroup group, long now, OperationOutcome outcome) {
+    private @Nullable GroupConsumer findOrCreateClaimer(SharedConsumerGroup group, long now, OperationOutcome outcome) {
         GroupConsumer existing = consumer;
         if (existing == null) {
             existing = groupStore.findOrCreateConsumer(
@@ -205,7 +211,7 @@ final class GroupClaimExecutor {
                 countLeft--;
             } else if (!PendingStreamEntry.isDelayed(block)
                     && now - PendingStreamEntry.deliveredAt(block) >= idleMillis) {
-                GroupConsumer claimer = claimer(group, now, outcome);
+                GroupConsumer claimer = findOrCreateClaimer(group, now, outcome);
                 if (claimer == null) {
                     break;
                 }

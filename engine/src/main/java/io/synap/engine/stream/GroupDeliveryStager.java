@@ -6,8 +6,10 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 
 /**
- * Prepares a group operation by staging the sealed events that it may deliver: their fields are copied from the history
- * cache, so that the operation itself cannot miss. Changes no state. Confined to its shard's lock.
+ * Prepares a consumer group operation that may deliver <em>sealed</em> events, whose fields are in history files on
+ * disk. An operation cannot wait for the disk, so these events are first <em>staged</em>: copied from the history
+ * cache. If one is not cached, this class throws an exception with the file ranges to load before a retry. Changes no
+ * shard state. Confined to its shard's lock.
  *
  * <p>It visits events in the order of {@link GroupReadExecutor} and {@link GroupClaimExecutor}, and may visit more than
  * they do.
@@ -41,14 +43,14 @@ final class GroupDeliveryStager {
     void stage(byte type, long now) {
         GroupConsumer consumer = group.consumer(body.bytes(), body.bytesLength());
         switch (type) {
-            case OperationType.SHARED_READ -> read();
+            case OperationType.SHARED_READ -> stageRead();
             case OperationType.SHARED_REREAD -> {
                 if (consumer != null) {
-                    reread(consumer);
+                    stageReread(consumer);
                 }
             }
-            case OperationType.SHARED_CLAIM -> claim(now);
-            case OperationType.SHARED_AUTO_CLAIM -> autoClaim(now - body.getLong());
+            case OperationType.SHARED_CLAIM -> stageClaim(now);
+            case OperationType.SHARED_AUTO_CLAIM -> stageAutoClaim(now - body.getLong());
             default -> throw new IllegalArgumentException("an operation of type " + type + " delivers no events");
         }
         if (missed) {
@@ -62,6 +64,10 @@ final class GroupDeliveryStager {
         bytesLeft = body.getLong();
     }
 
+    /**
+     * Whether to visit another event. After a cache miss, visiting continues only to collect file ranges, until their
+     * batch is full (unless misses are forced).
+     */
     private boolean hasCapacity() {
         return count < countMax && bytesLeft > 0 && !(missed && ranges.isFull() && !fields.forcesMisses);
     }
@@ -88,7 +94,7 @@ final class GroupDeliveryStager {
         count++;
     }
 
-    private void read() {
+    private void stageRead() {
         var read = GroupReadExecutor.Arguments.read(body);
         countAddress = read.countAddress();
         countMax = read.countMax();
@@ -97,6 +103,7 @@ final class GroupDeliveryStager {
         if (!noAck && group.availableCount() == 0 && group.isFull()) {
             return;
         }
+        // A read first redelivers the pending events without a consumer, and then delivers new events.
         int removedCount = 0;
         long offset = group.pendingEntries.nextOffsetOf(PendingEntriesList.NO_OWNER, 0);
         while (offset >= 0 && hasCapacity()) {
@@ -122,7 +129,7 @@ final class GroupDeliveryStager {
         }
     }
 
-    private void reread(GroupConsumer consumer) {
+    private void stageReread(GroupConsumer consumer) {
         long first = GroupReadExecutor.pendingOffsetAfterId(group, body.getLong(), body.getLong());
         readLimits();
         long offset = first < 0 ? -1 : group.pendingEntries.nextOffsetOf(consumer.slot, first);
@@ -132,7 +139,7 @@ final class GroupDeliveryStager {
         }
     }
 
-    private void claim(long now) {
+    private void stageClaim(long now) {
         var claim = GroupClaimExecutor.Arguments.read(body);
         long idleCutoffMillis = now - claim.idleMillis();
         while (!claim.justIds() && body.hasMore()) {
@@ -146,7 +153,7 @@ final class GroupDeliveryStager {
         }
     }
 
-    private void autoClaim(long idleCutoffMillis) {
+    private void stageAutoClaim(long idleCutoffMillis) {
         long offset = group.pendingCeilingOfId(body.getLong(), body.getLong());
         readLimits();
         boolean justIds = body.getByte() != 0;

@@ -45,6 +45,10 @@ final class GroupDeliveryThrottle {
         return admits;
     }
 
+    /**
+     * Returns whether a read may run, and lowers the count in the encoded operation to what fits. Redeliveries and
+     * no-ack reads add no entries.
+     */
     private boolean admitsRead(GroupReadExecutor.Arguments read, long capacity) {
         if (read.noAck() || GroupReadExecutor.nextUndeliveredOffset(group) < 0) {
             return true;

@@ -19,6 +19,14 @@ import io.synap.protocol.memory.RawMemory;
  * </pre>
  */
 public final class GroupEventDelivery {
+    private static final int EVENT_OFFSET_FIELD = 8;
+    private static final int ID_MILLIS_OFFSET = 16;
+    private static final int ID_NUMBER_OFFSET = 24;
+    private static final int DELIVERY_NUMBER_OFFSET = 32;
+    private static final int DEADLINE_OFFSET = 40;
+    private static final int DELIVERIES_OFFSET = 48;
+    private static final int KIND_OFFSET = 52;
+    private static final int REDELIVERED_OFFSET = 53;
     static final int BYTES = 56;
 
     static final int EVENT = 0;
@@ -33,34 +41,34 @@ public final class GroupEventDelivery {
     }
 
     public static long offset(long delivery) {
-        return RawMemory.getLong(delivery + 8);
+        return RawMemory.getLong(delivery + EVENT_OFFSET_FIELD);
     }
 
     /** The milliseconds of the event's id, unsigned. */
     public static long idMillis(long delivery) {
-        return RawMemory.getLong(delivery + 16);
+        return RawMemory.getLong(delivery + ID_MILLIS_OFFSET);
     }
 
     /** The sequence number of the event's id, unsigned. */
     public static long idNumber(long delivery) {
-        return RawMemory.getLong(delivery + 24);
+        return RawMemory.getLong(delivery + ID_NUMBER_OFFSET);
     }
 
     /**
      * Identifies this delivery, together with the offset, when it is acknowledged; 0 if no acknowledgement is needed.
      */
     public static long deliveryNumber(long delivery) {
-        return RawMemory.getLong(delivery + 32);
+        return RawMemory.getLong(delivery + DELIVERY_NUMBER_OFFSET);
     }
 
     /** When the lease ends, in milliseconds since 1970; 0 for never. */
     public static long deadline(long delivery) {
-        return RawMemory.getLong(delivery + 40);
+        return RawMemory.getLong(delivery + DEADLINE_OFFSET);
     }
 
     /** The number of deliveries, this one included. */
     public static int deliveries(long delivery) {
-        return RawMemory.getInt(delivery + 48);
+        return RawMemory.getInt(delivery + DELIVERIES_OFFSET);
     }
 
     /**
@@ -68,44 +76,44 @@ public final class GroupEventDelivery {
      * pending and can be acknowledged.
      */
     public static boolean isRemoved(long delivery) {
-        return RawMemory.getUnsignedByte(delivery + 52) == REMOVED;
+        return RawMemory.getUnsignedByte(delivery + KIND_OFFSET) == REMOVED;
     }
 
     /** Whether this is not an event but the id where an automatic claim continues. */
     public static boolean isCursor(long delivery) {
-        return RawMemory.getUnsignedByte(delivery + 52) == CURSOR;
+        return RawMemory.getUnsignedByte(delivery + KIND_OFFSET) == CURSOR;
     }
 
     /** Whether the group has delivered the event before, and it was not acknowledged. */
     public static boolean isRedelivered(long delivery) {
-        return RawMemory.getUnsignedByte(delivery + 53) != 0;
+        return RawMemory.getUnsignedByte(delivery + REDELIVERED_OFFSET) != 0;
     }
 
     static void setRedelivered(long target, boolean redelivered) {
-        RawMemory.putByte(target + 53, (byte) (redelivered ? 1 : 0));
+        RawMemory.putByte(target + REDELIVERED_OFFSET, (byte) (redelivered ? 1 : 0));
     }
 
     static void write(long target, int kind, long event, long pending) {
         RawMemory.putLong(target, event);
-        RawMemory.putLong(target + 8, PendingStreamEntry.offset(pending));
-        RawMemory.putLong(target + 16, PendingStreamEntry.idMillis(pending));
-        RawMemory.putLong(target + 24, PendingStreamEntry.idNumber(pending));
-        RawMemory.putLong(target + 32, PendingStreamEntry.deliveryNumber(pending));
-        RawMemory.putLong(target + 40, PendingStreamEntry.deadline(pending));
-        RawMemory.putInt(target + 48, PendingStreamEntry.deliveries(pending));
-        RawMemory.putByte(target + 52, (byte) kind);
-        setRedelivered(target, true);
+        RawMemory.putLong(target + EVENT_OFFSET_FIELD, PendingStreamEntry.offset(pending));
+        RawMemory.putLong(target + ID_MILLIS_OFFSET, PendingStreamEntry.idMillis(pending));
+        RawMemory.putLong(target + ID_NUMBER_OFFSET, PendingStreamEntry.idNumber(pending));
+        RawMemory.putLong(target + DELIVERY_NUMBER_OFFSET, PendingStreamEntry.deliveryNumber(pending));
+        RawMemory.putLong(target + DEADLINE_OFFSET, PendingStreamEntry.deadline(pending));
+        RawMemory.putInt(target + DELIVERIES_OFFSET, PendingStreamEntry.deliveries(pending));
+        RawMemory.putByte(target + KIND_OFFSET, (byte) kind);
+        setRedelivered(target, /* redelivered= */ true);
     }
 
     /** Writes an event that needs no acknowledgement. */
     static void writeNoAck(long target, long event) {
         RawMemory.putLong(target, event);
-        RawMemory.putLong(target + 8, StoredStreamEvent.offset(event));
-        RawMemory.putLong(target + 16, StoredStreamEvent.idMillis(event));
-        RawMemory.putLong(target + 24, StoredStreamEvent.idNumber(event));
-        RawMemory.putLong(target + 32, 0);
-        RawMemory.putLong(target + 40, 0);
-        RawMemory.putInt(target + 48, 1);
-        RawMemory.putByte(target + 52, (byte) EVENT);
+        RawMemory.putLong(target + EVENT_OFFSET_FIELD, StoredStreamEvent.offset(event));
+        RawMemory.putLong(target + ID_MILLIS_OFFSET, StoredStreamEvent.idMillis(event));
+        RawMemory.putLong(target + ID_NUMBER_OFFSET, StoredStreamEvent.idNumber(event));
+        RawMemory.putLong(target + DELIVERY_NUMBER_OFFSET, 0);
+        RawMemory.putLong(target + DEADLINE_OFFSET, 0);
+        RawMemory.putInt(target + DELIVERIES_OFFSET, 1);
+        RawMemory.putByte(target + KIND_OFFSET, (byte) EVENT);
     }
 }

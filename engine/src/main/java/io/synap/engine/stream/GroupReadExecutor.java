@@ -105,7 +105,7 @@ final class GroupReadExecutor {
                 group.counters.delivered++;
                 group.counters.redelivered++;
                 group.pendingEntries.lease(block, consumer, now, leaseEnd, nextDeliveryCount(block));
-                sink(event, block, noAck, true, sink);
+                emitDelivery(event, block, noAck, /* redelivered= */ true, sink);
                 if (noAck) {
                     ackExecutor.acknowledge(group, block);
                 }
@@ -114,7 +114,7 @@ final class GroupReadExecutor {
         }
     }
 
-    private void sink(long event, long block, boolean noAck, boolean redelivered, OperationResultSink sink) {
+    private void emitDelivery(long event, long block, boolean noAck, boolean redelivered, OperationResultSink sink) {
         long delivery = scratch.address();
         if (noAck) {
             GroupEventDelivery.writeNoAck(delivery, groupStore.staged(event));
@@ -153,13 +153,13 @@ final class GroupReadExecutor {
             group.counters.delivered++;
             if (noAck) {
                 group.counters.acked++;
-                sink(event, 0, true, false, sink);
+                emitDelivery(event, /* block= */ 0, /* noAck= */ true, /* redelivered= */ false, sink);
             } else {
                 // The event may already be pending if the group's position was rewound.
                 long existing = group.pending(offset);
                 long block = existing == 0 ? group.pendingEntries.add(event) : existing;
                 group.pendingEntries.lease(block, consumer, now, leaseEnd, 1);
-                sink(event, block, false, existing != 0, sink);
+                emitDelivery(event, block, /* noAck= */ false, existing != 0, sink);
             }
         }
     }
@@ -216,6 +216,7 @@ final class GroupReadExecutor {
 
     /** Returns the offset of the first pending event with a greater id, or -1. */
     static long pendingOffsetAfterId(SharedConsumerGroup group, long millis, long number) {
+        // Both parts of an id are unsigned, so -1 is their maximum.
         if (number != -1) {
             return group.pendingCeilingOfId(millis, number + 1);
         }

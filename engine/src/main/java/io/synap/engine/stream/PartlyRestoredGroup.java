@@ -24,9 +24,12 @@ final class PartlyRestoredGroup {
         for (int i = 0; i < count; i++) {
             long block = blocks[i];
             int state = PendingStreamEntry.state(block);
+            // Until this point, the slot field holds the consumer's number from the image.
             int consumer = PendingStreamEntry.slot(block);
             GroupConsumer holder = target.consumerByNumber(consumer);
             boolean held = state == PendingStreamEntry.LEASED;
+            // An entry must have a consumer exactly if it is LEASED, a dead-letter reason exactly if it is DEAD, and a
+            // deadline if it is DELAYED.
             if (PendingStreamEntry.offset(block) < 0
                     || state < PendingStreamEntry.LEASED
                     || state > PendingStreamEntry.DEAD

@@ -33,7 +33,7 @@ final class PendingEntriesList {
     /** The lease and delay timers, keyed by (deadline, offset). */
     private final OrderedIndex timers;
 
-    private final OrderedIndex.Item found = new OrderedIndex.Item();
+    private final OrderedIndex.Item indexItem = new OrderedIndex.Item();
     private long available;
     private long delayed;
     private long usedBytes;
@@ -41,10 +41,10 @@ final class PendingEntriesList {
     PendingEntriesList(SharedConsumerGroup group, ConsumerGroupMemory memory, CopyOnWriteUnitRegistry units) {
         this.group = group;
         this.memory = memory;
-        this.pending =
-                new PagedIndex(memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, false), PAGE_SLOTS);
-        this.deadLetters =
-                new PagedIndex(memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, true), PAGE_SLOTS);
+        this.pending = new PagedIndex(
+                memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, /* dead= */ false), PAGE_SLOTS);
+        this.deadLetters = new PagedIndex(
+                memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, /* dead= */ true), PAGE_SLOTS);
         this.byConsumer = new OrderedIndex(memory.indexes);
         this.timers = new OrderedIndex(memory.indexes);
     }
@@ -69,7 +69,7 @@ final class PendingEntriesList {
 
     /** Returns the lowest offset from {@code fromOffset} on that belongs to this consumer slot, or -1. */
     long nextOffsetOf(int slot, long fromOffset) {
-        return byConsumer.seek(slot, fromOffset, found) && found.major == slot ? found.minor : -1;
+        return byConsumer.seek(slot, fromOffset, indexItem) && indexItem.major == slot ? indexItem.minor : -1;
     }
 
     /** The lowest offset of a pending event whose id is not below this one; -1 if there is none. */

@@ -28,6 +28,18 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class PendingStreamEntry {
+    private static final int SLOT_OFFSET = 4;
+    private static final int EVENT_OFFSET_FIELD = 8;
+    private static final int ID_MILLIS_OFFSET = 16;
+    private static final int ID_NUMBER_OFFSET = 24;
+    private static final int DELIVERED_AT_OFFSET = 32;
+    private static final int DEADLINE_OFFSET = 40;
+    private static final int DELIVERY_NUMBER_OFFSET = 48;
+    private static final int FIRST_DELIVERED_AT_OFFSET = 56;
+    private static final int FAILURES_OFFSET = 64;
+    private static final int STATE_OFFSET = 76;
+    private static final int REASON_OFFSET = 77;
+    private static final int REDRIVE_OFFSET = 78;
     static final int BYTES = 80;
 
     /** State: the event is leased to a consumer. */
@@ -45,42 +57,42 @@ public final class PendingStreamEntry {
 
     /** Returns the event's offset in the room. */
     public static long offset(long pending) {
-        return RawMemory.getLong(pending + 8);
+        return RawMemory.getLong(pending + EVENT_OFFSET_FIELD);
     }
 
     /** The milliseconds of the event's id, unsigned. */
     public static long idMillis(long pending) {
-        return RawMemory.getLong(pending + 16);
+        return RawMemory.getLong(pending + ID_MILLIS_OFFSET);
     }
 
     /** The sequence number of the event's id, unsigned. */
     public static long idNumber(long pending) {
-        return RawMemory.getLong(pending + 24);
+        return RawMemory.getLong(pending + ID_NUMBER_OFFSET);
     }
 
     /** When it was last delivered, in milliseconds since 1970. */
     public static long deliveredAt(long pending) {
-        return RawMemory.getLong(pending + 32);
+        return RawMemory.getLong(pending + DELIVERED_AT_OFFSET);
     }
 
     /** When it was first delivered, in milliseconds since 1970. */
     public static long firstDeliveredAt(long pending) {
-        return RawMemory.getLong(pending + 56);
+        return RawMemory.getLong(pending + FIRST_DELIVERED_AT_OFFSET);
     }
 
     /** When its lease ends or it becomes available, in milliseconds since 1970; 0 for never. */
     public static long deadline(long pending) {
-        return RawMemory.getLong(pending + 40);
+        return RawMemory.getLong(pending + DEADLINE_OFFSET);
     }
 
     /** When it became a dead letter, in milliseconds since 1970. */
     public static long deadLetteredAt(long pending) {
-        return RawMemory.getLong(pending + 40);
+        return RawMemory.getLong(pending + DEADLINE_OFFSET);
     }
 
     /** The number of the last delivery, which a receipt contains. */
     public static long deliveryNumber(long pending) {
-        return RawMemory.getLong(pending + 48);
+        return RawMemory.getLong(pending + DELIVERY_NUMBER_OFFSET);
     }
 
     /** The number of deliveries since it was last redriven. */
@@ -104,7 +116,7 @@ public final class PendingStreamEntry {
     }
 
     static int reasonCode(long pending) {
-        return RawMemory.getUnsignedByte(pending + 77);
+        return RawMemory.getUnsignedByte(pending + REASON_OFFSET);
     }
 
     static int group(long pending) {
@@ -112,19 +124,19 @@ public final class PendingStreamEntry {
     }
 
     static int slot(long pending) {
-        return RawMemory.getInt(pending + 4);
+        return RawMemory.getInt(pending + SLOT_OFFSET);
     }
 
     static int state(long pending) {
-        return RawMemory.getUnsignedByte(pending + 76);
+        return RawMemory.getUnsignedByte(pending + STATE_OFFSET);
     }
 
     static int redrive(long pending) {
-        return RawMemory.getUnsignedShort(pending + 78);
+        return RawMemory.getUnsignedShort(pending + REDRIVE_OFFSET);
     }
 
     static long failures(long pending) {
-        return RawMemory.getLong(pending + 64);
+        return RawMemory.getLong(pending + FAILURES_OFFSET);
     }
 
     static int compareId(long pending, long millis, long number) {
@@ -134,33 +146,33 @@ public final class PendingStreamEntry {
     static void create(long block, int group, long offset, long millis, long number) {
         RawMemory.fill(block, BYTES, (byte) 0);
         RawMemory.putInt(block, group);
-        RawMemory.putLong(block + 8, offset);
-        RawMemory.putLong(block + 16, millis);
-        RawMemory.putLong(block + 24, number);
+        RawMemory.putLong(block + EVENT_OFFSET_FIELD, offset);
+        RawMemory.putLong(block + ID_MILLIS_OFFSET, millis);
+        RawMemory.putLong(block + ID_NUMBER_OFFSET, number);
     }
 
     static void setSlot(long block, int slot) {
-        RawMemory.putInt(block + 4, slot);
+        RawMemory.putInt(block + SLOT_OFFSET, slot);
     }
 
     static void setDeliveredAt(long block, long millis) {
-        RawMemory.putLong(block + 32, millis);
+        RawMemory.putLong(block + DELIVERED_AT_OFFSET, millis);
     }
 
     static void setFirstDeliveredAt(long block, long millis) {
-        RawMemory.putLong(block + 56, millis);
+        RawMemory.putLong(block + FIRST_DELIVERED_AT_OFFSET, millis);
     }
 
     static void setDeadline(long block, long millis) {
-        RawMemory.putLong(block + 40, millis);
+        RawMemory.putLong(block + DEADLINE_OFFSET, millis);
     }
 
     static void setDeliveryNumber(long block, long deliveryNumber) {
-        RawMemory.putLong(block + 48, deliveryNumber);
+        RawMemory.putLong(block + DELIVERY_NUMBER_OFFSET, deliveryNumber);
     }
 
     static void setFailures(long block, long failures) {
-        RawMemory.putLong(block + 64, failures);
+        RawMemory.putLong(block + FAILURES_OFFSET, failures);
     }
 
     static void setDeliveries(long block, int deliveries) {
@@ -168,14 +180,14 @@ public final class PendingStreamEntry {
     }
 
     static void setState(long block, int state) {
-        RawMemory.putByte(block + 76, (byte) state);
+        RawMemory.putByte(block + STATE_OFFSET, (byte) state);
     }
 
     static void setReason(long block, int code) {
-        RawMemory.putByte(block + 77, (byte) code);
+        RawMemory.putByte(block + REASON_OFFSET, (byte) code);
     }
 
     static void setRedrive(long block, int redrive) {
-        RawMemory.putShort(block + 78, (short) redrive);
+        RawMemory.putShort(block + REDRIVE_OFFSET, (short) redrive);
     }
 }

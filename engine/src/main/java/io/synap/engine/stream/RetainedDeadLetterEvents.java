@@ -10,13 +10,17 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
 /**
- * Events that retention removed from a room while they were dead letters of groups that protect their events. They can
- * still be redriven, but not read in any other way. Confined to its shard's lock.
+ * Events that retention removed from a room (a stream) while they were dead letters of consumer groups that protect
+ * their events. They can still be redriven, but not read in any other way. Confined to its shard's lock.
  *
- * <p>A sealed event is retained as an outline that refers to its history file. Such an event is <em>isolated</em> once
- * a reseal has erased everything but dead letters from that file.
+ * <p>The fields of a <em>sealed</em> event are in a history file on disk, so only its header and file reference are
+ * retained. A <em>reseal</em> rewrites such a file to erase the fields of removed events. A retained event is
+ * <em>isolated</em> once a reseal has left only dead letters in its file, so that no further reseal is due.
  */
 final class RetainedDeadLetterEvents {
+    private static final int EVENT_FLAGS_OFFSET = 6;
+    private static final int FIELD_COUNT_OFFSET = 7;
+
     private final StreamRoom room;
     private final StreamChunkAllocator chunks;
     private final LongConsumer usage;
@@ -71,7 +75,8 @@ final class RetainedDeadLetterEvents {
 
     /** Copies an event that the room is about to remove. The calls must be in the order of offsets. */
     void retain(long event) {
-        // Indexes refer to the room's event, not to the copy.
+        // Clear the flags that mark an event as indexed, because the correlation and compaction indexes never contain
+        // the copy.
         int flags = StoredStreamEvent.flags(event) & ~(StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
         boolean large = StoredStreamEvent.isLarge(event);
         int head = StoredStreamEvent.headerLength(flags);
@@ -81,8 +86,9 @@ final class RetainedDeadLetterEvents {
         long millis = StoredStreamEvent.idMillis(event);
         StreamEventChunk chunk = chunkFor(offset, millis, length, large);
         long copy = chunk.reserve(chunks.slab(), length, offset, millis);
-        RawMemory.putByte(copy + 6, (byte) flags);
-        RawMemory.putByte(copy + 7, RawMemory.getByte(event + 7));
+        RawMemory.putByte(copy + EVENT_FLAGS_OFFSET, (byte) flags);
+        RawMemory.putByte(copy + FIELD_COUNT_OFFSET, RawMemory.getByte(event + FIELD_COUNT_OFFSET));
+        // Copy the rest of the header, from the id's sequence number at byte 12 on.
         RawMemory.copy(event + 12, copy + 12, head - 12L);
         if (large) {
             RawMemory.putLong(copy + head, chunks.copyOfLarge(StoredStreamEvent.largeValue(event)));
@@ -159,6 +165,8 @@ final class RetainedDeadLetterEvents {
                 return;
             }
             chunks.units.beforeChange(byOffset.floorEntry(other).getValue());
+            // Only dead letters still use the file. Clearing the ISOLATED marker of one of them makes another reseal
+            // due.
             SealedEventReference.setIndex(find(other), 0);
             isolatedBelow = Math.min(isolatedBelow, other);
         }

@@ -7,8 +7,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The chunks of a {@link StreamRoom}, in the order of their offsets: first the sealed ones, which are decoded when they are used, then
- * those in memory. Confined to its shard's lock.
+ * The chunks (blocks of consecutive events) of a {@link StreamRoom}, indexed in offset order. The first
+ * {@code sealedChunks} indexes are sealed chunks, which were moved to history files and are decoded on use. The others
+ * are in memory, in the array from {@code first} to before {@code end}. Confined to its shard's lock.
  */
 abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
     /** An empty room keeps its chunk array only up to this length. */
@@ -62,6 +63,7 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
     /** The first chunk whose last event was not appended before this time; {@link #chunkCount} if there is none. */
     int chunkOfTime(long time) {
         int low = historyFiles == null ? 0 : Math.max(0, historyFiles.lastChunk(event -> event.time() < time));
+        // Among sealed chunks, the result is the last one that starts before the time, or the one after it.
         int high = low + 1 < sealedChunks ? low + 1 : chunkCount();
         while (low < high) {
             int middle = (low + high) >>> 1;

@@ -14,9 +14,12 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Encodes a room as operations that create a copy of it, and executes such operations. They carry all of the data,
- * because each shard is replayed independently; only history files are shared with the original. Confined to its
- * shard's lock.
+ * Encodes a room (a stream) as operations that create a copy of it, and executes such operations. A ROOM_LOAD carries
+ * the metadata, and each ROOM_LOAD_PART one history file, chunk of events or consumer group, in the item format of
+ * shard snapshots.
+ *
+ * <p>The operations carry all of the data, because each shard is replayed independently; only history files are shared
+ * with the original. Confined to its shard's lock.
  */
 public final class RoomCopier {
     private static final int BUFFER_BYTES = 64 * 1024;
@@ -89,8 +92,8 @@ public final class RoomCopier {
                 for (SharedConsumerGroup group : roomGroups.all()) {
                     items.ensure(group.imageBytes());
                     group.writeTo(items);
-                    new ConsumerGroupImageCodec.Entries(group, false).writeAll(items);
-                    new ConsumerGroupImageCodec.Entries(group, true).writeAll(items);
+                    new ConsumerGroupImageCodec.Entries(group, /* dead= */ false).writeAll(items);
+                    new ConsumerGroupImageCodec.Entries(group, /* dead= */ true).writeAll(items);
                     emitPart.run();
                 }
             }
@@ -124,6 +127,7 @@ public final class RoomCopier {
         } else if (EncodedOperation.type(item) == OperationType.HISTORY_FILE_ITEM) {
             imageLoader.addCopiedFile(room, item, sequence);
         } else {
+            // A group has three consecutive items: its metadata, its pending entries and its dead letters.
             int number = groups.nextNumber();
             groups.restoreGroup(room, item, number);
             groups.restoreEntries(nextItem(item), number);

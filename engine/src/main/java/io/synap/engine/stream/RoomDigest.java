@@ -12,6 +12,7 @@ final class RoomDigest {
     private RoomDigest() {}
 
     static long of(StreamRoom room, StreamEventFieldCursor cursor, ShardDigestRange range) {
+        // The database is below DATABASES, so it and the expiry time combine into one unambiguous number.
         long digest = hash(room.name()) + room.database() + EncodedOperation.DATABASES * room.expiresAt;
         long[] state = {
             room.epoch,

@@ -21,6 +21,7 @@ import io.synap.protocol.operation.OperationType;
  * if some were removed individually.
  */
 final class RoomImageCodec {
+    /** The size without the optional fields: 13 i64s and two u8s. */
     private static final int BYTES = 13 * 8 + 2;
     /** The value of {@code trimmedTo} if the image does not contain it. */
     static final long UNKNOWN = -1;

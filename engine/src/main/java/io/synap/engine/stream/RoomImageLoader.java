@@ -7,7 +7,11 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 import org.jspecify.annotations.Nullable;
 
-/** Builds rooms from the items of an image or of a copy. Confined to its shard's lock. */
+/**
+ * Rebuilds rooms (streams) from serialized items: those of a shard image (a snapshot), or those that {@link RoomCopier}
+ * emits. The items of an image arrive in any order, so a room has epoch 0 until its metadata item is read. Confined to
+ * its shard's lock.
+ */
 final class RoomImageLoader {
     private final ShardStreamStore store;
     private final StreamChunkAllocator chunks;
@@ -30,7 +34,7 @@ final class RoomImageLoader {
     }
 
     /** Adds an item of an image. */
-    void item(long item) {
+    void restoreItem(long item) {
         byte type = EncodedOperation.type(item);
         if (type == OperationType.SHARED_PENDING_IMAGE || type == OperationType.SHARED_DEAD_IMAGE) {
             groups.restoreEntries(item, 0);
@@ -90,6 +94,7 @@ final class RoomImageLoader {
         long baseOffset = items.of(item).getLong();
         long baseMillis = items.getLong();
         long end = EncodedOperation.value(item) + EncodedOperation.valueLength(item);
+        // A chunk of retained dead letters is stored with the complement of its base offset.
         if (baseOffset < 0) {
             groups.groupsOf(room).retainedEvents().restore(~baseOffset, baseMillis, items.position(), end);
             return null;
@@ -161,7 +166,7 @@ final class RoomImageLoader {
             }
         }
         room.bytes += chunk.bytes;
-        // The size of an open chunk itself is already counted.
+        // The chunk's fixed overhead was already counted by openChunk.
         store.addUsedBytes(chunk.usedBytes() - StreamEventChunk.OVERHEAD_BYTES);
         return StoredStreamEvent.offset(chunk.lastEvent()) + 1;
     }

@@ -15,8 +15,20 @@ import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperationCodec;
 import org.jspecify.annotations.Nullable;
 
-/** Executes operations on rooms. Confined to its shard's lock. */
+/**
+ * Executes the operations on rooms (event streams): configure, delete, append (XADD), trim (XTRIM), remove (XDEL) and
+ * set id (XSETID). Operations and events are off-heap addresses. Confined to its shard's lock.
+ *
+ * <p>The body of an append has a create-if-missing flag, a trim request and the event count, then each event's
+ * requested id, field count and fields. A room's epoch is the sequence number of the operation that created it.
+ */
 final class RoomOperationExecutor {
+    private static final int SETS_EVENTS_MAX = 1;
+    private static final int SETS_BYTES_MAX = 2;
+    private static final int SETS_AGE_MAX = 4;
+    private static final int SETS_COMPACTED = 8;
+    private static final int FIELD_COUNT_OFFSET = 7;
+
     /**
      * An event's append position orders it within the shard. It is the operation's sequence, followed by this many bits
      * for the event's index in the operation.
@@ -87,10 +99,10 @@ final class RoomOperationExecutor {
         long ageMillisMax = body.getLong();
         boolean compacted = body.getByte() != 0;
         return RoomImageCodec.config(
-                (presentMask & 1) != 0 ? eventsMax : current.eventsMax(),
-                (presentMask & 2) != 0 ? bytesMax : current.bytesMax(),
-                (presentMask & 4) != 0 ? ageMillisMax : current.ageMillisMax(),
-                (presentMask & 8) != 0 ? compacted : current.compacted(),
+                (presentMask & SETS_EVENTS_MAX) != 0 ? eventsMax : current.eventsMax(),
+                (presentMask & SETS_BYTES_MAX) != 0 ? bytesMax : current.bytesMax(),
+                (presentMask & SETS_AGE_MAX) != 0 ? ageMillisMax : current.ageMillisMax(),
+                (presentMask & SETS_COMPACTED) != 0 ? compacted : current.compacted(),
                 (presentMask & StreamOperationCodec.SETS_MEMORY_BYTES) != 0 ? body.getLong() : current.memoryBytes());
     }
 
@@ -260,6 +272,7 @@ final class RoomOperationExecutor {
         if (room.skipPending && RawMemory.getByte(body.position()) == EventId.Kind.AUTOMATIC.code()) {
             boolean isLater = Long.compareUnsigned(now, room.lastIdMillis) > 0;
             long number = isLater ? 0 : room.lastIdNumber;
+            // Skip only if the unsigned sequence number does not overflow.
             if (Long.compareUnsigned(number, number + EpochSequenceNumbers.SKIPPED) < 0) {
                 idGenerator.startAfter(isLater ? now : room.lastIdMillis, number + EpochSequenceNumbers.SKIPPED);
             }
@@ -277,7 +290,8 @@ final class RoomOperationExecutor {
         long offset = room.nextOffset++;
         StreamEventChunk chunk = chunkFor(room, offset, length, large);
         long event = chunk.reserve(chunks.slab(), length, offset, idGenerator.millis);
-        RawMemory.putByte(event + 7, (byte) Math.min(fieldCount, StoredStreamEvent.FIELDS_COUNTED_MAX + 1));
+        RawMemory.putByte(
+                event + FIELD_COUNT_OFFSET, (byte) Math.min(fieldCount, StoredStreamEvent.FIELDS_COUNTED_MAX + 1));
         StoredStreamEvent.putHeader(event, flags, idGenerator.number, now, appendPosition);
         if (large) {
             long largeValue = chunks.largeValues.create(fieldsLength);
@@ -309,7 +323,7 @@ final class RoomOperationExecutor {
                 units.beforeChange(chunk);
                 return chunk;
             }
-            chunk.close(chunks.slab());
+            chunk.shrinkToFit(chunks.slab());
         }
         return store.openChunk(room, offset, idGenerator.millis, length);
     }
@@ -406,7 +420,7 @@ final class RoomOperationExecutor {
         long entriesAdded = body.getLong();
         long removedMillis = body.getLong();
         long removedNumber = body.getLong();
-        // Logs of earlier versions may set a lower id, because they do not contain this byte.
+        // Operations that older versions logged lack this flag. They must replay without the check for id reuse.
         boolean forbidsIdReuse = body.hasMore() && body.getByte() != 0;
         ErrorCode error = forbidsIdReuse && reusesId(room, millis, number)
                 ? ErrorCode.LAST_ID_TOO_SMALL

@@ -21,9 +21,16 @@ final class RoomRetentionEnforcer {
 
     // The parameters of the current trim.
     private Trim.By trimBy = Trim.By.NOTHING;
+
+    /** Whether only whole chunks are removed, as with the ~ of XTRIM. */
     private boolean approximate;
+
+    /** The threshold for {@link #trimBy}: a length, a byte size, an offset, a time, or the milliseconds of an id. */
     private long bound;
+
     private long boundIdNumber;
+
+    /** The maximum number of events to remove; 0 for no limit. */
     private long limit;
     /** Whether the current trim comes from the room's settings, not from a request. */
     private boolean isRetention;
@@ -69,12 +76,13 @@ final class RoomRetentionEnforcer {
     }
 
     /**
-     * The bytes that would be removed if this many events were added, at most the size of these events. This includes
-     * the trim that was read and the room's settings.
+     * Estimates the bytes that trimming would free after an append of this many events, capped at {@code addedBytes}.
+     * It considers the room's settings and the request from {@link #readTrim}.
      */
     long freedBy(StreamRoom room, int added, long addedBytes) {
         RoomConsumerGroups groups = room.groups;
-        // Removing sealed events frees almost no memory.
+        // Assume no gain if the oldest events are in history files, which take almost no memory, or may be retained as
+        // dead letters.
         if (room.historyFiles != null || (groups != null && groups.nextProtectedDeadLetter(0) >= 0)) {
             return 0;
         }

@@ -23,8 +23,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans and executes seals and reseals. A seal moves the fields of a room's oldest chunks into a history file. A reseal
- * replaces a history file with a copy in which the fields of removed events are erased. Confined to its shard's lock.
+ * Plans and executes the tiering of rooms (streams) to disk. A <em>seal</em> moves the fields of a room's oldest chunks
+ * into a history file; only an <em>outline</em> with each event's offset, id and size stays in memory. A
+ * <em>reseal</em> replaces a history file with a copy in which the fields of removed events are erased. Confined to its
+ * shard's lock.
  */
 final class RoomSealExecutor {
     /** No chunk is added to a history file of this size, even if the operation requests it. */
@@ -61,6 +63,7 @@ final class RoomSealExecutor {
         if (excess <= 0 || !isSealable(room)) {
             return null;
         }
+        // Seal the excess, but at least half of the memory allowance, within the size limits of a file.
         long bytes =
                 Math.clamp(Math.max(excess, keepBytes / 2), ShardHistory.FILE_BYTES_MIN, ShardHistory.FILE_BYTES_MAX);
         List<StreamEventChunk> oldestChunks = oldestChunks(room, Long.MAX_VALUE, bytes);
@@ -98,6 +101,8 @@ final class RoomSealExecutor {
             }
         }
         RoomConsumerGroups groups = room.groups;
+        // No file of the room is due. Look for a file that only retained dead letters use, and that may still contain
+        // other events.
         long event = groups == null ? 0 : groups.retainedEvents().firstNotIsolated();
         if (event == 0) {
             return null;
@@ -202,7 +207,8 @@ final class RoomSealExecutor {
         if ((file == null && deadLetters.isEmpty()) || fileTable.references.has(id)) {
             return false;
         }
-        // Dead letters were trimmed, so they are before the room's events.
+        // Walk the live ranges in file order and erase the gaps. Retained dead letters come first, because they were
+        // trimmed from the start of the room.
         List<HistoryFileRange> erased = new ArrayList<>();
         int end = 0;
         for (long event : deadLetters) {

@@ -3,7 +3,13 @@ package io.synap.engine.stream;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.tiering.HistoryFileRangeCollector;
 
-/** Reads slices of a room's events, see {@link StreamRoom#read}. Stateless; it runs under the shard's lock. */
+/**
+ * Reads bounded ranges of a room's events, see {@link StreamRoom#read}. Stateless; it runs under the shard's lock.
+ *
+ * <p>The fields of sealed events are in history files, and are only read from a cache. On a cache miss, a read ends
+ * early and returns the offset to continue from. If it has passed no event yet, it throws an exception with the file
+ * ranges to load.
+ */
 final class RoomSliceReader {
     private RoomSliceReader() {}
 
@@ -45,7 +51,9 @@ final class RoomSliceReader {
                     return offset;
                 }
                 if (needsLoad && (event = room.store().historyFiles.fieldReader.read(event)) == 0) {
-                    return remaining < countMax ? offset : throwCacheMiss(room, offset, to, countMax, bytesMax, false);
+                    return remaining < countMax
+                            ? offset
+                            : throwCacheMiss(room, offset, to, countMax, bytesMax, /* backwards= */ false);
                 }
                 remaining--;
                 bytesLeft -= readBytes(event);
@@ -82,7 +90,9 @@ final class RoomSliceReader {
                     return offset;
                 }
                 if (needsLoad && (event = room.store().historyFiles.fieldReader.read(event)) == 0) {
-                    return remaining < countMax ? offset : throwCacheMiss(room, offset, to, countMax, bytesMax, true);
+                    return remaining < countMax
+                            ? offset
+                            : throwCacheMiss(room, offset, to, countMax, bytesMax, /* backwards= */ true);
                 }
                 remaining--;
                 bytesLeft -= readBytes(event);
@@ -103,8 +113,8 @@ final class RoomSliceReader {
             }
         };
         var _ = backwards
-                ? readBack(room, from, to, countMax, bytes, false, sink)
-                : read(room, from, to, countMax, bytes, false, sink);
+                ? readBack(room, from, to, countMax, bytes, /* withFields= */ false, sink)
+                : read(room, from, to, countMax, bytes, /* withFields= */ false, sink);
         throw ranges.toCacheMiss();
     }
 

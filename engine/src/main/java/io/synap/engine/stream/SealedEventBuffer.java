@@ -9,10 +9,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Sealed events with their fields, which are copied from the store's cache. Confined to its shard's lock. They have the form of any
- * other {@link StoredStreamEvent}.
+ * A scratch buffer that reassembles sealed events, whose fields were moved to history files, from the history file
+ * cache. Each copy is preceded by its chunk's header, so that it reads like any other {@link StoredStreamEvent}.
+ * Confined to its shard's lock.
  */
 final class SealedEventBuffer {
+    private static final int EVENT_LENGTH_OFFSET = 2;
+    private static final int EVENT_FLAGS_OFFSET = 6;
+    private static final int FIELD_COUNT_OFFSET = 7;
+
     private final LargeValueAllocator largeValues;
     private final NativeBuffer buffer = NativeBuffer.uncounted(0);
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
@@ -37,13 +42,13 @@ final class SealedEventBuffer {
         RawMemory.copy(StoredStreamEvent.block(sealed), block, StreamEventChunk.HEADER_BYTES);
         RawMemory.copy(sealed, event, head);
         StoredStreamEvent.updateBlockOffset(event, block);
-        RawMemory.putShort(event + 2, (short) length);
-        RawMemory.putByte(event + 6, (byte) flags);
+        RawMemory.putShort(event + EVENT_LENGTH_OFFSET, (short) length);
+        RawMemory.putByte(event + EVENT_FLAGS_OFFSET, (byte) flags);
         int fields = 0;
         for (cursor.of(event); fields <= StoredStreamEvent.FIELDS_COUNTED_MAX && cursor.next(); ) {
             fields++;
         }
-        RawMemory.putByte(event + 7, (byte) fields);
+        RawMemory.putByte(event + FIELD_COUNT_OFFSET, (byte) fields);
         used += StreamEventChunk.HEADER_BYTES + length;
         return event - buffer.address();
     }

@@ -20,8 +20,16 @@ import io.synap.protocol.tiering.HistoryFileId;
  * </pre>
  */
 final class SealedEventReference {
+    private static final int FILE_ID_LOW_OFFSET = 8;
+    private static final int CONTENT_LENGTH_OFFSET = 16;
+    private static final int POSITION_OFFSET = 20;
+    private static final int LENGTH_OFFSET = 24;
+    private static final int INDEX_OFFSET = 28;
     static final int BYTES = 32;
-    /** Marks a dead letter whose history file contained only dead letters when it was resealed. */
+    /**
+     * The index of a retained dead letter whose history file was already resealed (rewritten) to contain only dead
+     * letters, so that nothing is left to erase.
+     */
     static final int ISOLATED = -1;
 
     private SealedEventReference() {}
@@ -29,34 +37,34 @@ final class SealedEventReference {
     static void write(long event, SealedHistoryFile file, int position, int length, int index) {
         long at = StoredStreamEvent.body(event);
         moveTo(event, file.id(), index);
-        RawMemory.putInt(at + 16, file.contentLength());
-        RawMemory.putInt(at + 20, position);
-        RawMemory.putInt(at + 24, length);
+        RawMemory.putInt(at + CONTENT_LENGTH_OFFSET, file.contentLength());
+        RawMemory.putInt(at + POSITION_OFFSET, position);
+        RawMemory.putInt(at + LENGTH_OFFSET, length);
     }
 
     /** Points the event to the same range of another history file. */
     static void moveTo(long event, HistoryFileId fileId, int index) {
         long at = StoredStreamEvent.body(event);
         RawMemory.putLong(at, fileId.high());
-        RawMemory.putLong(at + 8, fileId.low());
+        RawMemory.putLong(at + FILE_ID_LOW_OFFSET, fileId.low());
         setIndex(event, index);
     }
 
     static HistoryFileId fileId(long event) {
         long at = StoredStreamEvent.body(event);
-        return new HistoryFileId(RawMemory.getLong(at), RawMemory.getLong(at + 8));
+        return new HistoryFileId(RawMemory.getLong(at), RawMemory.getLong(at + FILE_ID_LOW_OFFSET));
     }
 
     static int contentLength(long event) {
-        return RawMemory.getInt(StoredStreamEvent.body(event) + 16);
+        return RawMemory.getInt(StoredStreamEvent.body(event) + CONTENT_LENGTH_OFFSET);
     }
 
     static int position(long event) {
-        return RawMemory.getInt(StoredStreamEvent.body(event) + 20);
+        return RawMemory.getInt(StoredStreamEvent.body(event) + POSITION_OFFSET);
     }
 
     static int length(long event) {
-        return RawMemory.getInt(StoredStreamEvent.body(event) + 24);
+        return RawMemory.getInt(StoredStreamEvent.body(event) + LENGTH_OFFSET);
     }
 
     /** Adds the fields of an event to the ranges if it is sealed. */
@@ -67,10 +75,10 @@ final class SealedEventReference {
     }
 
     static void setIndex(long event, int index) {
-        RawMemory.putInt(StoredStreamEvent.body(event) + 28, index);
+        RawMemory.putInt(StoredStreamEvent.body(event) + INDEX_OFFSET, index);
     }
 
     static int index(long event) {
-        return RawMemory.getInt(StoredStreamEvent.body(event) + 28);
+        return RawMemory.getInt(StoredStreamEvent.body(event) + INDEX_OFFSET);
     }
 }

@@ -7,8 +7,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Reads the fields of sealed events from the history file cache. Confined to its shard's lock. The replicated state
- * never depends on it.
+ * Reads the fields of sealed events, which were moved to history files, from the file cache. <em>Staging</em> copies
+ * them in advance, so that an operation cannot hit a cache miss while it changes the state. Confined to its shard's
+ * lock. The replicated state never depends on it.
  */
 final class SealedFieldReader {
     private record Key(HistoryFileId fileId, long offset) {

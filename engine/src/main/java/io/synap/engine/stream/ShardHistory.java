@@ -149,11 +149,14 @@ public final class ShardHistory {
     }
 
     /**
-     * Copies the sealed fields that a group's read or claim will deliver, so that no miss can occur while it changes the state. Call it
-     * directly before the operation is applied, under the same lock and with the same time. Without it, the sink receives outlines. The
-     * operation must be one that {@linkplain OperationType#deliversEvents delivers events}.
+     * Copies the sealed fields that a group's read or claim will deliver, so that no cache miss can occur while it
+     * changes the state. Call it directly before the operation is applied, under the same lock and with the same time.
+     * Without it, the sink receives outlines. The operation must be one that {@linkplain OperationType#deliversEvents
+     * delivers events}.
      *
-     * <p>It lowers the count in the encoded operation if about as much is cached as a miss asks for. A claim by ids has no count, and needs all of its events.
+     * <p>If a miss occurs after a full batch of file ranges (about 4 MiB) was staged, this does not throw, but lowers
+     * the count in the encoded operation to the staged events. A claim by ids has no count, and needs all of its
+     * events.
      *
      * @throws HistoryFileCacheMissException if fields must be loaded first; nothing has changed
      */

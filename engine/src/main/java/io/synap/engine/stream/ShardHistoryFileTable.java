@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the history files of a shard's rooms: adds and removes files and their events, and maintains the counters and
  * indexes. Confined to its shard's lock, except the counters.
+ *
+ * <p>A history file holds the fields of old (<em>sealed</em>) events on disk, and its <em>outline</em> describes them
+ * in memory. A <em>reseal</em> rewrites a file to erase removed events.
  */
 final class ShardHistoryFileTable {
     private static final int FREED_PER_SLICE = 64;

@@ -276,6 +276,9 @@ public final class ShardStreamStore implements DataTypeStore {
         return fields != null && !fields.seek(code);
     }
 
+    /**
+     * Makes all rooms and groups skip the offsets, ids and delivery numbers that writes lost in a crash may have used.
+     */
     @Override
     public void skip() {
         for (StreamRoom room : roomIndex.all()) {
@@ -451,7 +454,7 @@ public final class ShardStreamStore implements DataTypeStore {
 
     @Override
     public void restore(long item, int length) {
-        imageLoader.item(item);
+        imageLoader.restoreItem(item);
     }
 
     @Override

@@ -127,7 +127,8 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     }
 
     /**
-     * The number of offsets that the group has not reached; removed events are counted from the room's first event on.
+     * The distance in offsets from the group's cursor, or from the room's first event if that is later, to the room's
+     * end. Unlike {@link #lag}, it includes events that were removed in between.
      */
     public long consumerLag() {
         return room.countFrom(cursor);
@@ -322,6 +323,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     }
 
     void addConsumer(GroupConsumer consumer) {
+        // Reuse the first free slot after the reserved slot 0. The result is 0 if none is free.
         int slot = slots.subList(1, slots.size()).indexOf(null) + 1;
         if (slot == 0) {
             slot = slots.size();

@@ -28,15 +28,28 @@ import io.synap.protocol.operation.StreamOperation.EventId;
  * {@link StreamRoom#withFields}.
  */
 public final class StoredStreamEvent {
+    private static final int LENGTH_OFFSET = 2;
+    private static final int OFFSET_DELTA_FIELD = 4;
+    private static final int FLAGS_OFFSET = 6;
+    private static final int FIELD_COUNT_OFFSET = 7;
+    private static final int MILLIS_DELTA_OFFSET = 8;
+    private static final int ID_NUMBER_OFFSET = 12;
     static final int HEADER_BYTES = 16;
     static final int HEADER_BYTES_MAX = HEADER_BYTES + 24;
     /** If the fields have more bytes, they are stored as a large value. */
     static final int INLINE_BYTES_MAX = 16 << 10;
 
-    // The outlines of history files store the four lowest flags.
+    // The fields are stored outside the chunk, as a large value. This flag and the next three must stay in the lowest
+    // four bits, which history files preserve.
     static final int LARGE = 1;
+
+    /** The id's sequence number needs more than 32 bits. */
     static final int WIDE_NUMBER = 1 << 1;
+
+    /** The time of the append differs from the milliseconds of the id. */
     static final int OWN_TIME = 1 << 2;
+
+    /** The event has a correlation_id or a causation_id. */
     static final int CAUSAL = HistoryFileOutlineReader.CAUSAL;
     /** The event has a key field. */
     static final int KEYED = 1 << 4;
@@ -51,19 +64,20 @@ public final class StoredStreamEvent {
 
     /** Returns the event's offset in the room, counted from 0. */
     public static long offset(long event) {
-        return StreamEventChunk.baseOffset(block(event)) + RawMemory.getUnsignedShort(event + 4);
+        return StreamEventChunk.baseOffset(block(event)) + RawMemory.getUnsignedShort(event + OFFSET_DELTA_FIELD);
     }
 
     /** The milliseconds of its id, unsigned. */
     public static long idMillis(long event) {
-        return StreamEventChunk.baseMillis(block(event)) + (RawMemory.getInt(event + 8) & 0xffff_ffffL);
+        return StreamEventChunk.baseMillis(block(event))
+                + (RawMemory.getInt(event + MILLIS_DELTA_OFFSET) & 0xffff_ffffL);
     }
 
     /** The sequence number of its id, unsigned. */
     public static long idNumber(long event) {
         return has(event, WIDE_NUMBER)
                 ? RawMemory.getLong(event + HEADER_BYTES)
-                : RawMemory.getInt(event + 12) & 0xffff_ffffL;
+                : RawMemory.getInt(event + ID_NUMBER_OFFSET) & 0xffff_ffffL;
     }
 
     /** When it was appended, in milliseconds since 1970. */
@@ -83,7 +97,7 @@ public final class StoredStreamEvent {
 
     /** The number of fields. */
     public static int fieldCount(long event) {
-        int counted = RawMemory.getUnsignedByte(event + 7);
+        int counted = RawMemory.getUnsignedByte(event + FIELD_COUNT_OFFSET);
         if (counted <= FIELDS_COUNTED_MAX) {
             return counted;
         }
@@ -150,14 +164,14 @@ public final class StoredStreamEvent {
 
     /** Writes the flags and the id's sequence number, and the optional header fields that the flags select. */
     static void putHeader(long event, int flags, long number, long time, long appendPosition) {
-        RawMemory.putByte(event + 6, (byte) flags);
+        RawMemory.putByte(event + FLAGS_OFFSET, (byte) flags);
         long at = event + HEADER_BYTES;
         if ((flags & WIDE_NUMBER) != 0) {
-            RawMemory.putInt(event + 12, 0);
+            RawMemory.putInt(event + ID_NUMBER_OFFSET, 0);
             RawMemory.putLong(at, number);
             at += 8;
         } else {
-            RawMemory.putInt(event + 12, (int) number);
+            RawMemory.putInt(event + ID_NUMBER_OFFSET, (int) number);
         }
         if ((flags & OWN_TIME) != 0) {
             RawMemory.putLong(at, time);
@@ -169,11 +183,11 @@ public final class StoredStreamEvent {
     }
 
     static int length(long event) {
-        return RawMemory.getUnsignedShort(event + 2);
+        return RawMemory.getUnsignedShort(event + LENGTH_OFFSET);
     }
 
     static int flags(long event) {
-        return RawMemory.getUnsignedByte(event + 6);
+        return RawMemory.getUnsignedByte(event + FLAGS_OFFSET);
     }
 
     static boolean has(long event, int flag) {

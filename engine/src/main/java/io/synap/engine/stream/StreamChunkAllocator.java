@@ -54,14 +54,14 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
 
     /** Adds a chunk to a room, for a first event of this length. */
     StreamEventChunk open(StreamRoom room, long offset, long millis, int length) {
-        StreamEventChunk chunk = open(new StreamEventChunk(room, offset, false), millis, length);
+        StreamEventChunk chunk = open(new StreamEventChunk(room, offset, /* retained= */ false), millis, length);
         room.addChunk(chunk);
         return chunk;
     }
 
     /** Creates a chunk for {@link RetainedDeadLetterEvents}. */
     StreamEventChunk openRetained(StreamRoom room, long offset, long millis, int length) {
-        return open(new StreamEventChunk(room, offset, true), millis, length);
+        return open(new StreamEventChunk(room, offset, /* retained= */ true), millis, length);
     }
 
     /** Copies a large value. */

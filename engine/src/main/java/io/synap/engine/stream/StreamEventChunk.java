@@ -27,6 +27,11 @@ import org.jspecify.annotations.Nullable;
  * on this, so every copy has the same chunks.
  */
 final class StreamEventChunk extends CopyOnWriteUnit {
+    private static final int BASE_OFFSET_FIELD = 8;
+    private static final int EVENT_LENGTH_OFFSET = 2;
+    private static final int BASE_MILLIS_OFFSET = 16;
+    private static final int OFFSET_DELTA_FIELD = 4;
+    private static final int EVENT_MILLIS_DELTA_OFFSET = 8;
     static final int SLOT_BYTES = 2;
     /** The logical size of a chunk in addition to its events, including free space from growing. */
     static final int OVERHEAD_BYTES = 256;
@@ -60,6 +65,10 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     /** The logical size of the existing events, see {@link StoredStreamEvent#bytes}. */
     long bytes;
 
+    /**
+     * Whether the chunk holds a single event whose fields are stored outside the block. Such a chunk accepts no other
+     * event.
+     */
     private boolean large;
     /** The approximate size of an index item. Items are added in random order, so nodes are two thirds full. */
     static final int INDEX_ITEM_BYTES = 42;
@@ -83,11 +92,11 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     }
 
     static long baseOffset(long block) {
-        return RawMemory.getLong(block + 8);
+        return RawMemory.getLong(block + BASE_OFFSET_FIELD);
     }
 
     static long baseMillis(long block) {
-        return RawMemory.getLong(block + 16);
+        return RawMemory.getLong(block + BASE_MILLIS_OFFSET);
     }
 
     /** The number of the chunk in a block; negative if the block is free. */
@@ -137,7 +146,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     int ceiling(long offset) {
         int low = 0;
         int high = count();
-        // Usually no event is missing.
+        // Try the direct index first. It is right unless events were removed from the chunk.
         long guess = offset - baseOffset - first;
         if (guess >= 0 && guess < high && StoredStreamEvent.offset(event((int) guess)) == offset) {
             return (int) guess;
@@ -195,7 +204,10 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         return low;
     }
 
-    /** Whether an event of this length may be added. */
+    /**
+     * Whether an event of this length may be added. Its id's milliseconds must also fit into 32 bits, relative to the
+     * chunk's base.
+     */
     boolean canHold(int length, long offset, long millis) {
         return !large
                 && filled + length + SLOT_BYTES <= FILLED_BYTES_MAX
@@ -206,7 +218,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     /** Allocates the block for a first event of this length. */
     void open(SlabAllocator slab, long baseMillis, int length) {
         allocate(slab, HEADER_BYTES + length + SLOT_BYTES);
-        RawMemory.putLong(block + 16, baseMillis);
+        RawMemory.putLong(block + BASE_MILLIS_OFFSET, baseMillis);
         used = HEADER_BYTES;
     }
 
@@ -214,7 +226,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         capacity = SizeClasses.blockBytes(Math.max(BLOCK_BYTES_MIN, bytes));
         block = slab.allocate(capacity);
         RawMemory.putLong(block, -1L - number);
-        RawMemory.putLong(block + 8, baseOffset);
+        RawMemory.putLong(block + BASE_OFFSET_FIELD, baseOffset);
     }
 
     /**
@@ -228,9 +240,9 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         }
         long event = block + used;
         RawMemory.putShort(event, (short) used);
-        RawMemory.putShort(event + 2, (short) length);
-        RawMemory.putShort(event + 4, (short) (offset - baseOffset));
-        RawMemory.putInt(event + 8, (int) (millis - baseMillis(block)));
+        RawMemory.putShort(event + EVENT_LENGTH_OFFSET, (short) length);
+        RawMemory.putShort(event + OFFSET_DELTA_FIELD, (short) (offset - baseOffset));
+        RawMemory.putInt(event + EVENT_MILLIS_DELTA_OFFSET, (int) (millis - baseMillis(block)));
         return event;
     }
 
@@ -249,7 +261,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     }
 
     /** Shrinks the block after its last event was added, if that saves at least an eighth. */
-    void close(SlabAllocator slab) {
+    void shrinkToFit(SlabAllocator slab) {
         int needed = used + end * SLOT_BYTES;
         if (8 * SizeClasses.blockBytes(needed) <= 7 * capacity) {
             resize(slab, needed);
@@ -261,10 +273,10 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         int oldCapacity = capacity;
         long millis = baseMillis(oldBlock);
         allocate(slab, newCapacity);
-        RawMemory.putLong(block + 16, millis);
+        RawMemory.putLong(block + BASE_MILLIS_OFFSET, millis);
         RawMemory.copy(oldBlock + HEADER_BYTES, block + HEADER_BYTES, used - HEADER_BYTES);
-        int directory = end * SLOT_BYTES;
-        RawMemory.copy(oldBlock + oldCapacity - directory, block + capacity - directory, directory);
+        int directoryBytes = end * SLOT_BYTES;
+        RawMemory.copy(oldBlock + oldCapacity - directoryBytes, block + capacity - directoryBytes, directoryBytes);
         slab.free(oldBlock);
     }
 
@@ -291,15 +303,15 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         long oldBlock = block;
         int count = count();
         int newCapacity = HEADER_BYTES + liveBytes + count * SLOT_BYTES;
-        int directory = first;
+        int oldFirstSlot = first;
         int oldCapacity = capacity;
         long millis = baseMillis(oldBlock);
         allocate(slab, newCapacity);
-        RawMemory.putLong(block + 16, millis);
+        RawMemory.putLong(block + BASE_MILLIS_OFFSET, millis);
         long at = block + HEADER_BYTES;
         for (int i = 0; i < count; i++) {
             long event = oldBlock
-                    + RawMemory.getUnsignedShort(oldBlock + oldCapacity - (long) (directory + i + 1) * SLOT_BYTES);
+                    + RawMemory.getUnsignedShort(oldBlock + oldCapacity - (long) (oldFirstSlot + i + 1) * SLOT_BYTES);
             int length = StoredStreamEvent.length(event);
             RawMemory.copy(event, at, length);
             StoredStreamEvent.updateBlockOffset(at, block);
@@ -376,9 +388,9 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         check(length >= StoredStreamEvent.headerLength(StoredStreamEvent.flags(from))
                 && length <= itemEnd - from
                 && !large);
-        long offset = baseOffset + RawMemory.getUnsignedShort(from + 4);
+        long offset = baseOffset + RawMemory.getUnsignedShort(from + OFFSET_DELTA_FIELD);
         check(offset - baseOffset < EVENTS_MAX && (count() == 0 || offset > StoredStreamEvent.offset(lastEvent())));
-        long millis = baseMillis(block) + (RawMemory.getInt(from + 8) & 0xffff_ffffL);
+        long millis = baseMillis(block) + (RawMemory.getInt(from + EVENT_MILLIS_DELTA_OFFSET) & 0xffff_ffffL);
         long event = reserve(slab, length, offset, millis);
         int blockOffset = RawMemory.getUnsignedShort(event);
         RawMemory.copy(from, event, length);

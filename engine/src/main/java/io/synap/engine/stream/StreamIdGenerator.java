@@ -19,6 +19,7 @@ final class StreamIdGenerator {
     /** The milliseconds of the last id. */
     long millis;
 
+    /** The sequence number of the last id. Both parts of an id are unsigned, so -1 is their maximum. */
     long number;
 
     /** Starts after this id. */

@@ -41,7 +41,8 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
      * @param memoryBytes the size of the events above which the oldest ones are sealed, see {@link ShardHistory}
      */
     public record Config(long eventsMax, long bytesMax, long ageMillisMax, boolean compacted, long memoryBytes) {
-        public static final Config UNBOUNDED = new Config(0, 0, 0, false);
+        public static final Config UNBOUNDED =
+                new Config(/* eventsMax= */ 0, /* bytesMax= */ 0, /* ageMillisMax= */ 0, /* compacted= */ false);
 
         public Config(long eventsMax, long bytesMax, long ageMillisMax, boolean compacted) {
             this(eventsMax, bytesMax, ageMillisMax, compacted, 0);
@@ -192,7 +193,8 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
             return 0;
         }
         long from = Math.max(offset, first);
-        // Without gaps the count is exact, also above two billion.
+        // A room without gaps needs only a subtraction. Otherwise the offsets that were skipped after a crash must be
+        // left out of the count.
         return next - first == length ? next - from : EpochSequenceNumbers.count(from, next);
     }
 
@@ -290,7 +292,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
         return removedIdNumber;
     }
 
-    /** The entries-added count, or the number that was set instead. */
+    /** The number of events ever added, like entries-added in Redis. XSETID can overwrite it. */
     public long entriesAdded() {
         return entriesAdded;
     }
@@ -391,8 +393,8 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     }
 
     /**
-     * The event with its fields; 0 for 0. If it was an outline, the result is valid until the fields of another sealed event of the shard
-     * are read.
+     * Returns the address of the event with its fields, or 0 if the argument is 0. For a sealed event, the result is a
+     * copy that is valid until the fields of another sealed event of the shard are read.
      *
      * @throws HistoryFileCacheMissException if its fields must be loaded first
      */
@@ -401,24 +403,25 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     }
 
     /**
-     * Passes events with their fields to the sink in order, from one offset to another, both inclusive. It stops after {@code most}
-     * events, when their size reaches {@code bytesMax}, or before a sealed event whose fields are not in the cache.
+     * Passes events with their fields to the sink in order, from one offset to another, both inclusive. It stops after
+     * {@code countMax} events, when their size reaches {@code bytesMax}, or before a sealed event whose fields are not
+     * in the cache.
      *
      * @return the offset to continue from, or -1 if there are no more events up to the current end
      * @throws HistoryFileCacheMissException if the fields of the first event must be loaded
      */
-    public long read(long from, long to, int most, long bytesMax, OperationResultSink sink) {
-        return RoomSliceReader.read(this, from, to, most, bytesMax, true, sink);
+    public long read(long from, long to, int countMax, long bytesMax, OperationResultSink sink) {
+        return RoomSliceReader.read(this, from, to, countMax, bytesMax, /* withFields= */ true, sink);
     }
 
     /** Like {@link #read}, but backwards: from an offset down to another, both inclusive. */
-    public long readBack(long from, long to, int most, long bytesMax, OperationResultSink sink) {
-        return RoomSliceReader.readBack(this, from, to, most, bytesMax, true, sink);
+    public long readBack(long from, long to, int countMax, long bytesMax, OperationResultSink sink) {
+        return RoomSliceReader.readBack(this, from, to, countMax, bytesMax, /* withFields= */ true, sink);
     }
 
     /** Like {@link #read}, but sealed events are passed as outlines, so it never misses. */
-    public long readOutlines(long from, long to, int most, long bytesMax, OperationResultSink sink) {
-        return RoomSliceReader.read(this, from, to, most, bytesMax, false, sink);
+    public long readOutlines(long from, long to, int countMax, long bytesMax, OperationResultSink sink) {
+        return RoomSliceReader.read(this, from, to, countMax, bytesMax, /* withFields= */ false, sink);
     }
 
     private long lastOffsetBefore(int chunk) {

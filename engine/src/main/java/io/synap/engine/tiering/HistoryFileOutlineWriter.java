@@ -10,10 +10,12 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * Builds the outline of one {@link SealedHistoryFile}, in the format of {@link HistoryFileOutlineReader}. Confined to
+ * Builds the outline of one {@link SealedHistoryFile}: the delta-encoded offsets, ids, times and sizes of its events,
+ * which stay in memory when the fields move to disk. {@link HistoryFileOutlineReader} describes the format. Confined to
  * its owner.
  */
 public final class HistoryFileOutlineWriter {
+    /** A control byte and up to six varints. */
     private static final int EVENT_BYTES_MAX = 1 + 6 * Varint.BYTES_MAX;
 
     private record Chunk(long baseOffset, int position, int count, long bytes) {}
@@ -30,7 +32,10 @@ public final class HistoryFileOutlineWriter {
     private long offset;
     private long millis;
     private long number;
+
+    /** The previous event's append time minus the milliseconds of its id. */
     private long skew;
+
     private long lastAppendPosition;
     private int length;
 
@@ -103,7 +108,9 @@ public final class HistoryFileOutlineWriter {
         events++;
     }
 
-    /** Adds a {@link SealedHistoryFile#causeKey} of the last event. */
+    /**
+     * Indexes the last event under the hash of its correlation or causation id, see {@link SealedHistoryFile#causeKey}.
+     */
     public void addCause(long key) {
         causes.add(key | (events - 1));
     }

@@ -158,6 +158,7 @@ public final class RoomHistoryFiles {
     /** Renumbers the chunks after one was removed from a file. */
     public void onChunkRemoved(SealedHistoryFile file) {
         if (file == get(0)) {
+            // Chunk numbers are relative to the first file, so raising its base lowers the numbers of all later files.
             file.firstChunk++;
             return;
         }

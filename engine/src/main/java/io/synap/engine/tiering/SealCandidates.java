@@ -6,9 +6,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The rooms of a shard that may need a seal or a reseal. Confined to its shard's lock, except the flags. It is not part
- * of the replicated state. Rooms are added when they change; those that no longer qualify are dropped when the
- * candidates are listed.
+ * The rooms of a shard that may need a <em>seal</em> (moving old events to a history file) or a <em>reseal</em>
+ * (rewriting such a file to erase removed events). Confined to its shard's lock, except the flags. It is not part of
+ * the replicated state. Rooms are added when they change; those that no longer qualify are dropped when the candidates
+ * are listed.
  */
 public final class SealCandidates<R> {
     private final Predicate<R> isSealable;

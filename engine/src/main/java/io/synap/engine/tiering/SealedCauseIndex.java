@@ -7,8 +7,12 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Finds the sealed events that may have a given correlation_id or causation_id, using the sorted hash tables in the
- * outlines of history files. Confined to its shard's lock.
+ * Finds the sealed events (those moved to history files) that may have a given correlation_id or causation_id. Confined
+ * to its shard's lock.
+ *
+ * <p>Each file has a sorted in-memory table of <em>cause entries</em>: 48 bits of the id's hash, followed by the
+ * event's 16-bit index in the file. Results are ordered by <em>append position</em>, which orders the events of all
+ * rooms in the shard. A search returns them in bounded slices.
  */
 public final class SealedCauseIndex<R> {
     /** The maximum number of further history files that one slice of a search visits. */
@@ -82,6 +86,8 @@ public final class SealedCauseIndex<R> {
     }
 
     private void search(R room, SealedHistoryFile file, long key, long afterPosition, int limit, Slice<R> slice) {
+        // Find the chunk that contains afterPosition, then binary-search for the first entry with this hash from that
+        // chunk on.
         int start = file.firstAppendPosition > afterPosition
                 ? 0
                 : Math.max(
@@ -105,6 +111,7 @@ public final class SealedCauseIndex<R> {
             if (reader.appendPosition() > afterPosition) {
                 slice.candidates.put(reader.appendPosition(), new Candidate<>(room, reader.offset));
             }
+            // Drop the latest candidate, and end the slice just before it.
             if (slice.candidates.size() > limit) {
                 slice.lastAppendPosition = slice.candidates.pollLastEntry().getKey() - 1;
             }

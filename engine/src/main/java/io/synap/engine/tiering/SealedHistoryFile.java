@@ -26,6 +26,10 @@ import io.synap.protocol.tiering.HistoryFileId;
  * <p>An event's index is assigned at sealing, and removals do not change it.
  */
 public final class SealedHistoryFile extends CopyOnWriteUnit {
+    private static final int ENTRY_POSITION_OFFSET = 8;
+    private static final int ENTRY_FIRST_INDEX_OFFSET = 12;
+    private static final int ENTRY_LIVE_COUNT_OFFSET = 14;
+
     /** The directory of this many chunks fits into the first, contiguous 64 KiB of the outline. */
     public static final int CHUNKS_MAX = 2048;
 
@@ -108,7 +112,10 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
         return bytes;
     }
 
-    /** When the first event was removed whose fields are still in the content; {@link #NEVER} if there is none. */
+    /**
+     * The earliest removal time among the removed events whose fields have not been erased from the file yet;
+     * {@link #NEVER} if there is none.
+     */
     public long removedAt() {
         return removedAt;
     }
@@ -151,11 +158,11 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     }
 
     int eventsPosition(int chunk) {
-        return layout.eventsAt() + RawMemory.getInt(entry(chunk) + 8);
+        return layout.eventsAt() + RawMemory.getInt(entry(chunk) + ENTRY_POSITION_OFFSET);
     }
 
     int firstIndex(int chunk) {
-        return RawMemory.getUnsignedShort(entry(chunk) + 12);
+        return RawMemory.getUnsignedShort(entry(chunk) + ENTRY_FIRST_INDEX_OFFSET);
     }
 
     /** The number of existing events. */
@@ -164,15 +171,15 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     }
 
     public int count(int chunk) {
-        return RawMemory.getUnsignedShort(entry(chunk) + 14);
+        return RawMemory.getUnsignedShort(entry(chunk) + ENTRY_LIVE_COUNT_OFFSET);
     }
 
     void putEntry(int chunk, long baseOffset, int position, int firstIndex, int events) {
         long entry = entry(chunk);
         RawMemory.putLong(entry, baseOffset);
-        RawMemory.putInt(entry + 8, position);
-        RawMemory.putShort(entry + 12, (short) firstIndex);
-        RawMemory.putShort(entry + 14, (short) events);
+        RawMemory.putInt(entry + ENTRY_POSITION_OFFSET, position);
+        RawMemory.putShort(entry + ENTRY_FIRST_INDEX_OFFSET, (short) firstIndex);
+        RawMemory.putShort(entry + ENTRY_LIVE_COUNT_OFFSET, (short) events);
     }
 
     private long entry(int chunk) {
@@ -195,7 +202,7 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
         count--;
         bytes -= eventBytes;
         int left = count(chunk) - 1;
-        RawMemory.putShort(entry(chunk) + 14, (short) left);
+        RawMemory.putShort(entry(chunk) + ENTRY_LIVE_COUNT_OFFSET, (short) left);
         if (left == 0) {
             chunkCount--;
             RawMemory.copy(entry(chunk) + ENTRY_BYTES, entry(chunk), (long) (chunkCount - chunk) * ENTRY_BYTES);
@@ -215,7 +222,10 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
         return LargeValueAllocator.address(outline, layout.causesAt() + at * Long.BYTES);
     }
 
-    /** The part of a cause entry that stands for a value of the field with this code. */
+    /**
+     * Returns the upper 48 bits of a cause entry: a hash of the field's code (correlation_id or causation_id) and its
+     * value.
+     */
     public static long causeKey(int code, long valueHash) {
         return KeyHash.mix(valueHash, code) & ~INDEX_MASK;
     }
@@ -262,9 +272,11 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
         Layout layout = new Layout(item.getInt(), item.getInt(), item.getInt(), item.getLong(), item.getLong());
         int chunkCount = item.getInt();
         int count = item.getInt();
+        // Four i64s and the copied flag, which are read below, precede the outline.
         long outlineAt = item.position() + 4 * Long.BYTES + 1;
         check(0 < chunkCount && chunkCount <= layout.chunks() && layout.chunks() <= CHUNKS_MAX);
         check(chunkCount <= count && count <= layout.events() && layout.events() <= EVENTS_MAX);
+        // An event has at most two cause entries: its correlation_id and its causation_id.
         check(layout.causes() >= 0 && layout.causes() <= 2 * layout.events() && contentLength >= 0);
         check(layout.eventsAt() < itemEnd - outlineAt);
         int length = (int) (itemEnd - outlineAt);

@@ -35,7 +35,9 @@ import org.jspecify.annotations.Nullable;
  * and the holder may still commit.
  */
 final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableEntry {
+    /** The sizes of the fields that {@link #writeTo} writes once per group, in their order. */
     private static final int FIXED_BODY_BYTES = 1 + 4 + 4 + 1 + 8 + 8 + 8 + 8 + 4 + 1;
+
     private static final int MEMBER_BODY_BYTES = 4 + 8 + 8 + 8;
     private static final int PARTITION_BODY_BYTES = 4 + 8;
     private static final int OVERHEAD_BYTES = 352;
@@ -55,7 +57,10 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
 
     private final long[] committed;
     private long generation;
-    /** Whether the last generations may have been lost, so the next one must not reuse their numbers. */
+    /**
+     * Whether a crash may have lost the latest generations. The next assignment then skips ahead, so that their numbers
+     * are not reused.
+     */
     private boolean skipPending;
     /** When the generation started, in milliseconds since 1970; 0 before the first one. */
     private long assignedMillis;
@@ -125,7 +130,10 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         return MEMBER_OVERHEAD_BYTES + (long) idLength;
     }
 
-    /** Replaces a member by another with the same id, which takes over its partitions. */
+    /**
+     * Transfers the partitions of a member to its successor with the same id, which {@link #add} has already stored in
+     * its place.
+     */
     void replace(ConsumerGroupMember previous, ConsumerGroupMember next) {
         memberBytes -= memberBytes(previous.id.length);
         for (int partition = 0; partition < owners.length; partition++) {
@@ -135,8 +143,8 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     }
 
     /**
-     * Releases the partitions that a member lost; returns whether there were any. Then the partitions must be assigned
-     * again, because the new owners have not read them yet.
+     * Releases the partitions that were revoked from a member, and returns whether there were any. They are left
+     * without an owner, so the caller must assign the partitions again.
      */
     boolean release(ConsumerGroupMember member) {
         boolean released = false;

@@ -298,7 +298,14 @@ public final class ShardTopicStore implements DataTypeStore {
         return null;
     }
 
-    /** Adds, renews or replaces a member; see {@link Join} for the rules. */
+    /**
+     * Adds, renews or replaces a member, depending on the generation in the {@link Join}.
+     *
+     * <p>Generation 0 joins as a cooperative member, and replaces any member with the same id. A positive generation
+     * renews an existing member and, if it is the current one, releases the partitions revoked from it. A negative
+     * generation renews the member, or adds it as a non-cooperative one; {@link Join#NO_RELEASE} also makes an existing
+     * member non-cooperative.
+     */
     private @Nullable ErrorCode join(ExclusiveConsumerGroup group, Join join, long sequence, long now) {
         units.beforeChange(group);
         ConsumerGroupMember existing = group.member(join.member());
@@ -397,6 +404,7 @@ public final class ShardTopicStore implements DataTypeStore {
         return null;
     }
 
+    /** Makes all groups skip the generation numbers that assignments lost in a crash may have used. */
     @Override
     public void skip() {
         for (ExclusiveConsumerGroup group : groups.all()) {
@@ -445,7 +453,7 @@ public final class ShardTopicStore implements DataTypeStore {
                 check(groups.find(EncodedOperation.key(item), name.length) == null, "a group occurs twice");
                 add(ExclusiveConsumerGroup.read(name, body));
             }
-            default -> check(false, "it has the unknown type " + EncodedOperation.type(item));
+            default -> check(/* condition= */ false, "it has the unknown type " + EncodedOperation.type(item));
         }
         check(!body.hasMore(), "it is too long");
     }

@@ -32,7 +32,7 @@ final class PartitionAssignorTest {
     }
 
     @Test
-    void everyPartitionHasOneOwnerAndSharesDifferByOneAtMost() {
+    void everyPartitionHasOneOwnerAndPartitionCountsPerMemberDifferByAtMostOne() {
         SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < 5_000; round++) {
             int members = random.nextInt(1, 12);

@@ -14,7 +14,7 @@ class MappedChunkSetTest {
     private final MappedChunkSet set = new MappedChunkSet();
 
     @Test
-    void containsOnlyTheAddressesOfItsChunks() {
+    void containsIsTrueOnlyForAddressesInsideAnAddedMemoryChunk() {
         set.add(BASE);
         assertThat(set.contains(BASE)).isTrue();
         assertThat(set.contains(BASE + PagePoolChunk.BYTES - 1)).isTrue();
@@ -24,7 +24,7 @@ class MappedChunkSetTest {
     }
 
     @Test
-    void removalWaitsForEachReader() throws InterruptedException {
+    void removingAMemoryChunkBlocksUntilActiveReadersFinish() throws InterruptedException {
         for (int reader = 0; reader < 70; reader++) {
             set.add(BASE);
             int stripe = set.newStripe();

@@ -79,7 +79,7 @@ final class SlabAllocatorTest {
     }
 
     @Test
-    void trimReturnsFreePagesOfUsedChunks() {
+    void trimReturnsFreePagesOfPartlyUsedMemoryChunksToTheOperatingSystem() {
         List<Long> pages = new ArrayList<>();
         for (int i = 0; i < 2_048; i++) {
             pages.add(pool.allocate(1));

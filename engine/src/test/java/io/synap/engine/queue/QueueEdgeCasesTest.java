@@ -18,7 +18,7 @@ final class QueueEdgeCasesTest {
     }
 
     @Test
-    void messagesExpireEvenWhenBlockedByLongerTtlOrOrderingKey() {
+    void messageExpiresOnTimeBehindAMessageWithLongerTtlOrSameOrderingKey() {
         store.configure(QueueSetting.MESSAGE_TTL_MILLIS, 1_000);
         store.publish(new MessageBuilder("long").key("k").ttl(9_000).build());
         store.publish(new MessageBuilder("held").key("k").build());
@@ -47,7 +47,7 @@ final class QueueEdgeCasesTest {
     }
 
     @Test
-    void aDelayLongerThanTheLeaseSurvivesAReconfiguration() {
+    void nackDelayLongerThanTheLeaseIsStillHonoredAfterQueueReconfiguration() {
         store.configure(QueueSetting.LEASE_MILLIS, 1_000);
         store.publish("m");
         store.nack(store.receiveOne("c").receipt(), 4_000, "");

@@ -143,7 +143,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void retainedLargePayloadIsReadableAfterAck() {
+    void readerHoldingALargePayloadCanStillReadItAfterTheMessageIsAcked() {
         String large = "abcdefghij".repeat(20_000);
         store.publish(large);
         store.shard.lock();

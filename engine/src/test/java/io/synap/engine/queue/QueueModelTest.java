@@ -122,7 +122,7 @@ final class QueueModelTest {
     }
 
     @Test
-    void noMessageIsLostOrRepeatedWithoutARedelivery() {
+    void everyMessageIsAckedExactlyOnceDespiteRandomNacksAndRedeliveries() {
         SplittableRandom random = RandomTestSeed.random();
         try (QueueEngineFixture store = new QueueEngineFixture(random.nextLong())) {
             store.configure(QueueSetting.MAX_DELIVERIES, 60_000);

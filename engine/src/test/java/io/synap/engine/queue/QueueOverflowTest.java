@@ -92,7 +92,7 @@ final class QueueOverflowTest {
     }
 
     @Test
-    void replayOfLegacyPublishUsesLegacyDropOrder() {
+    void oldFormatPublishToFullQueueDropsReadyMessageBeforeOlderDelayedMessage() {
         dropBeyond(QueueSetting.MAX_DEPTH, 2);
         publishAsBefore(new MessageBuilder("delayed").delay(60_000).build());
         publishAsBefore(QueueEngineFixture.message("ready"));

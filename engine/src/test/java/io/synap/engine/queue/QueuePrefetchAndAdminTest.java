@@ -92,7 +92,7 @@ final class QueuePrefetchAndAdminTest {
     }
 
     @Test
-    void purgeRemovesWaitingOrAllOrDeadMessages() {
+    void purgeScopeSelectsUnleasedMessagesAllMessagesOrDeadLetters() {
         for (int i = 0; i < 6; i++) {
             store.publish(new MessageBuilder("m").key(i < 2 ? "k" : "").build());
         }

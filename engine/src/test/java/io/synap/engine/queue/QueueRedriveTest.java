@@ -89,7 +89,7 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void replayOfLegacyRedriveKeepsMessageTtl() {
+    void replayingOldFormatRedriveLogRecordKeepsMessageTtl() {
         rejectWithTtl(5);
         store.applyWithout(
                 QueueOperationCodec.WITHOUT_TTL, new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L)));
@@ -173,7 +173,7 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void redrivesRunConcurrently() {
+    void twoRedrivesOfOneQueueRunConcurrentlyAtTheirOwnRates() {
         createDeadLetters(4, "first");
         createDeadLetters(4, "second");
         begin(0, "first", 0, 0, 0, 1);
@@ -208,7 +208,7 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void aRedriveIgnoresLaterDeadLetters() {
+    void redriveSkipsMessagesDeadLetteredAfterItStarted() {
         createDeadLetters(3, "");
         begin(0, "", 0, 0, 0, 1);
         store.reject(store.receiveOne("c").receipt(), "again");

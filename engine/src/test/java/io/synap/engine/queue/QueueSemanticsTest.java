@@ -85,7 +85,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void withoutFairnessPrioritiesAreStrict() {
+    void deliveryFollowsStrictPriorityOrderWhenStarvationProtectionIsOff() {
         store.configure(QueueSetting.FAIRNESS_EVERY, 0);
         for (int i = 0; i < 100; i++) {
             store.publish(new MessageBuilder("m").priority(i % 10).build());
@@ -120,7 +120,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void releasedMessagesDoNotCountAsDelivered() {
+    void returningAMessageUnprocessedDoesNotCountTowardMaxDeliveries() {
         store.configure(QueueSetting.MAX_DELIVERIES, 2);
         store.publish("m");
         for (int delivery = 1; delivery <= 9; delivery++) {
@@ -140,7 +140,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void repeatedSubscriberLossCausesBackoffButNeverDeadLettering() {
+    void repeatedConsumerDisconnectsDelayRedeliveryButNeverDeadLetterTheMessage() {
         store.configure(Map.of(
                 QueueSetting.MAX_DELIVERIES, 1L,
                 QueueSetting.BACKOFF_MIN_MILLIS, 1_000L,
@@ -202,7 +202,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void backoffDoublesWithinItsBounds() {
+    void redeliveryBackoffDoublesAfterEachNackUpToTheMaximum() {
         store.configure(Map.of(
                 QueueSetting.MAX_DELIVERIES, 100L,
                 QueueSetting.BACKOFF_MIN_MILLIS, 100L,
@@ -278,7 +278,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void aMessageKeepsTheLastEightEventsOfItsHistory() {
+    void messageFailureHistoryKeepsOnlyTheLastEightEntries() {
         store.configure(QueueSetting.MAX_DELIVERIES, 20);
         store.publish(
                 new MessageBuilder("m").header("h", "v").key("k").ttl(1_000_000).build());
@@ -340,7 +340,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void manyExpiredMessagesAreNeverDelivered() {
+    void receiveSkipsLargeBacklogOfExpiredMessagesAndDeliversOnlyTheUnexpiredMessage() {
         store.configure(QueueSetting.MESSAGE_TTL_MILLIS, 1_000);
         for (int i = 0; i < 2_000; i++) {
             store.publish("m");

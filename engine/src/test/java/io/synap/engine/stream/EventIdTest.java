@@ -83,7 +83,7 @@ final class EventIdTest {
     }
 
     @Test
-    void aPartialIdGetsTheNextNumberOfItsMillisecond() {
+    void idWithWildcardSequenceGetsNextSequenceNumberOfItsMillisecond() {
         assertThat(add("0-*")).isEqualTo("0-1");
         assertThat(add("7-*")).isEqualTo("7-0");
         assertThat(add("7-*")).isEqualTo("7-1");
@@ -94,7 +94,7 @@ final class EventIdTest {
     }
 
     @Test
-    void anAutomaticIdGoesToTheNextMillisecondWhenNumbersRunOut() {
+    void autoIdAdvancesToNextMillisecondWhenSequenceNumberOverflows() {
         store.now = 7;
         assertThat(add("7-" + MAX)).isEqualTo("7-" + MAX);
         assertThat(add("*")).isEqualTo("8-0");
@@ -142,7 +142,7 @@ final class EventIdTest {
     }
 
     @Test
-    void setIdRejectsIdBelowExistingOrDeletedEvents() {
+    void xsetidRejectsIdBelowExistingOrDeletedEvents() {
         add("5-5");
         assertThat(setId("4-0", -1, "0-0")).isEqualTo("LAST_ID_TOO_SMALL");
         assertThat(setId("9-0", 0, "0-0")).isEqualTo("ENTRIES_ADDED_TOO_SMALL");
@@ -172,7 +172,7 @@ final class EventIdTest {
     }
 
     @Test
-    void replayOfLegacySetIdMayLowerLastIdOfTrimmedRoom() {
+    void replayingOldFormatXsetidLogRecordMayLowerLastIdOfTrimmedStream() {
         add("100-0");
         store.apply(new TrimRoom(RoomEngineFixture.name("r"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
         OperationWriter writer = new OperationWriter();

@@ -110,7 +110,7 @@ final class GroupClaimTest {
     }
 
     @Test
-    void aForcedClaimThatIsRefusedLeavesTheDeadLetter() {
+    void forcedXclaimRejectedAtConsumerLimitLeavesEventDeadLettered() {
         store.appendMany(1);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);
@@ -137,7 +137,7 @@ final class GroupClaimTest {
     }
 
     @Test
-    void claimAtConsumerLimitIsRejectedOnlyIfItChangedNoState() {
+    void xclaimAtConsumerLimitIsRejectedUnlessItDroppedPendingEntryOfADeletedEvent() {
         store.appendMany(2);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 2);
@@ -195,7 +195,7 @@ final class GroupClaimTest {
     }
 
     @Test
-    void anAutomaticClaimContinuesFromItsCursor() {
+    void xautoclaimReportsDeletedEventsAndResumesFromReturnedCursor() {
         deliverTwoEventsToEachOfTwoConsumers();
         store.removeEvent(2);
         assertThat(autoClaim("c", 0, 0, 3, false)).isEqualTo("0x2, 1 gone, 2x2, next 3");

@@ -56,7 +56,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void protectedGroupKeepsDeadLetterEventsWithoutBlockingRetention() {
+    void retentionTrimsStreamPastDeadLettersWhileGroupKeepsTheirPayloads() {
         store.appendMany(10);
         store.create(new Config(1_000, 3, 0, 0, true, 100, 1_000));
         store.read("a", 10);
@@ -92,7 +92,7 @@ final class GroupDeadLetterTest {
      */
     @Test
     @Timeout(20)
-    void redrivenEventsThatTheRoomRemovedAreAcknowledgedInLinearTime() {
+    void redrivenEventsAlreadyTrimmedFromTheStreamAreAckedInLinearTime() {
         int count = 30_000;
         store.appendMany(count);
         store.create(new Config(0, 3, 0, 0, true, count, count));
@@ -140,7 +140,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void loweredDeadLetterLimitIsEnforcedGradually() {
+    void excessOverLoweredDeadLetterLimitIsEvictedGraduallyAsNewDeadLettersArrive() {
         store.appendMany(6);
         store.create(new Config(1_000, 3, 0, 0, false, 100, 1_000));
         reject(5, "no");
@@ -194,7 +194,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void anEventRemovedBeforeItIsProcessedIsAnExpiredDeadLetter() {
+    void unackedEventTrimmedFromStreamIsDeadLetteredWithReasonExpired() {
         store.appendMany(3);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 2);
@@ -208,7 +208,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void removedEventsAreSkippedByReaders() {
+    void deletedPendingEventIsDeadLetteredInsteadOfRedelivered() {
         store.appendMany(3);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 2);

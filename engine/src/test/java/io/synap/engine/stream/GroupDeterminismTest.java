@@ -114,7 +114,7 @@ final class GroupDeterminismTest {
     }
 
     @Test
-    void aGroupIsRestoredAfterItsConsumerNumbersHaveOverflowed() throws IOException {
+    void consumerGroupIsRestoredFromSnapshotAfterInternalConsumerIdOverflow() throws IOException {
         try (SharedGroupFixture store = new SharedGroupFixture();
                 SharedGroupFixture copy = new SharedGroupFixture()) {
             store.appendMany(3);

@@ -108,7 +108,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void releasedMessagesDoNotCountAsDelivered() {
+    void returningAnEventUnprocessedDoesNotCountTowardMaxDeliveries() {
         store.appendMany(1);
         store.create(new Config(1_000, 2, 0, 0, false, 10, 1_000));
         for (int i = 0; i < 5; i++) {
@@ -123,7 +123,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void backoffDoublesAndIsBounded() {
+    void redeliveryBackoffDoublesAfterEachLeaseExpiryUpToTheMaximum() {
         store.appendMany(1);
         store.create(new Config(1_000, 0, 2_000, 5_000, false, 0, 1_000));
         for (long whole : new long[] {2_000, 4_000, 5_000, 5_000}) {
@@ -169,7 +169,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void expiredLeasesAreProcessedInOrderUpToTheStepLimit() {
+    void oneExpiryCycleRequeuesOldestExpiredLeasesUpToItsBatchLimit() {
         store.appendMany(25);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 25);
@@ -193,7 +193,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void waitingConsumersAreNotifiedWhenTheGroupOrRoomIsRemoved() {
+    void blockedConsumersAreWokenWhenTheirGroupOrStreamIsDeleted() {
         store.appendMany(1);
         store.create(SharedGroupFixture.LEASED);
         List<String> ready = new ArrayList<>();
@@ -217,7 +217,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void retentionKeepsUnprocessedEventsOfAProtectedGroup() {
+    void retentionDoesNotTrimUnackedEventsOfGroupWithTrimProtectionEnabled() {
         store.appendMany(6);
         store.create(new Config(0, 0, 0, 0, true, 0, 1_000));
         keep(2);

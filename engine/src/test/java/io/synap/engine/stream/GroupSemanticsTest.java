@@ -85,7 +85,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void eventsReadAgainAfterAResetHaveOneOwner() {
+    void pendingEventReadAgainAfterGroupRewindMovesToTheNewConsumer() {
         store.appendMany(2);
         store.create(SharedGroupFixture.PLAIN);
         store.read("a", 2);
@@ -96,7 +96,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void groupCreateCreatesMissingRoomOnlyWithMkstream() {
+    void groupCreateCreatesMissingStreamOnlyWithMkstream() {
         var create = new SharedGroupOperation.Create(
                 SharedGroupFixture.ROOM,
                 SharedGroupFixture.GROUP,
@@ -118,7 +118,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void unknownGroupsAndRoomsAreReported() {
+    void groupReadFailsWithNotFoundForMissingStreamOrGroup() {
         store.read("a", 1);
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.ROOM_NOT_FOUND);
         store.append(1);
@@ -145,7 +145,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void deleteConsumerDropsPendingEntriesUnlessTheyAreReleased() {
+    void deleteConsumerDropsItsPendingEntriesUnlessAskedToRequeueThem() {
         store.appendMany(5);
         store.create(SharedGroupFixture.PLAIN);
         store.read("a", 2);
@@ -261,7 +261,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void lagIsExactAnywhereInALargeRoom() {
+    void consumerGroupLagIsExactAtAnyPositionInALargeStream() {
         store.appendMany(5_000);
         store.removeEvent(store.room().lastIdMillis());
         store.create(SharedGroupFixture.PLAIN);
@@ -274,7 +274,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void deletingGroupOrRoomFreesPendingEntries() {
+    void deletingGroupOrStreamFreesMemoryOfPendingEntries() {
         store.appendMany(300);
         long withoutGroup = store.shard.usedBytes();
         store.create(SharedGroupFixture.LEASED);

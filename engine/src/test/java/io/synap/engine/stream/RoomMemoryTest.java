@@ -32,7 +32,7 @@ final class RoomMemoryTest {
     }
 
     @Test
-    void deletingAllRoomsFreesAllMemory() {
+    void deletingAllStreamsFreesAllMemory() {
         SplittableRandom random = RandomTestSeed.random();
         RandomRoomOperations history = new RandomRoomOperations(random, 5, 80);
         for (int i = 0; i < 5_000; i++) {
@@ -78,7 +78,7 @@ final class RoomMemoryTest {
     }
 
     @Test
-    void chunksShrinkAfterMostOfTheirEventsAreDeleted() {
+    void streamMemoryShrinksAfterMostEventsAreDeleted() {
         for (int i = 0; i < 20_000; i++) {
             store.add("r", (i + 1) + "-0", "data", "0123456789".repeat(10));
         }
@@ -95,7 +95,7 @@ final class RoomMemoryTest {
     }
 
     @Test
-    void roomDeletedDuringSnapshotIsIncludedAndFreedAfterwards() throws IOException {
+    void streamDeletedDuringSnapshotIsStillInTheSnapshotAndFreedAfterwards() throws IOException {
         fillCausally("big", 20_000);
         store.add("big", "*", "data", "x".repeat(100_000));
         fillCausally("other", 100);
@@ -131,7 +131,7 @@ final class RoomMemoryTest {
     }
 
     @Test
-    void shardResetFreesAllRoomsAndAllowsRestore() throws IOException {
+    void shardResetFreesAllStreamsAndAllowsSnapshotRestore() throws IOException {
         fillCausally("r", 5_000);
         long digest = store.shard.digest();
         byte[] image = store.image().toByteArray();
@@ -146,7 +146,7 @@ final class RoomMemoryTest {
     }
 
     @Test
-    void roomWithOneSmallEventUsesLessThan900Bytes() {
+    void streamWithOneSmallEventUsesLessThan900Bytes() {
         int rooms = 20_000;
         for (int i = 0; i < rooms; i++) {
             store.add("room" + i, "*", "data", "0123456789".repeat(10));

@@ -27,7 +27,7 @@ final class RoomReferenceModelTest {
     private static final int VERSION_BYTES = 8;
 
     @Test
-    void randomRoomOperationsMatchReferenceModel() {
+    void randomStreamOperationsMatchReferenceModel() {
         SplittableRandom random = RandomTestSeed.random();
         for (int appends : new int[] {30, 60, 90}) {
             RandomRoomOperations history = new RandomRoomOperations(random, 3, appends);

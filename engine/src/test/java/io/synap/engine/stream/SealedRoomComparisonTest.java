@@ -31,13 +31,13 @@ final class SealedRoomComparisonTest {
     private final Map<String, Integer> reached = new TreeMap<>();
 
     @Test
-    void sealedAndUnsealedRoomsGiveTheSameReplies() throws IOException {
+    void streamsOffloadedToDiskGiveSameRepliesAsInMemoryStreams() throws IOException {
         compare(3);
     }
 
     @Test
     @Tag("nightly")
-    void sealedAndUnsealedRoomsGiveTheSameRepliesOverSixtyRandomRuns() throws IOException {
+    void streamsOffloadedToDiskGiveSameRepliesAsInMemoryStreamsOverSixtyRandomRuns() throws IOException {
         compare(60);
         assertThat(reached).containsKeys("seal", "reseal", "sealed dead letter", "copied run", "miss");
     }

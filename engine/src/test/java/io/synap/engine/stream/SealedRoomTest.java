@@ -97,7 +97,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void onlySealingRelatedOperationsRequireFeatureLevel7() {
+    void diskOffloadOperationsNeedClusterFeatureLevel7ButPlainStreamConfigDoesNot() {
         HistoryFileId fileId = new HistoryFileId(-1, 2);
         Operation plain = new StreamOperation.Configure(ROOM, Mode.EITHER, new Settings(1L, 2L, 3L, true));
         assertThat(RoomEngineFixture.withEncoded(plain, EncodedOperation::featureLevel))
@@ -116,7 +116,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void exceedingMemoryLimitWakesSealerOnceAndSealingFreesEventMemory() {
+    void streamOverItsMemoryLimitTriggersDiskOffloadOnceAndOffloadFreesMemory() {
         AtomicInteger wakes = new AtomicInteger();
         history.onSealDue(wakes::incrementAndGet);
         rooms.configure("r", Mode.CREATE, memoryBytes(1 << 20));
@@ -141,7 +141,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void lastChunkAndCompactedRoomsAreNotSealed() {
+    void newestEventChunkAndCompactedStreamsAreNeverOffloadedToDisk() {
         fill(31);
         assertThat(sealed.seal("r", Long.MAX_VALUE)).isFalse();
         fill(1_000);
@@ -152,7 +152,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void duplicateOrStaleEpochSealIsANoOp() {
+    void diskOffloadIsIgnoredIfAlreadyAppliedOrIfTheStreamWasRecreated() {
         fill(200);
         StreamOperation.Seal seal = sealed.sealUpTo(room(), 100);
         assertThat(sealed.apply(seal).applied()).isTrue();
@@ -165,7 +165,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void sealedChunkIsNeverAppendedTo() {
+    void appendStartsANewChunkWhenTheLastChunkIsOffloadedToDisk() {
         fillAndSeal(32);
         rooms.remove("r", "32-0");
         assertThat(StoredStreamEvent.isSealed(room().lastEvent())).isTrue();
@@ -175,7 +175,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void readingFieldsOfUnloadedSealedEventThrows() {
+    void readingFieldsOfOnDiskEventThrowsUnlessItWasLoadedFirst() {
         fillAndSeal(100);
         long event = room().event(5);
         assertThat(RoomEngineFixture.idOf(event)).isEqualTo("6-0");
@@ -185,7 +185,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void readStopsAtCacheMissAndDisabledFieldAccessAlwaysMisses() {
+    void rangeReadStopsAtFirstUncachedOnDiskEventAndForcedCacheMissThrows() {
         fillAndSeal(100);
         assertThat(room().readBack(99, 0, 100, Long.MAX_VALUE, OperationResultSink.NONE))
                 .isEqualTo(92);
@@ -197,7 +197,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void groupReadCacheMissChangesNoStateAndStagedEventsSurviveEviction() {
+    void groupReadOfUncachedDiskEventsChangesNothingAndPreloadedEventsSurviveCacheEviction() {
         fillAndSeal(100);
         createGroup();
         long digest = rooms.shard.digest();
@@ -218,7 +218,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void largeGroupReadDeliversOnlyEventsLoadedByOneCacheMiss() {
+    void largeConsumerGroupReadIsCappedAtTheEventsFetchedByOneDiskLoad() {
         fillAndSeal(6_000);
         rooms.apply(new SharedGroupOperation.Create(
                 ROOM,
@@ -241,7 +241,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void largeSealedEventStaysReadableThroughItsHandle() {
+    void readerHoldingALargeOnDiskEventCanStillReadItAfterStreamDeletion() {
         rooms.add("r", "*", "data", "x".repeat(100_000) + "!");
         rooms.add("r", "*", "data", "last");
         assertThat(sealed.seal("r", 0)).isTrue();
@@ -257,7 +257,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void resealErasesRemovedEventsOnceTheyAreOldEnough() {
+    void segmentFileRewriteErasesEventsDeletedBeforeTheCutoffTime() {
         fillAndSeal(100);
         assertThat(history.hasResealable()).isFalse();
         rooms.trim("r", Trim.By.OFFSET, 2);
@@ -271,7 +271,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void runFileRetainedForDeadLetterKeepsOnlyThatEvent() {
+    void segmentFileRetainedForADeadLetterKeepsOnlyThatEvent() {
         fillAndSeal(100);
         createGroup();
         rooms.apply(groupRead(5, true), OperationResultSink.NONE);
@@ -297,7 +297,7 @@ final class SealedRoomTest {
     /** The dead letter is removed while the room still has events of its run, or when only dead letters are left. */
     @ParameterizedTest
     @CsvSource({"90, 5", "1, 5", "1, 6", "1, 7"})
-    void resealErasesADeadLetterThatIsRemovedAfterAnEarlierReseal(long eventsMax, long purged) {
+    void purgedDeadLetterIsErasedFromDiskEvenIfItsSegmentFileWasAlreadyRewritten(long eventsMax, long purged) {
         fillAndSeal(100);
         createGroup();
         rooms.apply(groupRead(5, true), OperationResultSink.NONE);
@@ -320,7 +320,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void openSnapshotRetainsRunFilesOfDeletedRoom() throws IOException {
+    void segmentFilesOfDeletedStreamAreKeptUntilOpenSnapshotCloses() throws IOException {
         fillAndSeal(100);
         Set<HistoryFileId> runs = history.files().keySet();
         try (ShardImage image = rooms.engine.openImage(rooms.shard.index())) {
@@ -335,7 +335,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void roomCopyInAnotherShardSharesTheRunFile() {
+    void streamCopiedToAnotherShardSharesTheOriginalSegmentFile() {
         fillAndSeal(100);
         List<Seen> events = sealed.events("r");
         Shard other = rooms.engine.shard(RoomEngineFixture.<Integer>withText("other", HashSlots::shardOf));
@@ -354,7 +354,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void appendThatTrimsSealedEventsStillNeedsMemory() {
+    void memoryEstimateOfAppendDoesNotCountTrimmedOnDiskEventsAsFreedMemory() {
         fillAndSeal(100);
         rooms.configure("r", Mode.UPDATE, new Settings(100L, null, null, null));
         NewEvent event = new NewEvent(RoomEngineFixture.id("*"), RoomEngineFixture.fields("data", "x".repeat(500)));
@@ -371,7 +371,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void correlationIdSearchSpansManyRunFiles() {
+    void correlationIdSearchFindsEventsAcrossManySegmentFiles() {
         for (int i = 0; i < 1_100; i++) {
             // Ids this far apart are in different chunks.
             rooms.add("r", ((i + 1L) << 32) + "-0", "correlation_id", i % 549 == 0 ? "rare" : "other");

@@ -80,7 +80,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void versionsAndIdsOfLostOperationsAreNotReused() {
+    void versionsAndIdsOfWritesLostInACrashAreNotReused() {
         try (RoomEngineFixture lost = new RoomEngineFixture();
                 RoomEngineFixture rest = new RoomEngineFixture()) {
             prepare(lost);
@@ -97,7 +97,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void skippedOffsetsAreReportedAsUnusedAndNotCounted() {
+    void offsetsSkippedByCrashRecoveryAreReportedAsNeverUsedAndNotCountedAsEvents() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             store.fill("room", 3);
             store.apply(new ShardControlOperation.Skip());
@@ -127,7 +127,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void offsetCrossing32BitsIsNotTreatedAsSkipped() {
+    void deletedOffsetAt32BitBoundaryIsNotMistakenForACrashRecoveryGap() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             StreamRoom room = beforeCarry(store);
             List.of("2-0", "3-0", "4-0").forEach(id -> store.add("room", id, "data", "a"));
@@ -138,7 +138,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void skippedOffsetBeyond32BitBoundaryIsReportedAsUnused() {
+    void offsetSkippedByCrashRecoveryAcross32BitBoundaryIsReportedAsNeverUsed() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             StreamRoom room = beforeCarry(store);
             store.fill("room", 1);
@@ -150,7 +150,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void nextExplicitEventIdIsAcceptedAfterSequenceSkip() {
+    void consecutiveExplicitEventIdIsAcceptedAfterCrashRecoverySkipsOffsets() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             assertThat(store.add("room", "5-1", "data", "a")).isEqualTo("5-1");
             store.apply(new ShardControlOperation.Skip());
@@ -159,7 +159,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void replayAndSnapshotRestoreReproduceStateAfterSequenceSkip() throws IOException {
+    void logReplayAndSnapshotRestoreReproduceStateAfterCrashRecoverySkipsSequenceNumbers() throws IOException {
         try (RoomEngineFixture store = new RoomEngineFixture(1);
                 RoomEngineFixture replayed = new RoomEngineFixture(2);
                 RoomEngineFixture restored = new RoomEngineFixture(3)) {

@@ -54,7 +54,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void roomsAreCreatedChangedAndRemovedDependingOnTheMode() {
+    void createNeedsAnUnusedStreamNameWhileUpdateAndDeleteNeedAnExistingStream() {
         assertThat(store.configure("r", Mode.UPDATE, RoomEngineFixture.settings(5, 0, 0, false))
                         .rejection())
                 .isEqualTo(ErrorCode.ROOM_NOT_FOUND);
@@ -80,7 +80,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void appendCreatesMissingRoomOnlyWithCreateFlag() {
+    void appendCreatesMissingStreamOnlyWithCreateFlag() {
         var event = new NewEvent(RoomEngineFixture.id("*"), RoomEngineFixture.fields("data", "v"));
         assertThat(store.append("r", false, Trim.NONE, event).rejection()).isEqualTo(ErrorCode.ROOM_NOT_FOUND);
         assertThat(store.shard.sequence()).isZero();
@@ -169,7 +169,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void approximateTrimmingTakesWholeChunksWithinItsLimit() {
+    void approximateTrimRemovesOnlyWholeChunksAndHonorsTheLimitOption() {
         store.fill("r", 5_000);
         StreamRoom room = store.room("r");
         int firstChunk = room.chunk(0).count();
@@ -331,7 +331,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void retainedLargeEventIsReadableAfterRemoval() {
+    void readerHoldingALargeEventCanStillReadItAfterDeletion() {
         String value = "0123456789".repeat(20_000);
         store.add("r", "*", "data", "small");
         store.add("r", "*", "before", "x", "data", value, "after", "y");
@@ -360,7 +360,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void anAppendNotifiesThatTheRoomIsReady() {
+    void appendWakesBlockedReadersButTrimDoesNot() {
         List<String> ready = new ArrayList<>();
         store.engine.onReady((shard, kind, name) -> ready.add(kind + " " + new String(name, StandardCharsets.UTF_8)));
         store.fill("r", 1);

@@ -70,8 +70,8 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
                 .map(batch -> settings.geoFile().isEmpty() ? batch : batch.withLocations(geoLocator::locate))
                 .map(RequestRecordEncoder::toEvent)
                 .toList();
-        store.ensureProject(settings.project(), true);
-        new RequestRecordStore(store, settings.project()).appendBatches(events, false);
+        store.ensureProject(settings.project(), /* mayCreate= */ true);
+        new RequestRecordStore(store, settings.project()).appendBatches(events, /* durable= */ false);
     }
 
     @Override

@@ -24,7 +24,8 @@ final class CronDayRules {
     static Optional<Predicate<LocalDate>> ofDayOfMonth(String item) {
         Matcher fromEnd = FROM_END.matcher(item);
         if (fromEnd.matches()) {
-            int offset = fromEnd.group(1) == null ? 0 : number(item, fromEnd.group(1), "the offset after L", 0, 30);
+            int offset =
+                    fromEnd.group(1) == null ? 0 : parseInRange(item, fromEnd.group(1), "the offset after L", 0, 30);
             ToIntFunction<LocalDate> day = date -> date.lengthOfMonth() - offset;
             return Optional.of(
                     fromEnd.group(2).isEmpty()
@@ -35,7 +36,7 @@ final class CronDayRules {
         if (!nearest.matches()) {
             return Optional.empty();
         }
-        int day = number(item, nearest.group(1), "the day before W", 1, 31);
+        int day = parseInRange(item, nearest.group(1), "the day before W", 1, 31);
         return Optional.of(date -> isNearestWeekday(date, day));
     }
 
@@ -47,16 +48,19 @@ final class CronDayRules {
         }
         String name = occurrence.group(1);
         DayOfWeek weekday = DayOfWeek.SUNDAY.plus(
-                WEEKDAYS.contains(name) ? WEEKDAYS.indexOf(name) : number(item, name, "the day of week", 0, 7));
-        Predicate<LocalDate> isWeekday = date -> date.getDayOfWeek() == weekday;
+                WEEKDAYS.contains(name) ? WEEKDAYS.indexOf(name) : parseInRange(item, name, "the day of week", 0, 7));
+        Predicate<LocalDate> matchesDayOfWeek = date -> date.getDayOfWeek() == weekday;
         if (occurrence.group(2) == null) {
-            return Optional.of(isWeekday.and(date -> date.getDayOfMonth() + 7 > date.lengthOfMonth()));
+            return Optional.of(matchesDayOfWeek.and(date -> date.getDayOfMonth() + 7 > date.lengthOfMonth()));
         }
-        int week = number(item, occurrence.group(2), "the number after #", 1, 5);
-        return Optional.of(isWeekday.and(date -> (date.getDayOfMonth() + 6) / 7 == week));
+        int week = parseInRange(item, occurrence.group(2), "the number after #", 1, 5);
+        return Optional.of(matchesDayOfWeek.and(date -> (date.getDayOfMonth() + 6) / 7 == week));
     }
 
-    /** The nearest day from Monday to Friday is never in another month. A month without that day has none. */
+    /**
+     * Whether the date is the Monday-to-Friday day nearest to {@code day}, without crossing into another month. False
+     * if the month has no such day.
+     */
     private static boolean isNearestWeekday(LocalDate date, int day) {
         if (day < 1 || day > date.lengthOfMonth()) {
             return false;
@@ -71,10 +75,11 @@ final class CronDayRules {
         return date.getDayOfMonth() == nearest;
     }
 
-    private static int number(String item, String digits, String what, int min, int max) {
+    private static int parseInRange(String item, String digits, String description, int min, int max) {
         int number = Integer.parseInt(digits);
         if (number < min || number > max) {
-            throw ExtensionRequest.invalid("cron has '" + item + "'; " + what + " must be from " + min + " to " + max);
+            throw ExtensionRequest.invalid(
+                    "cron has '" + item + "'; " + description + " must be from " + min + " to " + max);
         }
         return number;
     }

@@ -37,17 +37,22 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * The ticks of a cron expression in a time zone, by the rules of Vixie cron and with {@link CronDayRules}. Times are milliseconds since 1970. Immutable.
+ * Computes the ticks (firing times) of a cron expression in a time zone, by the rules of Vixie cron and with
+ * {@link CronDayRules}. Times are milliseconds since 1970. Immutable.
  *
- * <p>cron-utils parses the expression. Its search for the next time is not used, because it has other rules for daylight saving.
+ * <p>cron-utils only parses the expression, because its own search for the next time handles daylight saving
+ * differently.
  */
 final class CronExpression {
     static final long NEVER = Long.MAX_VALUE;
 
     private static final int CHARS_MAX = 200;
-    /** February 29 falls on each day of the week within 40 years. */
+    /** The search horizon. The rarest match, February 29 on a given day of the week, recurs within 40 years. */
     private static final int YEARS_MAX = 41;
-    /** A greater change of the offset moves the date line, and is not made up for. */
+    /**
+     * Clock changes below this size are treated as daylight saving. Ticks skipped by a larger change, such as a move of
+     * the date line, are lost.
+     */
     private static final Duration SHIFT_MAX = Duration.ofHours(3);
 
     private static final Map<String, String> NICKNAMES = Map.of(
@@ -94,12 +99,16 @@ final class CronExpression {
     private final BitSet hours;
     private final Predicate<LocalDate> days;
     private final BitSet months;
-    /** Whether it names times of the day, as opposed to following the clock. */
-    private final boolean fixed;
+    /**
+     * True if neither the minute nor the hour field starts with a wildcard. Such a tick fires exactly once, even if
+     * daylight saving skips or repeats its local time.
+     */
+    private final boolean hasFixedTimeOfDay;
 
     private final ZoneRules zone;
 
     private CronExpression(String[] fields, ZoneId zone) {
+        // The fields are: 0 second, 1 minute, 2 hour, 3 day of month, 4 month, 5 day of week.
         String[] plain = fields.clone();
         DayField ofMonth = DayField.of(fields[3], CronDayRules::ofDayOfMonth);
         DayField ofWeek = DayField.of(fields[5], CronDayRules::ofDayOfWeek);
@@ -119,8 +128,9 @@ final class CronExpression {
         Predicate<LocalDate> day = ofMonth.dates(date -> monthDays.get(date.getDayOfMonth()));
         Predicate<LocalDate> weekday =
                 ofWeek.dates(date -> weekdays.get(date.getDayOfWeek().getValue()));
+        // As in Vixie cron, if both day fields are restricted, a date needs to match only one of them.
         days = ofMonth.isStar() || ofWeek.isStar() ? day.and(weekday) : day.or(weekday);
-        fixed = !fields[1].startsWith("*") && !fields[2].startsWith("*");
+        hasFixedTimeOfDay = !fields[1].startsWith("*") && !fields[2].startsWith("*");
         this.zone = zone.getRules();
     }
 
@@ -136,7 +146,10 @@ final class CronExpression {
             return new DayField(text.startsWith("*"), plain, rules.stream().reduce(_ -> false, Predicate::or));
         }
 
-        /** The parser needs an item in each field. */
+        /**
+         * Returns the standard items for cron-utils, or a wildcard if there are none, because it rejects an empty
+         * field.
+         */
         String plainText() {
             return plain.isEmpty() ? "*" : String.join(",", plain);
         }
@@ -146,17 +159,17 @@ final class CronExpression {
         }
     }
 
-    /** The parser ignores some text that it does not understand. */
+    /** Validates the syntax of a field, because cron-utils silently ignores some invalid text. */
     private static void checkItems(int index, String field) {
         for (String item : field.split(",", -1)) {
             if (!PART.matcher(item).matches()) {
-                String further = switch (index) {
+                String hint = switch (index) {
                     case 3 -> "; the day of month also takes L, L-3, LW, 15W, or ? alone";
                     case 5 -> "; the day of week also takes FRIL, FRI#3, or ? alone";
                     default -> "; only the two day fields take L, W, # and ?";
                 };
                 throw ExtensionRequest.invalid("cron has '" + TextTruncation.line(item)
-                        + "'; a field is a list of *, values and ranges, each with an optional /step" + further);
+                        + "'; a field is a list of *, values and ranges, each with an optional /step" + hint);
             }
         }
     }
@@ -219,17 +232,18 @@ final class CronExpression {
     long next(long afterMillis) {
         Instant from = Instant.ofEpochSecond(Math.floorDiv(afterMillis, 1000) + 1);
         LocalDate end = LocalDate.ofInstant(from, ZoneOffset.UTC).plusYears(YEARS_MAX);
-        // Each round searches a period with one offset.
+        // Each iteration searches up to the next change of the UTC offset.
         while (true) {
             ZoneOffset offset = zone.getOffset(from);
             LocalDateTime local = LocalDateTime.ofInstant(from, offset);
             ZoneOffsetTransition last = zone.previousTransition(from.plusSeconds(1));
-            if (fixed && last != null && last.getDuration().abs().compareTo(SHIFT_MAX) < 0) {
-                // Continues where the clock stood before the change: skipped times are due, repeated ones are not.
+            if (hasFixedTimeOfDay && last != null && last.getDuration().abs().compareTo(SHIFT_MAX) < 0) {
+                // Resume from the local time just before the clock change. Skipped local times then fire at the change,
+                // and repeated ones do not fire twice.
                 boolean skipped = last.isGap() && last.getInstant().equals(from);
                 local = skipped || local.isBefore(last.getDateTimeBefore()) ? last.getDateTimeBefore() : local;
             }
-            Optional<Instant> tick = match(local, end).map(time -> time.toInstant(offset));
+            Optional<Instant> tick = firstMatch(local, end).map(time -> time.toInstant(offset));
             ZoneOffsetTransition change = zone.nextTransition(from);
             if (tick.isEmpty() || change == null || tick.get().isBefore(change.getInstant())) {
                 return Math.max(
@@ -239,10 +253,10 @@ final class CronExpression {
         }
     }
 
-    private Optional<LocalDateTime> match(LocalDateTime from, LocalDate end) {
+    private Optional<LocalDateTime> firstMatch(LocalDateTime from, LocalDate end) {
         LocalDateTime time = from;
         while (time.toLocalDate().isBefore(end)) {
-            if (!isDay(time.toLocalDate())) {
+            if (!matchesDate(time.toLocalDate())) {
                 time = time.toLocalDate().plusDays(1).atStartOfDay();
             } else if (!hours.get(time.getHour())) {
                 time = time.truncatedTo(ChronoUnit.HOURS).plusHours(1);
@@ -263,17 +277,20 @@ final class CronExpression {
         return (next < 0 ? 60 : next) - from;
     }
 
-    private boolean isDay(LocalDate date) {
+    private boolean matchesDate(LocalDate date) {
         return months.get(date.getMonthValue()) && days.test(date);
     }
 
-    /** The ticks after the first time, up to and including the second. */
+    /** Returns the ticks in (afterMillis, lastMillis]. */
     LongStream ticks(long afterMillis, long lastMillis) {
         return LongStream.iterate(next(afterMillis), tick -> tick <= lastMillis && tick != NEVER, this::next);
     }
 
-    /** The earliest time in this period after which the period has at most so many ticks. It does not visit the earlier ticks. */
-    long beforeLast(int count, long afterMillis, long lastMillis) {
+    /**
+     * Returns the earliest time in the range that is followed by at most {@code count} ticks up to {@code lastMillis}.
+     * Uses binary search, so that earlier ticks are not enumerated.
+     */
+    long startOfLastTicks(int count, long afterMillis, long lastMillis) {
         long low = afterMillis;
         long high = lastMillis;
         while (low < high) {

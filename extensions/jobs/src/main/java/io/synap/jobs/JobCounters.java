@@ -9,18 +9,18 @@ import java.util.function.ObjLongConsumer;
 
 /** The job metrics, counted while this server is writable. Thread-safe. */
 public final class JobCounters implements ExtensionMetrics {
-    /** It has values from the start, so that the metrics exist before the first job. */
-    private static final String FIRST_TYPE = "HEALTH_CHECK";
+    /** This job type is reported even with a count of 0, so that the metrics exist before the first job. */
+    private static final String ALWAYS_REPORTED_TYPE = "HEALTH_CHECK";
 
-    /** By type and status. */
+    /** The number of finished jobs by type and status. */
     public final Map<String, Map<String, LongAdder>> processed = new ConcurrentHashMap<>();
-    /** By type. */
+    /** The number of queued jobs by type. */
     public final Map<String, Long> waiting = new ConcurrentHashMap<>();
-    /** Gets the type and the milliseconds of the last attempt of each job. */
+    /** Records the duration of each job's last attempt in milliseconds, by type. */
     private volatile ObjLongConsumer<String> durations = (_, _) -> {};
 
     /** @param millis negative if the job has never started */
-    public void ended(String type, String status, long millis) {
+    public void recordFinished(String type, String status, long millis) {
         processed
                 .computeIfAbsent(type, _ -> new ConcurrentHashMap<>())
                 .computeIfAbsent(status, _ -> new LongAdder())
@@ -30,7 +30,7 @@ public final class JobCounters implements ExtensionMetrics {
         }
     }
 
-    public void forget(String type) {
+    public void removeType(String type) {
         processed.remove(type);
         waiting.remove(type);
     }
@@ -47,12 +47,12 @@ public final class JobCounters implements ExtensionMetrics {
     @Override
     public void collect(MetricScrapeSink sink) {
         sink.counter("jobs_processed_total", "Jobs that have ended, by type and status.", points -> {
-            points.add(0, "type", FIRST_TYPE, "status", "completed");
+            points.add(0, "type", ALWAYS_REPORTED_TYPE, "status", "completed");
             processed.forEach((type, byStatus) ->
                     byStatus.forEach((status, count) -> points.add(count, "type", type, "status", status)));
         });
         sink.gauge("jobs_waiting_in_queue", "Jobs that wait for a worker, a delay or a retry.", points -> {
-            points.add(0, "type", FIRST_TYPE);
+            points.add(0, "type", ALWAYS_REPORTED_TYPE);
             waiting.forEach((type, count) -> points.add(count, "type", type));
         });
     }

@@ -23,15 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives the jobs that the server executes, and runs each on a virtual thread. A job stays in its queue until the heap budget has
- * capacity for it. A type uses at most as much as remains free, so a receiver that hangs leaves heap for other types. Thread-safe.
+ * Consumes the queues of webhook and built-in jobs, and runs each job on a virtual thread. A job stays in its queue
+ * until the heap budget has capacity for it. One job type may use no more of the budget than it leaves free, so a
+ * hanging webhook receiver cannot starve the other types. Thread-safe.
  */
 final class JobDispatcher {
     private static final Logger LOG = LoggerFactory.getLogger(JobDispatcher.class);
     private static final Duration LEASE = Duration.ofSeconds(30);
     private static final long RENEWAL_NANOS = LEASE.toNanos() / 4;
 
-    /** The thread and the connection of an attempt. */
+    /** The estimated heap overhead of an attempt's thread and connection. */
     private static final long ATTEMPT_BYTES = 24 << 10;
 
     private record Attempt(String type, Delivery<byte[]> delivery) {}
@@ -46,7 +47,7 @@ final class JobDispatcher {
     private final PollingLoop loop = new PollingLoop("dispatcher", this::dispatch);
 
     // Guarded by this.
-    /** The type whose turn is next comes first. */
+    /** The job types in round-robin order. */
     private final LinkedHashMap<String, JobType> types = new LinkedHashMap<>();
 
     private final Map<Thread, Attempt> attempts = new LinkedHashMap<>();
@@ -66,23 +67,26 @@ final class JobDispatcher {
         loop.start();
     }
 
-    /** Attempts that run are broken off, and are repeated later. */
+    /** Stops dispatching. Running attempts are interrupted, and their messages are released for redelivery. */
     synchronized void stop() {
         started = false;
         loop.stop();
-        serve(List.of());
+        setTypes(List.of());
     }
 
-    /** Runs the jobs of exactly those of these types that the server executes. */
-    synchronized void serve(List<JobType> all) {
-        Map<String, JobType> wanted = all.stream()
+    /**
+     * Replaces the dispatched types with those in the list that run in the server, and interrupts the attempts of
+     * removed types.
+     */
+    synchronized void setTypes(List<JobType> jobTypes) {
+        Map<String, JobType> serverTypes = jobTypes.stream()
                 .filter(type -> started && type.runsInServer())
                 .collect(Collectors.toMap(JobType::id, type -> type));
-        if (wanted.equals(types)) {
+        if (serverTypes.equals(types)) {
             return;
         }
         types.clear();
-        types.putAll(wanted);
+        types.putAll(serverTypes);
         Map.copyOf(attempts).forEach((thread, attempt) -> {
             if (!types.containsKey(attempt.type())) {
                 attempts.remove(thread);
@@ -93,18 +97,18 @@ final class JobDispatcher {
         loop.wake();
     }
 
-    /** Tells that a type can have a further job. */
+    /** Signals that the type's queue may have a ready job. */
     void wake(String type) {
         var _ = pollBackoff.markDue(type);
         loop.wake();
     }
 
-    /** Starts at most one job of each type. */
+    /** Starts at most one job of each type. Returns the milliseconds until the next poll. */
     private long dispatch() {
-        List<JobType> all = renew();
-        for (JobType type : all) {
+        List<JobType> jobTypes = renewLeasesAndListTypes();
+        for (JobType type : jobTypes) {
             if (pollBackoff.isDue(type.id())) {
-                pollBackoff.recordPoll(type.id(), false, false);
+                pollBackoff.recordPoll(type.id(), /* hasChanged= */ false, /* isEmpty= */ false);
                 runs.stats(type)
                         .filter(queue -> queue.ready() > 0 && hasCapacity(type, queue))
                         .ifPresent(_ -> queues.blocking()
@@ -114,33 +118,37 @@ final class JobDispatcher {
                                 .forEach(delivery -> begin(new Attempt(type.id(), delivery))));
             }
         }
-        return pollBackoff.shortestPauseMillis(all.stream().map(JobType::id).collect(Collectors.toSet()));
+        return pollBackoff.shortestPauseMillis(
+                jobTypes.stream().map(JobType::id).collect(Collectors.toSet()));
     }
 
     /** Renews the leases if that is due, and returns the types. */
-    private synchronized List<JobType> renew() {
+    private synchronized List<JobType> renewLeasesAndListTypes() {
         if (System.nanoTime() - renewedNanos > RENEWAL_NANOS) {
             renewedNanos = System.nanoTime();
-            attempts.values().forEach(each -> send(queues.extend(each.delivery(), LEASE)));
+            attempts.values().forEach(each -> logOnFailure(queues.extend(each.delivery(), LEASE)));
         }
         return List.copyOf(types.values());
     }
 
-    /** The HTTP client copies the payload. */
-    private static long bytesOf(long payloadBytes) {
+    /** The payload counts twice, because the HTTP client copies it. */
+    private static long estimateHeapBytes(long payloadBytes) {
         return ATTEMPT_BYTES + 2 * payloadBytes;
     }
 
-    /** The size of a job is known only after its receipt, so the mean of the queue decides. */
+    /**
+     * Whether another job of this type may start. Its size is unknown until it is received, so the queue's mean message
+     * size is used. One job may always run, however large it is.
+     */
     private synchronized boolean hasCapacity(JobType type, QueueStats queue) {
-        LongSummaryStatistics own = attempts.values().stream()
+        LongSummaryStatistics runningBytes = attempts.values().stream()
                 .filter(each -> each.type().equals(type.id()))
-                .mapToLong(each -> bytesOf(each.delivery().payload().length))
+                .mapToLong(each -> estimateHeapBytes(each.delivery().payload().length))
                 .summaryStatistics();
-        long next = bytesOf(queue.bytes() / queue.depth());
+        long nextJobBytes = estimateHeapBytes(queue.bytes() / queue.depth());
         return attempts.isEmpty()
-                || (own.getCount() < type.concurrency()
-                        && own.getSum() + next <= heapBytesMax - heapBytes.get() - next);
+                || (runningBytes.getCount() < type.concurrency()
+                        && runningBytes.getSum() + nextJobBytes <= heapBytesMax - heapBytes.get() - nextJobBytes);
     }
 
     private synchronized void begin(Attempt attempt) {
@@ -150,14 +158,14 @@ final class JobDispatcher {
             return;
         }
         types.putLast(type.id(), type);
-        long bytes = bytesOf(attempt.delivery().payload().length);
+        long bytes = estimateHeapBytes(attempt.delivery().payload().length);
         heapBytes.addAndGet(bytes);
         attempts.put(
                 Thread.ofVirtual().name("synap-jobs-attempt").start(() -> {
                     try {
                         run(attempt);
                     } finally {
-                        var _ = end();
+                        var _ = unregisterAttempt();
                         heapBytes.addAndGet(-bytes);
                         wake(attempt.type());
                     }
@@ -170,16 +178,17 @@ final class JobDispatcher {
         Delivery<byte[]> delivery = attempt.delivery();
         try {
             jobExecutor.handle(attempt.type(), delivery);
-            send(queues.ack(delivery));
+            logOnFailure(queues.ack(delivery));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (IOException | RuntimeException e) {
-            // The queue has the error for the history. A defect also needs its stack trace.
+            // The queue records the error message for the job history. Only unexpected exceptions are logged with a
+            // stack trace.
             if (!(e instanceof IOException || e instanceof SynapException || e instanceof SynapClientException)) {
                 LOG.warn("a job has failed", e);
             }
-            if (end()) {
-                send(
+            if (unregisterAttempt()) {
+                logOnFailure(
                         e instanceof SynapException refused && refused.code() == ErrorCode.JOB_REFUSED
                                 ? queues.reject(delivery, e.toString())
                                 : queues.nack(delivery, Nack.withBackoff().because(e.toString())));
@@ -187,17 +196,17 @@ final class JobDispatcher {
         }
     }
 
-    /** Ends the attempt of this thread. False if it has ended before. */
-    private synchronized boolean end() {
+    /** Removes the current thread's attempt. Returns false if it was already removed. */
+    private synchronized boolean unregisterAttempt() {
         return attempts.remove(Thread.currentThread()) != null;
     }
 
     private void release(Delivery<byte[]> delivery) {
-        send(queues.nack(delivery, Nack.released()));
+        logOnFailure(queues.nack(delivery, Nack.released()));
     }
 
     /** If the command fails, the lease expires and the queue delivers the job again. */
-    private static void send(CompletionStage<?> command) {
+    private static void logOnFailure(CompletionStage<?> command) {
         var _ = command.whenComplete((_, failure) -> {
             if (failure != null) {
                 LOG.debug("the lease of a job is lost: {}", failure.toString());

@@ -21,7 +21,7 @@ import java.util.function.Function;
 /** Executes webhooks and built-in jobs. Thread-safe. */
 final class JobExecutor {
 
-    private static final Duration FULL_PAUSE = Duration.ofSeconds(1);
+    private static final Duration STORAGE_FULL_RETRY_DELAY = Duration.ofSeconds(1);
 
     private final LogProjectStore store;
     private final JobStore jobStore;
@@ -44,8 +44,9 @@ final class JobExecutor {
 
     void handle(String typeId, Delivery<byte[]> delivery) throws IOException, InterruptedException {
         JobType type = jobStore.with(contents -> JobTypeRegistry.find(contents, typeId));
-        JobRun run = whenRoom(contents -> begin(contents, type, delivery));
-        // The right to publish must not be enough to make the server act.
+        JobRun run = retryWhileStorageFull(contents -> begin(contents, type, delivery));
+        // Execute only messages whose hash the server recorded when it enqueued them. Otherwise, any client that may
+        // publish to the queue could trigger a job.
         if (!run.digest().equals(Sha256.hex(delivery.payload()))) {
             throw new SynapException(
                     ErrorCode.JOB_REFUSED,
@@ -66,14 +67,17 @@ final class JobExecutor {
                 : maintenanceJobs.run(
                         BuiltInJobType.valueOf(typeId),
                         SnakeCaseJson.read(delivery.payload(), JsonNode.class).path("payload"));
-        var _ = whenRoom(contents -> {
+        var _ = retryWhileStorageFull(contents -> {
             complete(contents, type, run.id(), result);
             return true;
         });
     }
 
-    /** Waits while the disk or the memory is full, for at most the longest timeout. The job keeps its attempts meanwhile. */
-    private <T> T whenRoom(Function<JobStore.Contents, T> change) throws InterruptedException {
+    /**
+     * Applies a change, and retries while the disk or memory is full, up to the maximum job timeout. These retries do
+     * not count as job attempts.
+     */
+    private <T> T retryWhileStorageFull(Function<JobStore.Contents, T> change) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + JobTypeCommands.TIMEOUT_MAX.toNanos();
         while (true) {
             try {
@@ -84,7 +88,7 @@ final class JobExecutor {
                     throw e;
                 }
             }
-            LockSupport.parkNanos(FULL_PAUSE.toNanos());
+            LockSupport.parkNanos(STORAGE_FULL_RETRY_DELAY.toNanos());
             if (Thread.interrupted()) {
                 throw new InterruptedException("the server does not execute jobs any more");
             }
@@ -94,8 +98,8 @@ final class JobExecutor {
     private void complete(JobStore.Contents contents, JobType type, String id, Object result) {
         long now = store.nowMillis();
         contents.find(JobRun.class, id)
-                .map(run ->
-                        run.with(run.state().as(JobRun.COMPLETED, run.state().error(), now)))
+                .map(run -> run.with(
+                        run.state().withStatus(JobRun.COMPLETED, run.state().error(), now)))
                 .ifPresent(run -> runs.save(
                         contents,
                         type,
@@ -107,7 +111,7 @@ final class JobExecutor {
         StoredMessage message = runs.peek(type, delivery.messageId())
                 .orElseThrow(() -> new SynapException(ErrorCode.MESSAGE_NOT_FOUND))
                 .message();
-        JobRun run = runs.present(contents, type, message);
+        JobRun run = runs.currentRun(contents, type, message);
         runs.save(contents, type, List.of(run), List.of());
         return run;
     }

@@ -14,8 +14,8 @@ final class JobReplyFieldFilter {
         return millis == 0 || millis == CronExpression.NEVER ? null : millis;
     }
 
-    /** A caller that may not read the type gets only these fields. */
-    static ObjectNode to(ExtensionRequest request, String type, ObjectNode json, List<String> fields) {
+    /** Removes all but the listed fields if the caller may not read the job type's queue. */
+    static ObjectNode restrictToCaller(ExtensionRequest request, String type, ObjectNode json, List<String> fields) {
         return request.caller().hasQueuePermission(Permission.READ, JobType.queue(type)) ? json : json.retain(fields);
     }
 

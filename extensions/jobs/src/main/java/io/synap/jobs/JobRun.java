@@ -8,9 +8,11 @@ import io.synap.extension.text.TextTruncation;
 import java.util.List;
 
 /**
- * One job in the history, with all its attempts. Times are milliseconds since 1970; 0 and the empty text mean none. Immutable.
+ * One job in the history, with all its attempts. Times are milliseconds since 1970; 0 and an empty string mean no
+ * value. Immutable.
  *
- * @param digest of its message; empty if a client has published the message itself
+ * @param tickMs the scheduled firing time
+ * @param digest the SHA-256 of the queue message; empty if a client published the message directly
  */
 public record JobRun(
         String id,
@@ -26,14 +28,17 @@ public record JobRun(
         implements JobStore.Item {
     static final String WAITING = "waiting";
     static final String RUNNING = "running";
+
+    /** The last attempt failed and a retry is pending. A job without retries left is {@link #DEAD}. */
     static final String FAILED = "failed";
+
     static final String COMPLETED = "completed";
     static final String DEAD = "dead";
     static final String CANCELLED = "cancelled";
     static final String UNKNOWN = "unknown";
     static final List<String> STATUSES = List.of(WAITING, RUNNING, FAILED, COMPLETED, DEAD, CANCELLED, UNKNOWN);
 
-    /** The headers of a message. */
+    /** The header names of a job's queue message. */
     static final String ID = "job_id";
 
     static final String CORRELATION = "correlation_id";
@@ -42,9 +47,9 @@ public record JobRun(
     /**
      * A run's current state.
      *
-     * @param startedMs of the last attempt
-     * @param error of the last attempt that has failed
-     * @param progress from 0 to 100, and {@code note}, as the worker has reported them
+     * @param startedMs the start time of the last attempt
+     * @param error the error of the last failed attempt
+     * @param progress the percentage that the worker reported, together with {@code note}
      */
     public record State(
             String status,
@@ -55,32 +60,47 @@ public record JobRun(
             String error,
             int progress,
             String note) {
-        static final State NEW = new State(WAITING, 0, 0, 0, 0, "", 0, "");
+        static final State NEW = new State(
+                WAITING,
+                /* messageId= */ 0,
+                /* attempts= */ 0,
+                /* startedMs= */ 0,
+                /* endedMs= */ 0,
+                "",
+                /* progress= */ 0,
+                "");
 
-        State ofMessage(long id) {
+        State withMessageId(long id) {
             return new State(status, id, attempts, startedMs, endedMs, error, progress, note);
         }
 
-        /** After so many attempts in all. A further attempt starts without progress. */
-        State attempted(long all, long now) {
-            return all <= attempts ? this : new State(status, messageId, all, now, 0, error, 0, "");
+        /** Updates the attempt count. If it has grown, the start time and progress are reset. */
+        State withAttempts(long totalAttempts, long now) {
+            return totalAttempts <= attempts ? this : new State(status, messageId, totalAttempts, now, 0, error, 0, "");
         }
 
-        State as(String other, String why, long now) {
-            long ended = isOpen(other) ? 0 : other.equals(status) ? endedMs : now;
+        State withStatus(String newStatus, String newError, long now) {
+            long ended = isOpen(newStatus) ? 0 : newStatus.equals(status) ? endedMs : now;
             return new State(
-                    other, messageId, attempts, startedMs, ended, why, other.equals(COMPLETED) ? 100 : progress, note);
+                    newStatus,
+                    messageId,
+                    attempts,
+                    startedMs,
+                    ended,
+                    newError,
+                    newStatus.equals(COMPLETED) ? 100 : progress,
+                    note);
         }
 
-        State reported(int percent, String text) {
+        State withProgress(int percent, String text) {
             return new State(status, messageId, attempts, startedMs, endedMs, error, percent, text);
         }
     }
 
-    /** A run for a message that a client has published itself. */
-    static JobRun adopting(String type, StoredMessage message) {
+    /** Creates a run for a message that a client published directly to the job queue. */
+    static JobRun ofExternalMessage(String type, StoredMessage message) {
         return new JobRun(
-                adoptedId(type, message.messageId()),
+                externalRunId(type, message.messageId()),
                 type,
                 "",
                 0,
@@ -89,10 +109,10 @@ public record JobRun(
                 message.publishedAt().toEpochMilli(),
                 "",
                 CompletionNotifier.Recipient.NOBODY,
-                State.NEW.ofMessage(message.messageId()));
+                State.NEW.withMessageId(message.messageId()));
     }
 
-    static String adoptedId(String type, long messageId) {
+    static String externalRunId(String type, long messageId) {
         return type + ":message:" + messageId;
     }
 
@@ -112,7 +132,7 @@ public record JobRun(
         return new JobRun(id, type, schedule, tickMs, correlationId, causationId, createdMs, digest, recipient, other);
     }
 
-    /** As the API shows it. */
+    /** Returns the API representation. */
     public ObjectNode json() {
         return JobReplyFieldFilter.compact(SnakeCaseJson.object()
                 .put("id", id)

@@ -35,11 +35,11 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Starts jobs, takes their progress, and shows their history. Thread-safe. */
+/** The commands that enqueue jobs, record workers' progress reports, and list the run history. Thread-safe. */
 final class JobRunCommands {
     private static final int PAYLOAD_BYTES_MAX = 256 << 10;
     private static final int RESULT_BYTES_MAX = 4 << 10;
-    private static final List<String> WITHOUT_READ = List.of("id", "type", "queue");
+    private static final List<String> FIELDS_WITHOUT_READ_PERMISSION = List.of("id", "type", "queue");
     private static final ListQuerySchema<JobRun> FIELDS = ListQuerySchema.of("id", JobRun::id)
             .text("type", JobRun::type)
             .ranked("status", JobRun.STATUSES, run -> run.state().status())
@@ -53,7 +53,7 @@ final class JobRunCommands {
             .text(JobRun.CORRELATION, JobRun::correlationId)
             .text(JobRun.CAUSATION, JobRun::causationId)
             .searching("id", "type", "last_error")
-            .orderedBy("created_ms", true);
+            .orderedBy("created_ms", /* descending= */ true);
 
     private final LogProjectStore store;
     private final JobStore jobStore;
@@ -73,14 +73,14 @@ final class JobRunCommands {
                         request,
                         JobTypeRegistry.findAuthorized(contents, request, Permission.WRITE),
                         "",
-                        limited(request, PAYLOAD, PAYLOAD_BYTES_MAX))));
+                        boundedJsonArgument(request, PAYLOAD, PAYLOAD_BYTES_MAX))));
         handlers.add(JobRunDescriptors.REPORT, request -> jobStore.with(contents -> report(contents, request)));
         handlers.add(JobRunDescriptors.LIST_RUNS, this::list);
         handlers.add(JobRunDescriptors.GET_RUN, request -> jobStore.with(contents -> get(contents, request)));
     }
 
-    /** An argument of any type; an empty object if the request does not have it. */
-    static JsonNode limited(ExtensionRequest request, Field field, int bytesMax) {
+    /** Reads a JSON argument and checks its size. Returns an empty object if it is absent. */
+    static JsonNode boundedJsonArgument(ExtensionRequest request, Field field, int bytesMax) {
         JsonNode value = request.has(field) ? request.json(field) : SnakeCaseJson.object();
         if (SnakeCaseJson.write(value).length > bytesMax) {
             throw ExtensionRequest.invalid(field + " has at most " + bytesMax + " bytes as JSON");
@@ -88,38 +88,45 @@ final class JobRunCommands {
         return value;
     }
 
-    /** @param schedule empty for none */
+    /**
+     * Enqueues a job, or returns the existing run with the same idempotency key.
+     *
+     * @param schedule the schedule id, or empty
+     */
     ExtensionReply start(
             JobStore.Contents contents, ExtensionRequest request, JobType type, String schedule, JsonNode payload) {
         MaintenanceJobs.validatePayload(type, payload);
-        String id = request.has(KEY) ? type.id() + ":" + key(request) : "job-" + UUID.randomUUID();
+        String id = request.has(KEY) ? type.id() + ":" + idempotencyKey(request) : "job-" + UUID.randomUUID();
         CompletionNotifier.Recipient recipient = request.caller().recipient();
-        String given = TextTruncation.line(request.header("x-correlation-id"));
+        String correlationHeader = TextTruncation.line(request.header("x-correlation-id"));
         UnpublishedJob.Cause cause = new UnpublishedJob.Cause(
                 schedule,
                 0,
-                request.line(CORRELATION_ID, given.isEmpty() ? recipient.requestId() : given),
+                request.line(CORRELATION_ID, correlationHeader.isEmpty() ? recipient.requestId() : correlationHeader),
                 request.line(CAUSATION_ID, recipient.requestId()),
                 recipient);
         long now = store.nowMillis();
         long due = now + request.integer(DELAY_MS, 0);
-        Optional<JobRun> known = contents.find(JobRun.class, id);
-        if (known.isPresent()) {
+        Optional<JobRun> existingRun = contents.find(JobRun.class, id);
+        if (existingRun.isPresent()) {
             return ExtensionReply.of(
-                    200, JobReplyFieldFilter.to(request, type.id(), known.get().json(), WITHOUT_READ));
+                    200,
+                    JobReplyFieldFilter.restrictToCaller(
+                            request, type.id(), existingRun.get().json(), FIELDS_WITHOUT_READ_PERMISSION));
         }
         var _ = runs.requireCapacity(contents, type);
         runs.publish(contents, type, List.of(UnpublishedJob.of(id, type.id(), payload, cause, now, due)), List.of());
         JobRun run = contents.find(JobRun.class, id).orElseThrow();
         if (run.is(JobRun.CANCELLED)) {
-            // Otherwise a retry with the same key would get this run, and publish nothing.
+            // The queue rejected the message. Remove the run, or a retry with the same key would return it instead of
+            // publishing.
             contents.remove(List.of(run));
             throw new SynapException(ErrorCode.QUEUE_FULL, run.state().error());
         }
         return ExtensionReply.of(run.json());
     }
 
-    private static String key(ExtensionRequest request) {
+    private static String idempotencyKey(ExtensionRequest request) {
         if (!LogProjectStore.isId(request.text(KEY))) {
             throw ExtensionRequest.invalid(
                     "key has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
@@ -138,8 +145,8 @@ final class JobRunCommands {
         }
         long percent = request.integer(PROGRESS, -1);
         String note = TextTruncation.line(request.text(NOTE, ""));
-        JsonNode result = limited(request, RESULT, RESULT_BYTES_MAX);
-        // The queue refuses the receipt of a worker that has lost the job.
+        JsonNode result = boundedJsonArgument(request, RESULT, RESULT_BYTES_MAX);
+        // Extending the lease also validates the receipt: the call fails if the worker no longer holds the job.
         var _ = Caller.await(store.client()
                 .command(
                         "queue.extend",
@@ -148,22 +155,24 @@ final class JobRunCommands {
                                 .text("receipt", receipt)
                                 .integer("lease_ms", type.timeoutMs())
                                 .flag("keep_longer", true)));
+        // A receipt starts with the message id.
         StoredMessage message = runs.peek(type, Long.parseLong(receipt, 0, receipt.indexOf('-'), 10))
                 .orElseThrow(() -> new SynapException(ErrorCode.MESSAGE_NOT_FOUND))
                 .message();
-        if (JobRunHistory.of(contents, type, message).isEmpty() && runs.freeRuns(contents, type) <= 0) {
+        if (JobRunHistory.findRun(contents, type, message).isEmpty()
+                && runs.remainingRunCapacity(contents, type) <= 0) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED, "the history follows no further jobs until some have ended");
         }
-        JobRun present = runs.present(contents, type, message);
-        JobRun.State state = present.state();
-        JobRun run = present.with(state.reported(
+        JobRun currentRun = runs.currentRun(contents, type, message);
+        JobRun.State state = currentRun.state();
+        JobRun run = currentRun.with(state.withProgress(
                 percent < 0 ? state.progress() : (int) percent, request.has(NOTE) ? note : state.note()));
-        List<JobStore.Item> beside = new ArrayList<>(List.of(JobRunTracker.counted(contents, run)));
+        List<JobStore.Item> extraItems = new ArrayList<>(List.of(JobRunTracker.checkpointIncluding(contents, run)));
         if (request.has(RESULT)) {
-            beside.add(new JobStore.Result(run.id(), result));
+            extraItems.add(new JobStore.Result(run.id(), result));
         }
-        runs.save(contents, type, List.of(run), beside);
+        runs.save(contents, type, List.of(run), extraItems);
         return ExtensionReply.of(run.json());
     }
 

@@ -26,18 +26,22 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Publishes jobs and keeps their history within its bounds. Thread-safe: callers hold the job store's lock. */
+/**
+ * Publishes jobs and maintains their bounded history. Each job is a message in its type's queue, and has a
+ * {@link JobRun} that mirrors the message's state. A run is open while it is waiting, running or awaiting a retry.
+ * Thread-safe: callers hold the job store's lock.
+ */
 final class JobRunHistory {
-    /** Runs of one commit. A command has at most 1,000 events by default. */
+    /** The maximum runs per commit, well below the default limit of 1,000 events per command. */
     static final int BATCH_MAX = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(JobRunHistory.class);
-    /** Of all types. Each run takes some hundred bytes of heap. */
+    /** The limit on open runs across all job types. Each run takes a few hundred bytes of heap. */
     private static final int OPEN_MAX = 20_000;
 
     private static final int ENDED_MAX = 10_000;
 
-    /** More than the message and the run of one tick of a schedule. */
+    /** An upper bound on the storage for one scheduled job, including its message and run. */
     private static final int SCHEDULED_BYTES_MAX = 10 << 10;
 
     private static final Duration BACKOFF_MAX = Duration.ofHours(1);
@@ -47,19 +51,19 @@ final class JobRunHistory {
     private final LogProjectStore store;
     private final JobSettings settings;
     private final CompletionNotifier notifier;
-    private final Consumer<String> touched;
+    private final Consumer<String> onTypeActivity;
     private final BlockingQueues<byte[]> queues;
 
-    /** @param touched gets a type that may be new, or that has a further job */
+    /** @param onTypeActivity called with a job type's id when its queue is configured or receives jobs */
     JobRunHistory(
             LogProjectStore store,
             JobSettings settings,
             JobCounters counters,
             CompletionNotifier notifier,
-            Consumer<String> touched) {
+            Consumer<String> onTypeActivity) {
         this.settings = settings;
         this.counters = counters;
-        this.touched = touched;
+        this.onTypeActivity = onTypeActivity;
         this.store = store;
         this.notifier = notifier;
         this.queues = store.client().queues(Codec.bytes()).blocking();
@@ -76,69 +80,69 @@ final class JobRunHistory {
                         .backoff(Duration.ofMillis(type.backoffMs()), BACKOFF_MAX)
                         .deadLettersMax(settings.historyMax())
                         .deadLetterRetention(DEAD_RETENTION));
-        touched.accept(type.id());
+        onTypeActivity.accept(type.id());
     }
 
-    /** Empty if the queue does not exist. */
+    /** Returns the statistics of the type's queue, or empty if the queue does not exist. */
     Optional<QueueStats> stats(JobType type) {
         return StorageCalls.find(ErrorCode.QUEUE_NOT_FOUND, () -> queues.stats(type.queue()));
     }
 
-    /** The same after creating a missing queue. */
-    QueueStats open(JobType type) {
+    /** Returns the statistics of the type's queue, creating the queue if necessary. */
+    QueueStats statsOrCreateQueue(JobType type) {
         return stats(type).orElseGet(() -> {
             configure(type);
             return queues.stats(type.queue());
         });
     }
 
-    /** Empty if the message is gone. */
+    /** Reads a message without leasing it. Returns empty if it no longer exists. */
     Optional<MessageDetail<byte[]>> peek(JobType type, long messageId) {
         return StorageCalls.find(ErrorCode.MESSAGE_NOT_FOUND, () -> queues.peek(type.queue(), messageId));
     }
 
     /** The history's free capacity for runs of a type. */
-    long freeRuns(JobStore.Contents contents, JobType type) {
-        // Other types must not keep the built-in ones from running.
-        long all = type.handler().equals(JobType.BUILT_IN)
+    long remainingRunCapacity(JobStore.Contents contents, JobType type) {
+        // Built-in types are exempt from the limit, so that other types cannot block them.
+        long openRuns = type.handler().equals(JobType.BUILT_IN)
                 ? 0
                 : contents.list(JobType.class).stream()
                         .mapToLong(each ->
                                 contents.runs(each.id(), JobStore.Group.OPEN).size())
                         .sum();
-        return OPEN_MAX - all;
+        return OPEN_MAX - openRuns;
     }
 
     /**
-     * The free capacity for jobs of a type; at least one.
+     * Returns how many more jobs of this type can be published, which is at least one.
      *
      * @throws SynapException QUEUE_FULL
      */
     long requireCapacity(JobStore.Contents contents, JobType type) {
-        QueueStats queue = open(type);
+        QueueStats queue = statsOrCreateQueue(type);
         long configuredMax = queue.settings().maxDepth().orElse(0);
         long depthMax = configuredMax == 0 ? OPEN_MAX : configuredMax;
-        long room = Math.min(freeRuns(contents, type), depthMax - queue.depth());
-        if (room <= 0) {
+        long capacityByCount = Math.min(remainingRunCapacity(contents, type), depthMax - queue.depth());
+        if (capacityByCount <= 0) {
             throw new SynapException(
                     ErrorCode.QUEUE_FULL,
                     "too many jobs wait: at most " + depthMax + " of a type (jobs.waiting_max), and " + OPEN_MAX
                             + " of all types");
         }
-        var _ = freeHistory(contents);
-        long fitting = store.storageBudget().freeBytes(type.queue()) / SCHEDULED_BYTES_MAX;
-        if (fitting <= 0) {
+        var _ = evictRunsIfFull(contents);
+        long capacityByMemory = store.storageBudget().freeBytes(type.queue()) / SCHEDULED_BYTES_MAX;
+        if (capacityByMemory <= 0) {
             throw new SynapException(
                     ErrorCode.QUEUE_FULL, "jobs and dead letters fill their share of logs.stored_bytes_max");
         }
-        return Math.min(room, fitting);
+        return Math.min(capacityByCount, capacityByMemory);
     }
 
     /**
-     * Removes some old runs if the job store exceeds its share of the memory. False if it is full and has none to
-     * remove.
+     * If the job store exceeds its memory budget, evicts the oldest finished runs of the type that has the most.
+     * Returns false if it is full and nothing can be evicted.
      */
-    boolean freeHistory(JobStore.Contents contents) {
+    boolean evictRunsIfFull(JobStore.Contents contents) {
         if (store.storageBudget().freeBytes(JobStore.ROOM) > 0) {
             return true;
         }
@@ -154,27 +158,30 @@ final class JobRunHistory {
 
     /** Publishes jobs and stores items atomically. */
     void publish(
-            JobStore.Contents contents, JobType type, List<UnpublishedJob> jobs, List<? extends JobStore.Item> beside) {
-        List<JobStore.Item> items = new ArrayList<>(beside);
+            JobStore.Contents contents,
+            JobType type,
+            List<UnpublishedJob> jobs,
+            List<? extends JobStore.Item> extraItems) {
+        List<JobStore.Item> items = new ArrayList<>(extraItems);
         if (contents.find(JobType.class, type.id()).isEmpty()) {
             items.add(type);
         }
-        List<Value> answers = contents.commit(items, jobs);
-        touched.accept(type.id());
+        List<Value> responses = contents.commit(items, jobs);
+        onTypeActivity.accept(type.id());
         List<JobRun> published = new ArrayList<>();
         for (int i = 0; i < jobs.size(); i++) {
             JobRun run = jobs.get(i).run();
-            Value id = answers.get(i).get("message_id");
+            Value id = responses.get(i).get("message_id");
             if (id.isNull()) {
-                String why = "the queue has refused the message: "
-                        + answers.get(i).get("error").text();
+                String reason = "the queue has refused the message: "
+                        + responses.get(i).get("error").text();
                 save(
                         contents,
                         type,
-                        List.of(run.with(run.state().as(JobRun.CANCELLED, why, store.nowMillis()))),
+                        List.of(run.with(run.state().withStatus(JobRun.CANCELLED, reason, store.nowMillis()))),
                         List.of());
             } else {
-                published.add(run.with(run.state().ofMessage(Long.parseLong(id.text()))));
+                published.add(run.with(run.state().withMessageId(Long.parseLong(id.text()))));
             }
         }
         try {
@@ -189,37 +196,49 @@ final class JobRunHistory {
         }
     }
 
-    /** The run of a message; empty if the history has none. A copy of a message does not belong to the run of the original. */
-    static Optional<JobRun> of(JobStore.Contents contents, JobType type, StoredMessage message) {
+    /**
+     * Finds the stored run of a message. The message id must match too, because a republished copy has the same job id
+     * header. An open run with the message id 0, which is not stored yet, matches any id.
+     */
+    static Optional<JobRun> findRun(JobStore.Contents contents, JobType type, StoredMessage message) {
         return contents.find(JobRun.class, message.headers().getOrDefault(JobRun.ID, ""))
                 .filter(run -> run.type().equals(type.id()))
                 .filter(run -> run.state().messageId() == message.messageId()
                         || (run.state().messageId() == 0 && run.isOpen()))
-                .or(() -> contents.find(JobRun.class, JobRun.adoptedId(type.id(), message.messageId())));
+                .or(() -> contents.find(JobRun.class, JobRun.externalRunId(type.id(), message.messageId())));
     }
 
-    /** The run of a message as the message is now, also if the history has none. It is not stored. */
-    JobRun present(JobStore.Contents contents, JobType type, StoredMessage message) {
-        JobRun run = of(contents, type, message).orElseGet(() -> JobRun.adopting(type.id(), message));
+    /**
+     * Returns the message's run, updated to the message's current state, or creates one if the history has none. Does
+     * not store it.
+     */
+    JobRun currentRun(JobStore.Contents contents, JobType type, StoredMessage message) {
+        JobRun run = findRun(contents, type, message).orElseGet(() -> JobRun.ofExternalMessage(type.id(), message));
         String status = switch (message.state()) {
             case LEASED -> JobRun.RUNNING;
             case DEAD -> JobRun.DEAD;
             case READY, DELAYED, WAITING -> message.deliveryCount() > 0 ? JobRun.FAILED : JobRun.WAITING;
         };
         if (run.is(JobRun.COMPLETED)) {
-            // The server has executed it, and has not acknowledged it yet.
+            // The server has completed the job but has not acknowledged its message yet.
             return run;
         }
         long now = store.nowMillis();
-        JobRun.State state = run.state().ofMessage(message.messageId()).attempted(message.deliveriesTotal(), now);
+        JobRun.State state =
+                run.state().withMessageId(message.messageId()).withAttempts(message.deliveriesTotal(), now);
         boolean isChanged = !run.is(status) || state.attempts() != run.state().attempts();
+        // Every delivery except the one that is still running has failed.
         boolean hasFailed =
                 status.equals(JobRun.DEAD) || message.deliveryCount() > (status.equals(JobRun.RUNNING) ? 1 : 0);
-        return run.with(state.as(status, isChanged && hasFailed ? error(type, message) : state.error(), now));
+        return run.with(state.withStatus(
+                status, isChanged && hasFailed ? lastFailureReason(type, message) : state.error(), now));
     }
 
-    /** A message keeps the text of an earlier failure if a later one has none. */
-    private String error(JobType type, StoredMessage message) {
+    /**
+     * Describes the latest failure from the message's history, because its {@code lastError} may stem from an earlier
+     * attempt.
+     */
+    private String lastFailureReason(JobType type, StoredMessage message) {
         String event = peek(type, message.messageId())
                 .filter(detail -> !detail.history().isEmpty())
                 .map(detail -> detail.history().getLast().what())
@@ -234,8 +253,11 @@ final class JobRunHistory {
         };
     }
 
-    /** Stores runs of a type and reports those that have ended. The other items are stored with the last of them. */
-    void save(JobStore.Contents contents, JobType type, List<JobRun> runs, List<? extends JobStore.Item> beside) {
+    /**
+     * Stores runs in batches and sends notifications for those that have just finished. The extra items are stored with
+     * the last batch.
+     */
+    void save(JobStore.Contents contents, JobType type, List<JobRun> runs, List<? extends JobStore.Item> extraItems) {
         int from = 0;
         do {
             List<JobRun> batch = runs.subList(from, Math.min(runs.size(), from + BATCH_MAX));
@@ -249,23 +271,23 @@ final class JobRunHistory {
                     .toList();
             from += BATCH_MAX;
             List<JobStore.Item> items = new ArrayList<>(batch);
-            items.addAll(from >= runs.size() ? beside : List.of());
+            items.addAll(from >= runs.size() ? extraItems : List.of());
             contents.record(items);
-            ended.forEach(run -> report(type, run));
+            ended.forEach(run -> notifyFinished(type, run));
         } while (from < runs.size());
         trim(contents, type);
         if (!type.runsInServer()) {
-            // Results of workers and jobs from queue commands do not pass requireRoom.
-            var _ = freeHistory(contents);
+            // Worker results and directly published jobs bypass requireCapacity, so enforce the memory budget here.
+            var _ = evictRunsIfFull(contents);
         }
     }
 
-    private void report(JobType type, JobRun run) {
+    private void notifyFinished(JobType type, JobRun run) {
         JobRun.State state = run.state();
         if (type.runsInServer() && run.is(JobRun.DEAD)) {
             LOG.warn("the job {} of the type {} has failed: {}", run.id(), type.id(), state.error());
         }
-        counters.ended(
+        counters.recordFinished(
                 run.type(),
                 state.status(),
                 state.startedMs() == 0 ? -1 : Math.max(0, state.endedMs() - state.startedMs()));
@@ -288,12 +310,13 @@ final class JobRunHistory {
 
     /** Dead runs have a bound of their own, so that completed ones do not evict those that can be redriven. */
     void trim(JobStore.Contents contents, JobType type) {
-        int most = Math.min(
+        int runsMax = Math.min(
                 settings.historyMax(),
                 ENDED_MAX / Math.max(1, contents.list(JobType.class).size()));
         for (JobStore.Group group : List.of(JobStore.Group.DEAD, JobStore.Group.ENDED)) {
             Collection<JobRun> runs = contents.runs(type.id(), group);
-            contents.remove(runs.stream().limit(Math.max(0, runs.size() - most)).toList());
+            contents.remove(
+                    runs.stream().limit(Math.max(0, runs.size() - runsMax)).toList());
         }
     }
 }

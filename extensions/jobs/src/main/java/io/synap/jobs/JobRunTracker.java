@@ -20,13 +20,17 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Polls the job queues and updates the run history, so that a worker needs only queue commands. A message that is gone
- * was acknowledged or removed; the counters of its queue tell which. Confined to one thread.
+ * Polls the job queues and updates the run history, so that a worker needs only ordinary queue commands. Confined to
+ * one thread.
+ *
+ * <p>A run (a job's history entry) mirrors its message while that exists. A message that has disappeared was either
+ * acknowledged or deleted. The tracker infers which by comparing the queue's counters with the checkpoint of the
+ * previous poll. If both are possible, the run's status becomes unknown.
  */
 final class JobRunTracker {
     private static final int PAGE_MESSAGES = 250;
     private static final int PAGES_MAX = 200;
-    private static final QueueStats.Counts NONE = new QueueStats.Counts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+    private static final QueueStats.Counts ZERO_COUNTS = new QueueStats.Counts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
     private final JobCounters counters;
     private final LogProjectStore store;
@@ -42,23 +46,27 @@ final class JobRunTracker {
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
-    private static JobStore.QueueCheckpoint seen(JobStore.Contents contents, String type) {
+    private static JobStore.QueueCheckpoint lastCheckpoint(JobStore.Contents contents, String type) {
         return contents.find(JobStore.QueueCheckpoint.class, type)
-                .orElse(new JobStore.QueueCheckpoint(type, NONE, 0, 0, true));
+                .orElse(new JobStore.QueueCheckpoint(
+                        type, ZERO_COUNTS, /* inFlight= */ 0, /* reported= */ 0, /* exact= */ true));
     }
 
-    /** The counts to store with a run that changes between polls, so that its deliveries are not counted twice. */
-    static JobStore.QueueCheckpoint counted(JobStore.Contents contents, JobRun run) {
-        JobStore.QueueCheckpoint seen = seen(contents, run.type());
+    /**
+     * Returns the checkpoint to store with a run that changes between polls, so that its deliveries are not counted
+     * twice.
+     */
+    static JobStore.QueueCheckpoint checkpointIncluding(JobStore.Contents contents, JobRun run) {
+        JobStore.QueueCheckpoint checkpoint = lastCheckpoint(contents, run.type());
         return new JobStore.QueueCheckpoint(
-                seen.id(),
-                seen.counts(),
-                seen.inFlight(),
-                seen.reported() + furtherAttempts(contents, run),
-                seen.exact());
+                checkpoint.id(),
+                checkpoint.counts(),
+                checkpoint.inFlight(),
+                checkpoint.reported() + unrecordedAttempts(contents, run),
+                checkpoint.exact());
     }
 
-    private static long furtherAttempts(JobStore.Contents contents, JobRun run) {
+    private static long unrecordedAttempts(JobStore.Contents contents, JobRun run) {
         return run.state().attempts()
                 - contents.find(JobRun.class, run.id())
                         .map(stored -> stored.state().attempts())
@@ -66,117 +74,138 @@ final class JobRunTracker {
     }
 
     void pollQueue(JobStore.Contents contents, JobType type) {
-        QueueStats before = runs.open(type);
+        QueueStats before = runs.statsOrCreateQueue(type);
         counters.waiting.put(type.id(), before.depth() - before.inFlight());
-        JobStore.QueueCheckpoint seen = seen(contents, type.id());
+        JobStore.QueueCheckpoint checkpoint = lastCheckpoint(contents, type.id());
         Collection<JobRun> open = contents.runs(type.id(), JobStore.Group.OPEN);
-        boolean hasChanged = !before.counts().equals(seen.counts())
-                || before.inFlight() != seen.inFlight()
+        boolean hasChanged = !before.counts().equals(checkpoint.counts())
+                || before.inFlight() != checkpoint.inFlight()
                 || open.size() > before.depth()
                 || open.stream().anyMatch(run -> run.state().messageId() == 0);
         if (hasChanged) {
-            compare(contents, type, seen, before);
+            reconcile(contents, type, checkpoint, before);
         }
         runs.trim(contents, type);
         pollBackoff.recordPoll(type.id(), hasChanged, before.depth() == 0);
     }
 
-    private void compare(JobStore.Contents contents, JobType type, JobStore.QueueCheckpoint seen, QueueStats before) {
-        Map<String, JobRun> present = new LinkedHashMap<>();
-        long free = runs.freeRuns(contents, type);
+    private void reconcile(
+            JobStore.Contents contents, JobType type, JobStore.QueueCheckpoint checkpoint, QueueStats before) {
+        Map<String, JobRun> runsInQueue = new LinkedHashMap<>();
+        long remainingCapacity = runs.remainingRunCapacity(contents, type);
         for (Iterator<StoredMessage> all = messages(type).iterator(); all.hasNext(); ) {
             StoredMessage message = all.next();
-            if (JobRunHistory.of(contents, type, message).isPresent() || free-- > 0) {
-                JobRun run = runs.present(contents, type, message);
-                present.putIfAbsent(run.id(), run);
+            if (JobRunHistory.findRun(contents, type, message).isPresent() || remainingCapacity-- > 0) {
+                JobRun run = runs.currentRun(contents, type, message);
+                runsInQueue.putIfAbsent(run.id(), run);
             }
         }
-        // A worker can finish a redriven job before a poll has seen it waiting.
-        boolean followsDead =
-                !type.runsInServer() && removedDeadLetters(before.counts()) != removedDeadLetters(seen.counts());
+        // Also check dead runs if dead letters have left the queue, because a worker can finish a redriven job between
+        // two polls.
+        boolean checksDeadRuns =
+                !type.runsInServer() && removedDeadLetters(before.counts()) != removedDeadLetters(checkpoint.counts());
         List<JobRun> missing = Stream.concat(
                         contents.runs(type.id(), JobStore.Group.OPEN).stream(),
                         contents.runs(type.id(), JobStore.Group.DEAD).stream()
-                                .filter(run -> followsDead && run.state().messageId() != 0))
-                .filter(run -> !present.containsKey(run.id()))
+                                .filter(run -> checksDeadRuns && run.state().messageId() != 0))
+                .filter(run -> !runsInQueue.containsKey(run.id()))
                 .toList();
-        // An open run has no id if the server has stopped before it stored that.
+        // Search the dead letters for dead runs, and for runs whose message id is 0 because the server stopped before
+        // storing it.
         if (missing.stream().anyMatch(run -> !run.isOpen() || run.state().messageId() == 0)) {
             deadLetters(type)
-                    .filter(letter -> JobRunHistory.of(contents, type, letter).isPresent())
-                    .map(letter -> runs.present(contents, type, letter))
-                    .forEach(run -> present.putIfAbsent(run.id(), run));
+                    .filter(letter ->
+                            JobRunHistory.findRun(contents, type, letter).isPresent())
+                    .map(letter -> runs.currentRun(contents, type, letter))
+                    .forEach(run -> runsInQueue.putIfAbsent(run.id(), run));
         }
         missing.stream()
-                .filter(run -> run.state().messageId() != 0 && !present.containsKey(run.id()))
+                .filter(run -> run.state().messageId() != 0 && !runsInQueue.containsKey(run.id()))
                 .forEach(run -> runs.peek(type, run.state().messageId())
-                        .ifPresent(found -> present.put(run.id(), runs.present(contents, type, found.message()))));
-        QueueStats after = runs.open(type);
-        boolean exact = after.counts().equals(before.counts());
+                        .ifPresent(
+                                found -> runsInQueue.put(run.id(), runs.currentRun(contents, type, found.message()))));
+        QueueStats after = runs.statsOrCreateQueue(type);
+        boolean countersWereStable = after.counts().equals(before.counts());
         List<JobRun> changed = new ArrayList<>();
-        long explained = seen.reported();
-        for (JobRun run : present.values()) {
-            explained += furtherAttempts(contents, run);
+        long attributedDeliveries = checkpoint.reported();
+        for (JobRun run : runsInQueue.values()) {
+            attributedDeliveries += unrecordedAttempts(contents, run);
             if (!contents.find(JobRun.class, run.id()).equals(Optional.of(run))) {
                 changed.add(run);
             }
         }
-        List<JobRun> gone =
-                missing.stream().filter(run -> !present.containsKey(run.id())).toList();
-        // If only one message has left, the deliveries that no other message explains were its own.
-        boolean isAlone = exact
-                && seen.exact()
-                && gone.size() == 1
-                && after.counts().acked() - seen.counts().acked() == 1;
-        long unseen = isAlone ? after.counts().delivered() - seen.counts().delivered() - explained : 0;
-        long goneDead = gone.stream().filter(run -> !run.isOpen()).count();
-        long redriven = after.counts().redriven() - seen.counts().redriven();
-        gone.forEach(run -> changed.add(
-                run.isOpen() || goneDead <= redriven
-                        ? ended(type, run, seen.counts(), after, unseen)
-                        : withoutLetter(run, redriven > 0)));
+        List<JobRun> vanishedRuns = missing.stream()
+                .filter(run -> !runsInQueue.containsKey(run.id()))
+                .toList();
+        // If exactly one message was acknowledged and vanished, all deliveries not attributed to other messages belong
+        // to it.
+        boolean isOnlyAcknowledged = countersWereStable
+                && checkpoint.exact()
+                && vanishedRuns.size() == 1
+                && after.counts().acked() - checkpoint.counts().acked() == 1;
+        long unobservedDeliveries = isOnlyAcknowledged
+                ? after.counts().delivered() - checkpoint.counts().delivered() - attributedDeliveries
+                : 0;
+        long vanishedDeadRuns =
+                vanishedRuns.stream().filter(run -> !run.isOpen()).count();
+        long redriven = after.counts().redriven() - checkpoint.counts().redriven();
+        // Dead runs count as redriven only if there were enough redrives for all of them.
+        vanishedRuns.forEach(run -> changed.add(
+                run.isOpen() || vanishedDeadRuns <= redriven
+                        ? inferFinalStatus(type, run, checkpoint.counts(), after, unobservedDeliveries)
+                        : afterDeadLetterVanished(run, redriven > 0)));
         runs.save(
                 contents,
                 type,
                 changed,
-                List.of(new JobStore.QueueCheckpoint(type.id(), before.counts(), before.inFlight(), 0, exact)));
+                List.of(new JobStore.QueueCheckpoint(
+                        type.id(), before.counts(), before.inFlight(), 0, countersWereStable)));
     }
 
-    /** It grows whenever a dead letter leaves. */
+    /** Returns a counter that increases whenever a dead letter leaves the queue. */
     private static long removedDeadLetters(QueueStats.Counts counts) {
         return counts.redriven() + counts.deadLettersDropped() + counts.removed() + counts.purged();
     }
 
-    /** A run that stays dead loses the id of its message, so that no later redrive is taken for its own. */
-    private JobRun withoutLetter(JobRun run, boolean mayBeRedriven) {
+    /**
+     * Updates a dead run whose dead letter no longer exists. Its status is unknown if it may have been redriven.
+     * Otherwise its message id is cleared, so that later redrives are not attributed to it.
+     */
+    private JobRun afterDeadLetterVanished(JobRun run, boolean mayBeRedriven) {
         return run.with(
                 mayBeRedriven
                         ? run.state()
-                                .as(
+                                .withStatus(
                                         JobRun.UNKNOWN,
                                         "its dead letter has left the queue while some were redriven and some removed",
                                         store.nowMillis())
-                        : run.state().ofMessage(0));
+                        : run.state().withMessageId(0));
     }
 
-    /** @param unseen deliveries of the run since the last look, as far as they are known */
-    private JobRun ended(JobType type, JobRun run, QueueStats.Counts then, QueueStats queue, long unseen) {
+    /**
+     * Infers from the queue's counters whether a run whose message has vanished was completed or cancelled.
+     *
+     * @param unobservedDeliveries the run's deliveries since the last poll, or 0 if unknown
+     */
+    private JobRun inferFinalStatus(
+            JobType type, JobRun run, QueueStats.Counts previousCounts, QueueStats queue, long unobservedDeliveries) {
         QueueStats.Counts counts = queue.counts();
         long now = store.nowMillis();
         JobRun.State state = run.state();
-        if (type.runsInServer() || counts.acked() <= then.acked()) {
-            return run.with(state.as(JobRun.CANCELLED, "its message was removed from the queue", now));
+        // The server records its own completions directly, and a worker's completion requires an acknowledgement.
+        if (type.runsInServer() || counts.acked() <= previousCounts.acked()) {
+            return run.with(state.withStatus(JobRun.CANCELLED, "its message was removed from the queue", now));
         }
-        if (counts.removed() > then.removed()
-                || counts.purged() > then.purged()
-                || counts.deadLettered() - then.deadLettered() > queue.deadLetters()) {
-            return run.with(state.as(
+        if (counts.removed() > previousCounts.removed()
+                || counts.purged() > previousCounts.purged()
+                || counts.deadLettered() - previousCounts.deadLettered() > queue.deadLetters()) {
+            return run.with(state.withStatus(
                     JobRun.UNKNOWN,
                     "its message has left the queue while some were acknowledged and some removed",
                     now));
         }
-        long attempts = state.attempts() + Math.max(unseen, run.is(JobRun.RUNNING) ? 0 : 1);
-        return run.with(state.attempted(attempts, now).as(JobRun.COMPLETED, state.error(), now));
+        long attempts = state.attempts() + Math.max(unobservedDeliveries, run.is(JobRun.RUNNING) ? 0 : 1);
+        return run.with(state.withAttempts(attempts, now).withStatus(JobRun.COMPLETED, state.error(), now));
     }
 
     private Stream<StoredMessage> messages(JobType type) {
@@ -191,7 +220,7 @@ final class JobRunTracker {
         });
     }
 
-    /** One page is on the heap at a time. */
+    /** Streams messages with only one page on the heap at a time. */
     private static Stream<StoredMessage> pages(Function<Optional<String>, MessagePage> read) {
         return StorageCalls.pages(
                         read.apply(Optional.empty()),

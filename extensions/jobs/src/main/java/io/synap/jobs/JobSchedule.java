@@ -8,10 +8,11 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * When jobs of a type are published. Immutable.
+ * A cron schedule that publishes one job per tick (firing time). Immutable.
  *
- * @param payload as JSON
- * @param missed what happens to ticks that are more than {@code lateMsMax} late: one of {@link #POLICIES}
+ * @param payload the job payload as JSON
+ * @param missed the policy for ticks that are more than {@code lateMsMax} late: {@code skip} them, publish the
+ *     latest {@code one}, or publish {@code all} up to {@code missedMax}
  */
 record JobSchedule(
         String id,
@@ -27,42 +28,57 @@ record JobSchedule(
         long createdMs,
         Position position)
         implements JobStore.Item {
+    private static final int MISSED_MAX_DEFAULT = 100;
+    private static final int LATE_MILLIS_MAX_DEFAULT = 60_000;
     static final List<String> POLICIES = List.of("skip", "one", "all");
 
     /**
      * A schedule's progress.
      *
-     * @param afterMs all ticks up to this time are published or given up
-     * @param lastTickMs the last tick that was published; 0 for none
-     * @param lastMissedMs the last tick that was given up; 0 for none
+     * @param afterMs all ticks up to this time are published or skipped
+     * @param lastTickMs the last published tick; 0 for none
+     * @param lastMissedMs the last skipped tick; 0 for none
      */
     record Position(long afterMs, long nextMs, long lastTickMs, long lastMissedMs) {}
 
     static JobSchedule of(String id, String type, String cron, long createdMs) {
         return new JobSchedule(
-                id, type, cron, "UTC", "{}", 0, "one", 100, 60_000, false, createdMs, new Position(createdMs, 0, 0, 0));
+                id,
+                type,
+                cron,
+                "UTC",
+                "{}",
+                0,
+                "one",
+                MISSED_MAX_DEFAULT,
+                LATE_MILLIS_MAX_DEFAULT,
+                /* paused= */ false,
+                createdMs,
+                new Position(createdMs, /* nextMs= */ 0, /* lastTickMs= */ 0, /* lastMissedMs= */ 0));
     }
 
     JsonNode payloadJson() {
         return SnakeCaseJson.readExactly(payload.getBytes(UTF_8), JsonNode.class);
     }
 
-    CronExpression ticks() {
+    CronExpression cronExpression() {
         return CronExpression.of(cron, timeZone);
     }
 
-    /** The same schedule, which continues with the first tick after this time. */
-    JobSchedule after(long millis, boolean isPaused) {
-        return at(new Position(millis, ticks().next(millis), position.lastTickMs(), position.lastMissedMs()), isPaused);
+    /** Returns a copy that continues with the first tick after this time. */
+    JobSchedule resumingAfter(long millis, boolean isPaused) {
+        return withPosition(
+                new Position(millis, cronExpression().next(millis), position.lastTickMs(), position.lastMissedMs()),
+                isPaused);
     }
 
-    JobSchedule at(Position other, boolean isPaused) {
+    JobSchedule withPosition(Position other, boolean isPaused) {
         return new JobSchedule(
                 id, type, cron, timeZone, payload, jitterMs, missed, missedMax, lateMsMax, isPaused, createdMs, other);
     }
 
     /** The limit on catch-up ticks. */
-    int missedKept() {
+    int catchUpTicksMax() {
         return missed.equals("all") ? missedMax : missed.equals("one") ? 1 : 0;
     }
 
@@ -70,8 +86,11 @@ record JobSchedule(
         return id + "@" + Instant.ofEpochMilli(tick);
     }
 
-    /** When workers can receive the job of a tick. Every server calculates the same time. */
-    long due(long tick) {
+    /**
+     * Returns the tick plus its jitter. The jitter derives from 60 bits of the run id's hash, so every server computes
+     * the same time.
+     */
+    long dueMillis(long tick) {
         return tick + Long.parseLong(SnakeCaseJson.digest(runId(tick)), 0, 15, 16) % (jitterMs + 1);
     }
 }

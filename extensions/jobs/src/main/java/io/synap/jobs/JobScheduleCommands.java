@@ -40,18 +40,21 @@ import java.util.stream.Stream;
 /** Creates, lists, changes, pauses and deletes schedules. Thread-safe. */
 final class JobScheduleCommands {
     private static final int SCHEDULES_MAX = 1000;
-    private static final int OF_TYPE_MAX = 100;
+    private static final int SCHEDULES_PER_TYPE_MAX = 100;
     private static final int PAYLOAD_BYTES_MAX = 8 << 10;
     private static final long TIME_MAX = Instant.parse("9000-01-01T00:00:00Z").toEpochMilli();
-    /** A schedule that is further ahead of the clock has run while the clock was wrong. */
+    /**
+     * A schedule position further in the future than this stems from a wrong clock, and is reset when the schedule is
+     * resumed or retimed.
+     */
     private static final Duration AHEAD_MAX = Duration.ofHours(3);
 
-    private static final List<String> WITHOUT_READ = List.of("id", "type", "paused");
+    private static final List<String> FIELDS_WITHOUT_READ_PERMISSION = List.of("id", "type", "paused");
     private static final ListQuerySchema<JobSchedule> FIELDS = ListQuerySchema.of("id", JobSchedule::id)
             .text("type", JobSchedule::type)
             .text("time_zone", JobSchedule::timeZone)
             .flag("paused", JobSchedule::paused)
-            .time("next_ms", JobScheduleCommands::next)
+            .time("next_ms", JobScheduleCommands::nextTickMillis)
             .time("created_ms", JobSchedule::createdMs)
             .searching("id", "type");
 
@@ -59,15 +62,15 @@ final class JobScheduleCommands {
     private final JobStore jobStore;
     private final JobScheduler scheduler;
     private final JobRunCommands runs;
-    private final Runnable changed;
+    private final Runnable onChange;
 
     JobScheduleCommands(
-            LogProjectStore store, JobStore jobStore, JobScheduler scheduler, JobRunCommands runs, Runnable changed) {
+            LogProjectStore store, JobStore jobStore, JobScheduler scheduler, JobRunCommands runs, Runnable onChange) {
         this.store = store;
         this.jobStore = jobStore;
         this.scheduler = scheduler;
         this.runs = runs;
-        this.changed = changed;
+        this.onChange = onChange;
     }
 
     void register(ExtensionHandler.Registry handlers) {
@@ -78,30 +81,34 @@ final class JobScheduleCommands {
         handlers.add(
                 JobScheduleDescriptors.GET_SCHEDULE,
                 request -> jobStore.with(
-                        contents -> ExtensionReply.of(json(named(contents, request, ID, Permission.READ)))));
+                        contents -> ExtensionReply.of(json(findAuthorized(contents, request, ID, Permission.READ)))));
         handlers.add(
                 JobScheduleDescriptors.UPDATE_SCHEDULE,
                 request -> update(request, before -> request.flag(PAUSED, before.paused())));
         handlers.add(
                 JobScheduleDescriptors.DELETE_SCHEDULE,
                 request -> jobStore.with(
-                        contents -> delete(contents, named(contents, request, ID, Permission.CONFIGURE))));
+                        contents -> delete(contents, findAuthorized(contents, request, ID, Permission.CONFIGURE))));
         handlers.add(JobScheduleDescriptors.PAUSE_SCHEDULE, request -> update(request, _ -> true));
         handlers.add(JobScheduleDescriptors.RESUME_SCHEDULE, request -> update(request, _ -> false));
         handlers.add(JobScheduleDescriptors.RUN_SCHEDULE, request -> jobStore.with(contents -> run(contents, request)));
         handlers.add(JobScheduleDescriptors.GET_TIMES, this::times);
     }
 
-    /** A schedule of a type that the caller may not use at all is not found. */
-    private JobSchedule named(JobStore.Contents contents, ExtensionRequest request, Field field, Permission right) {
+    /**
+     * Returns the requested schedule. A caller with neither READ nor the required permission gets SCHEDULE_NOT_FOUND,
+     * which hides its existence.
+     */
+    private JobSchedule findAuthorized(
+            JobStore.Contents contents, ExtensionRequest request, Field field, Permission permission) {
         String id = LogProjectStore.checkId("schedule", request.text(field));
         JobSchedule schedule = scheduler
                 .find(contents, id)
-                .filter(found -> Stream.of(Permission.READ, right)
+                .filter(found -> Stream.of(Permission.READ, permission)
                         .anyMatch(each -> request.caller().hasQueuePermission(each, JobType.queue(found.type()))))
                 .orElseThrow(
                         () -> new SynapException(ErrorCode.SCHEDULE_NOT_FOUND, "no schedule has the id '" + id + "'"));
-        JobTypeRegistry.find(contents, schedule.type()).requirePermission(request.caller(), right);
+        JobTypeRegistry.find(contents, schedule.type()).requirePermission(request.caller(), permission);
         return schedule;
     }
 
@@ -113,33 +120,35 @@ final class JobScheduleCommands {
         }
         List<JobSchedule> all = scheduler.all(contents);
         if (all.size() >= SCHEDULES_MAX
-                || all.stream().filter(each -> each.type().equals(type.id())).count() >= OF_TYPE_MAX) {
+                || all.stream().filter(each -> each.type().equals(type.id())).count() >= SCHEDULES_PER_TYPE_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
-                    "a type of job has at most " + OF_TYPE_MAX + " schedules, and a server " + SCHEDULES_MAX);
+                    "a type of job has at most " + SCHEDULES_PER_TYPE_MAX + " schedules, and a server "
+                            + SCHEDULES_MAX);
         }
         scheduler.requireCapacity(contents);
-        JobSchedule blank = JobSchedule.of(id, type.id(), request.text(CRON), store.nowMillis());
-        return ExtensionReply.of(json(save(contents, blank, request, request.flag(PAUSED))));
+        JobSchedule defaults = JobSchedule.of(id, type.id(), request.text(CRON), store.nowMillis());
+        return ExtensionReply.of(json(save(contents, defaults, request, request.flag(PAUSED))));
     }
 
     private ExtensionReply update(ExtensionRequest request, Predicate<JobSchedule> paused) {
         return jobStore.with(contents -> {
-            JobSchedule before = named(contents, request, ID, Permission.CONFIGURE);
+            JobSchedule before = findAuthorized(contents, request, ID, Permission.CONFIGURE);
             JobSchedule saved = save(contents, before, request, paused.test(before));
-            return ExtensionReply.of(JobReplyFieldFilter.to(request, saved.type(), json(saved), WITHOUT_READ));
+            return ExtensionReply.of(JobReplyFieldFilter.restrictToCaller(
+                    request, saved.type(), json(saved), FIELDS_WITHOUT_READ_PERMISSION));
         });
     }
 
     private JobSchedule save(JobStore.Contents contents, JobSchedule before, ExtensionRequest request, boolean paused) {
         JobType type = JobTypeRegistry.find(contents, before.type());
         if (!paused || request.has(PAYLOAD)) {
-            // Its ticks publish for the caller.
+            // The schedule publishes jobs on the caller's behalf, so the caller needs permission to publish.
             type.requirePermission(request.caller(), Permission.WRITE);
         }
-        JsonNode payload = JobRunCommands.limited(request, PAYLOAD, PAYLOAD_BYTES_MAX);
+        JsonNode payload = JobRunCommands.boundedJsonArgument(request, PAYLOAD, PAYLOAD_BYTES_MAX);
         MaintenanceJobs.validatePayload(type, payload);
-        JobSchedule given = new JobSchedule(
+        JobSchedule requested = new JobSchedule(
                 before.id(),
                 before.type(),
                 request.text(CRON, before.cron()),
@@ -153,27 +162,29 @@ final class JobScheduleCommands {
                 before.createdMs(),
                 before.position());
         long now = store.nowMillis();
-        var _ = firing(given.ticks(), now);
+        var _ = requireFutureTick(requested.cronExpression(), now);
         long after = before.position().afterMs();
+        // A resumed or retimed schedule does not catch up on past ticks.
         if (before.paused()
-                || !given.cron().equals(before.cron())
-                || !given.timeZone().equals(before.timeZone())) {
-            boolean isUnused = contents.find(JobSchedule.class, before.id()).isEmpty();
-            after = isUnused || after > now + AHEAD_MAX.toMillis() ? now : Math.max(after, now);
+                || !requested.cron().equals(before.cron())
+                || !requested.timeZone().equals(before.timeZone())) {
+            boolean isNotStored = contents.find(JobSchedule.class, before.id()).isEmpty();
+            after = isNotStored || after > now + AHEAD_MAX.toMillis() ? now : Math.max(after, now);
         }
-        JobSchedule schedule = given.after(after, paused);
-        // A change is how an operator relieves full memory, so only growth is refused then.
+        JobSchedule schedule = requested.resumingAfter(after, paused);
+        // Unlike commit, update succeeds when memory is full. Use it unless the schedule grows, so that an operator can
+        // still pause it.
         if (scheduler.find(contents, before.id()).isPresent()
-                && given.payload().length() <= before.payload().length()) {
+                && requested.payload().length() <= before.payload().length()) {
             contents.update(schedule);
         } else {
             var _ = contents.commit(List.of(schedule), List.of());
         }
-        changed.run();
+        onChange.run();
         return schedule;
     }
 
-    private static CronExpression firing(CronExpression cron, long afterMillis) {
+    private static CronExpression requireFutureTick(CronExpression cron, long afterMillis) {
         if (cron.next(afterMillis) == CronExpression.NEVER) {
             throw ExtensionRequest.invalid("cron never fires: no such day and time exists in its time zone");
         }
@@ -189,7 +200,7 @@ final class JobScheduleCommands {
     }
 
     private ExtensionReply run(JobStore.Contents contents, ExtensionRequest request) {
-        JobSchedule schedule = named(contents, request, ID, Permission.WRITE);
+        JobSchedule schedule = findAuthorized(contents, request, ID, Permission.WRITE);
         return runs.start(
                 contents,
                 request,
@@ -213,7 +224,7 @@ final class JobScheduleCommands {
         }
         long now = store.nowMillis();
         JobSchedule schedule = request.has(SCHEDULE)
-                ? jobStore.with(contents -> named(contents, request, SCHEDULE, Permission.READ))
+                ? jobStore.with(contents -> findAuthorized(contents, request, SCHEDULE, Permission.READ))
                 : JobSchedule.of("", "", request.text(CRON), now);
         String zone = request.text(TIME_ZONE, schedule.timeZone());
         long from = request.time(FROM, Math.max(now, schedule.position().afterMs()));
@@ -221,7 +232,7 @@ final class JobScheduleCommands {
             throw ExtensionRequest.invalid("from must be between the years 1970 and 9000");
         }
         ArrayNode times = SnakeCaseJson.MAPPER.createArrayNode();
-        firing(CronExpression.of(schedule.cron(), zone), from)
+        requireFutureTick(CronExpression.of(schedule.cron(), zone), from)
                 .ticks(from, CronExpression.NEVER)
                 .limit(request.integer(COUNT, 5))
                 .forEach(tick -> times.addObject()
@@ -230,11 +241,11 @@ final class JobScheduleCommands {
                                 "local",
                                 ISO_OFFSET_DATE_TIME.format(
                                         Instant.ofEpochMilli(tick).atZone(ZoneId.of(zone))))
-                        .put("due_ms", schedule.due(tick)));
+                        .put("due_ms", schedule.dueMillis(tick)));
         return ExtensionReply.of(Map.of("times", times));
     }
 
-    private static long next(JobSchedule schedule) {
+    private static long nextTickMillis(JobSchedule schedule) {
         return schedule.paused() ? 0 : schedule.position().nextMs();
     }
 
@@ -250,7 +261,7 @@ final class JobScheduleCommands {
                         .put("late_ms_max", schedule.lateMsMax())
                         .put("paused", schedule.paused())
                         .put("created_ms", schedule.createdMs())
-                        .put("next_ms", JobReplyFieldFilter.orNull(next(schedule)))
+                        .put("next_ms", JobReplyFieldFilter.orNull(nextTickMillis(schedule)))
                         .put(
                                 "last_tick_ms",
                                 JobReplyFieldFilter.orNull(schedule.position().lastTickMs()))

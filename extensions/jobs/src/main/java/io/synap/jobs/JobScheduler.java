@@ -19,19 +19,22 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Publishes the ticks of schedules. Each commit moves a schedule past exactly the ticks that it publishes. Thread-safe. */
+/**
+ * Publishes a job for each tick (firing time) of the cron schedules. The jobs and the schedule's position are committed
+ * atomically, so no tick is published twice. Thread-safe.
+ */
 final class JobScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(JobScheduler.class);
-    /** A server that runs only for a moment stores nothing for the default schedules. */
+    /** Delays the first tick of the built-in schedules, so that a short-lived server stores nothing for them. */
     private static final Duration DEFAULTS_DELAY = Duration.ofMinutes(5);
 
     private final JobSettings settings;
     private final LogProjectStore store;
     private final JobStore jobStore;
     private final JobRunHistory runs;
-    /** Why a schedule cannot publish, by its id. */
+    /** The last publish error by schedule id. */
     private final Map<String, String> errors = new ConcurrentHashMap<>();
-    /** They count until a schedule with their id is stored. */
+    /** The built-in schedules. A stored schedule with the same id overrides its default. */
     private volatile List<JobSchedule> defaults = List.of();
 
     JobScheduler(LogProjectStore store, JobSettings settings, JobStore jobStore, JobRunHistory runs) {
@@ -46,7 +49,7 @@ final class JobScheduler {
             long now = store.nowMillis();
             defaults = Stream.of(BuiltInJobType.values())
                     .map(each -> JobSchedule.of(each.name(), each.name(), each.cron(), now)
-                            .after(now + DEFAULTS_DELAY.toMillis(), settings.defaultsPaused()))
+                            .resumingAfter(now + DEFAULTS_DELAY.toMillis(), settings.defaultsPaused()))
                     .toList();
         }
         return defaults;
@@ -69,20 +72,20 @@ final class JobScheduler {
 
     /** @throws SynapException LIMIT_REACHED if the job store has no memory for a further schedule */
     void requireCapacity(JobStore.Contents contents) {
-        if (!runs.freeHistory(contents)) {
+        if (!runs.evictRunsIfFull(contents)) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED, "schedules and waiting jobs fill their share of logs.stored_bytes_max");
         }
     }
 
-    /** Empty if nothing holds the schedule up. */
+    /** Returns the reason why the schedule is blocked, or an empty string. */
     String error(JobSchedule schedule) {
         return schedule.position().afterMs() > store.nowMillis() + DEFAULTS_DELAY.toMillis()
                 ? "the clock was set back, and the schedule waits until it has caught up"
                 : errors.getOrDefault(schedule.id(), "");
     }
 
-    /** Publishes what is due, and returns the milliseconds until the next tick. */
+    /** Publishes the due ticks, and returns the milliseconds until the next tick. */
     long publishDue() {
         long now = store.nowMillis();
         List<JobSchedule> active =
@@ -91,43 +94,46 @@ final class JobScheduler {
         long next = CronExpression.NEVER;
         for (JobSchedule schedule : active) {
             long tick = schedule.position().nextMs();
-            next = Math.min(next, tick <= now ? attempt(schedule.id()) : tick);
+            next = Math.min(next, tick <= now ? tryAdvance(schedule.id()) : tick);
         }
         return next == CronExpression.NEVER ? next : next - store.nowMillis();
     }
 
-    private long attempt(String id) {
+    private long tryAdvance(String id) {
         try {
             boolean hasProjects =
                     !store.metadata().list(ProjectMetadataStore.PROJECTS).isEmpty();
             long next = jobStore.with(contents -> find(contents, id)
-                    // The default jobs must not make a server start the analysis that has only looked at it.
+                    // Skip the built-in schedules while there are no projects or jobs. Storing a run would activate the
+                    // extensions at every startup.
                     .filter(schedule -> !schedule.paused() && (hasProjects || !contents.isEmpty()))
                     .map(schedule -> advance(contents, schedule))
                     .orElse(CronExpression.NEVER));
             errors.remove(id);
             return next;
         } catch (SynapException | SynapClientException e) {
-            String why = String.valueOf(e.getMessage());
-            if (!why.equals(errors.put(id, why)) && !Thread.currentThread().isInterrupted()) {
-                LOG.warn("the schedule {} cannot publish its job, and tries again: {}", id, why);
+            String reason = String.valueOf(e.getMessage());
+            if (!reason.equals(errors.put(id, reason))
+                    && !Thread.currentThread().isInterrupted()) {
+                LOG.warn("the schedule {} cannot publish its job, and tries again: {}", id, reason);
             }
             return CronExpression.NEVER;
         }
     }
 
-    /** Returns the next tick. */
+    /** Publishes the schedule's due ticks, applying its policy for missed ticks. Returns the time of the next tick. */
     private long advance(JobStore.Contents contents, JobSchedule schedule) {
         JobType type = JobTypeRegistry.find(contents, schedule.type());
-        long room = Math.min(JobRunHistory.BATCH_MAX, runs.requireCapacity(contents, type));
+        long capacity = Math.min(JobRunHistory.BATCH_MAX, runs.requireCapacity(contents, type));
         long now = store.nowMillis();
-        CronExpression cron = schedule.ticks();
+        CronExpression cron = schedule.cronExpression();
         JobSchedule.Position before = schedule.position();
-        long after = cron.beforeLast(schedule.missedKept(), before.afterMs(), now - schedule.lateMsMax());
-        long[] ticks = cron.ticks(after, now).limit(room).toArray();
+        long skippedUntilMillis =
+                cron.startOfLastTicks(schedule.catchUpTicksMax(), before.afterMs(), now - schedule.lateMsMax());
+        long[] ticks = cron.ticks(skippedUntilMillis, now).limit(capacity).toArray();
         JsonNode payload = schedule.payloadJson();
         List<UnpublishedJob> jobs = LongStream.of(ticks)
-                // An earlier schedule with this id has published it, before the clock was set back.
+                // Skip ticks that an earlier schedule with this id published before the clock was set back.
                 .filter(tick ->
                         contents.find(JobRun.class, schedule.runId(tick)).isEmpty())
                 .mapToObj(tick -> UnpublishedJob.of(
@@ -136,22 +142,22 @@ final class JobScheduler {
                         payload,
                         new UnpublishedJob.Cause(schedule.id(), tick, "", "", CompletionNotifier.Recipient.NOBODY),
                         now,
-                        schedule.due(tick)))
+                        schedule.dueMillis(tick)))
                 .toList();
-        boolean hasMissed = after > before.afterMs();
-        long reached = ticks.length == 0 ? after : ticks[ticks.length - 1];
+        boolean hasMissed = skippedUntilMillis > before.afterMs();
+        long reached = ticks.length == 0 ? skippedUntilMillis : ticks[ticks.length - 1];
         JobSchedule.Position position = new JobSchedule.Position(
                 reached,
                 cron.next(reached),
                 ticks.length == 0 ? before.lastTickMs() : reached,
-                hasMissed ? after : before.lastMissedMs());
-        runs.publish(contents, type, jobs, List.of(schedule.at(position, false)));
+                hasMissed ? skippedUntilMillis : before.lastMissedMs());
+        runs.publish(contents, type, jobs, List.of(schedule.withPosition(position, /* isPaused= */ false)));
         if (hasMissed) {
             LOG.warn(
                     "the schedule {} has missed its ticks from {} to {}",
                     schedule.id(),
                     Instant.ofEpochMilli(before.nextMs()),
-                    Instant.ofEpochMilli(after));
+                    Instant.ofEpochMilli(skippedUntilMillis));
         }
         return position.nextMs();
     }

@@ -23,7 +23,10 @@ import java.util.stream.Collectors;
  */
 public final class JobService implements ExtensionService {
 
-    /** The pause after a queue poll is at least so many times as long as the poll, which locks the store. */
+    /**
+     * The minimum ratio of the pause to the duration of a queue poll, which limits how long polling holds the store's
+     * lock.
+     */
     private static final int PAUSE_FACTOR = 4;
 
     /**
@@ -39,37 +42,37 @@ public final class JobService implements ExtensionService {
     private final QueuePollBackoff pollBackoff =
             new QueuePollBackoff(() -> Math.floorDiv(System.nanoTime(), 1_000_000));
     private final JobRunTracker runTracker;
-    private final JobDispatcher workers;
-    private final PollingLoop watching = new PollingLoop("history", this::watch);
-    private final PollingLoop scheduling;
+    private final JobDispatcher dispatcher;
+    private final PollingLoop historyLoop = new PollingLoop("history", this::pollQueues);
+    private final PollingLoop schedulerLoop;
 
-    /** Starts nothing. */
+    /** Registers the command handlers without starting background work. */
     public JobService(
             LogProjectStore store,
             JobSettings settings,
             JobCounters counters,
             HttpAndMailTransport outboundTransport,
             CompletionNotifier notifier,
-            Dependencies parts,
+            Dependencies dependencies,
             ExtensionHandler.Registry handlers) {
         this.counters = counters;
         jobStore = new JobStore(store.client());
-        JobRunHistory runs = new JobRunHistory(store, settings, counters, notifier, this::touched);
+        JobRunHistory runs = new JobRunHistory(store, settings, counters, notifier, this::onTypeActivity);
         runTracker = new JobRunTracker(store, counters, runs, pollBackoff);
         WebhookClient webhooks = new WebhookClient(
                 new AllowedHosts("jobs.webhook_hosts", settings.webhookHosts(), ErrorCode.JOB_REFUSED),
                 outboundTransport,
                 store.clock());
-        workers = new JobDispatcher(
+        dispatcher = new JobDispatcher(
                 store,
                 runs,
-                new JobExecutor(store, jobStore, runs, new MaintenanceJobs(store, jobStore, parts), webhooks));
+                new JobExecutor(store, jobStore, runs, new MaintenanceJobs(store, jobStore, dependencies), webhooks));
         JobScheduler scheduler = new JobScheduler(store, settings, jobStore, runs);
-        scheduling = new PollingLoop("scheduler", scheduler::publishDue);
+        schedulerLoop = new PollingLoop("scheduler", scheduler::publishDue);
         JobRunCommands runCommands = new JobRunCommands(store, jobStore, runs);
         runCommands.register(handlers);
         new JobTypeCommands(store, counters, jobStore, runs, webhooks).register(handlers);
-        new JobScheduleCommands(store, jobStore, scheduler, runCommands, scheduling::wake).register(handlers);
+        new JobScheduleCommands(store, jobStore, scheduler, runCommands, schedulerLoop::wake).register(handlers);
     }
 
     /** The runs in the history that have this correlation id and that the caller may read, the oldest first. */
@@ -83,30 +86,30 @@ public final class JobService implements ExtensionService {
 
     @Override
     public void start() {
-        workers.start();
-        watching.start();
-        scheduling.start();
+        dispatcher.start();
+        historyLoop.start();
+        schedulerLoop.start();
     }
 
     @Override
     public void stop() {
-        scheduling.stop();
-        watching.stop();
-        workers.stop();
+        schedulerLoop.stop();
+        historyLoop.stop();
+        dispatcher.stop();
         counters.waiting.clear();
     }
 
-    private void touched(String type) {
-        workers.wake(type);
+    private void onTypeActivity(String type) {
+        dispatcher.wake(type);
         if (pollBackoff.markDue(type)) {
-            watching.wake();
+            historyLoop.wake();
         }
     }
 
-    private long watch() {
+    private long pollQueues() {
         long start = System.nanoTime();
         List<JobType> types = jobStore.with(contents -> contents.list(JobType.class));
-        workers.serve(types);
+        dispatcher.setTypes(types);
         RuntimeException failure = null;
         for (JobType each : types) {
             if (!pollBackoff.isDue(each.id())) {

@@ -27,7 +27,17 @@ record JobType(
     static final String WORKER = "worker";
 
     static JobType of(String id, String handler, String description, String secret, long createdMs) {
-        return new JobType(id, handler, description, "", secret, 3, 1000, 30_000, 1, createdMs);
+        return new JobType(
+                id,
+                handler,
+                description,
+                "",
+                secret,
+                /* attemptsMax= */ 3,
+                /* backoffMs= */ 1000,
+                /* timeoutMs= */ 30_000,
+                /* concurrency= */ 1,
+                createdMs);
     }
 
     static String queue(String type) {

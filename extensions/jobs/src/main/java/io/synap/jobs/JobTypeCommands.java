@@ -111,7 +111,7 @@ final class JobTypeCommands {
         }
         JobType type = save(contents, before, request);
         return ExtensionReply.of(
-                JobReplyFieldFilter.to(request, type.id(), toJson(type), FIELDS_WITHOUT_READ_PERMISSION));
+                JobReplyFieldFilter.restrictToCaller(request, type.id(), toJson(type), FIELDS_WITHOUT_READ_PERMISSION));
     }
 
     private JobType save(JobStore.Contents contents, JobType before, ExtensionRequest request) {
@@ -169,7 +169,7 @@ final class JobTypeCommands {
         }
         contents.remove(JobStore.QueueCheckpoint.class, type.id());
         contents.remove(JobType.class, type.id());
-        counters.forget(type.id());
+        counters.removeType(type.id());
         return ExtensionReply.of(Map.of("type", type.id(), "deleted", true));
     }
 

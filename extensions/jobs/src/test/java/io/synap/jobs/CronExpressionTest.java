@@ -176,7 +176,7 @@ class CronExpressionTest {
     }
 
     @Test
-    void randomDayRulesFireAsJavaTimeCalculates() {
+    void randomDayOfMonthAndWeekdayExpressionsFireOnDatesComputedByJavaTime() {
         long seed = Long.getLong("synap.seed", 1);
         Random random = new Random(seed);
         for (int round = 0; round < Integer.getInteger("synap.rounds", 300); round++) {
@@ -215,7 +215,7 @@ class CronExpressionTest {
     void findsLastFireTimesOfACenturyWithoutEnumeratingAll() {
         long end = millis("2127-06-01T00:00Z");
         CronExpression cron = CronExpression.of("* * * * 1 *", "UTC");
-        assertThat(cron.ticks(cron.beforeLast(2, millis("2027-01-01T00:00Z"), end), end)
+        assertThat(cron.ticks(cron.startOfLastTicks(2, millis("2027-01-01T00:00Z"), end), end)
                         .toArray())
                 .containsExactly(millis("2127-01-31T23:59:58Z"), millis("2127-01-31T23:59:59Z"));
     }

@@ -16,7 +16,7 @@ import org.slf4j.helpers.SubstituteLogger;
 class PollingLoopTest {
     @Test
     @Timeout(60)
-    void onlyTheFirstFailureInARowIsLogged() throws InterruptedException {
+    void onlyTheFirstOfConsecutiveFailuresIsLogged() throws InterruptedException {
         Queue<SubstituteLoggingEvent> lines = new ConcurrentLinkedQueue<>();
         Iterator<String> failures =
                 List.of("first", "second", "", "third", "fourth").iterator();

@@ -9,6 +9,10 @@ import org.jspecify.annotations.Nullable;
  * An HTTP method and path at which a command is served. Immutable: each builder method returns a copy. A route inherits
  * the summary, arguments and result of its command, unless it declares its own. A path variable such as {@code {queue}}
  * is the argument with that name.
+ *
+ * <p>The <em>canonical API</em> consists of the routes under {@link #PREFIX} that are not {@link #superseded()}; it
+ * uses snake-case names and times in milliseconds. Superseded routes are still served, for example to clients of the
+ * hivellm/synap server.
  */
 public final class CommandRoute {
     public static final String PREFIX = "/api/v1";

@@ -263,9 +263,9 @@ public final class CommandSpec {
         if (declared != null) {
             return declared;
         }
-        boolean onData = has(RedisCommandFlag.READONLY) || has(RedisCommandFlag.WRITE);
-        boolean onAnyName = names.isEmpty() && !keys.hasKeys() && !has(RedisCommandFlag.FAST);
-        return onAnyName && (onData || permission == Permission.ADMIN)
+        boolean accessesData = has(RedisCommandFlag.READONLY) || has(RedisCommandFlag.WRITE);
+        boolean mayTouchAllResources = names.isEmpty() && !keys.hasKeys() && !has(RedisCommandFlag.FAST);
+        return mayTouchAllResources && (accessesData || permission == Permission.ADMIN)
                 ? RateLimitClass.EXPENSIVE
                 : RateLimitClass.GENERAL;
     }
@@ -285,7 +285,10 @@ public final class CommandSpec {
         return has(CommandTrait.RETURNS_DATA);
     }
 
-    /** Whether it delivers messages of a queue, or events of a group, to a consumer. A claim does not. */
+    /**
+     * Whether the command is a blocking read that delivers queue messages or consumer group events. Commands like
+     * XCLAIM do not count.
+     */
     public boolean receives() {
         return writes()
                 && returnsData()
@@ -293,7 +296,7 @@ public final class CommandSpec {
                 && (family == CommandFamily.QUEUE || family == CommandFamily.STREAM);
     }
 
-    /** Whether it changes what is stored. */
+    /** Whether the command changes stored data or a resource's configuration. */
     public boolean writes() {
         return flags.contains(RedisCommandFlag.WRITE) || permission == Permission.CONFIGURE;
     }
@@ -335,7 +338,10 @@ public final class CommandSpec {
         return writes() || (family == CommandFamily.SCRIPT && !has(RedisCommandFlag.READONLY));
     }
 
-    /** Whether it runs a script or a function that may write. SCRIPT and FUNCTION run none. */
+    /**
+     * Whether the command executes a script or function that may write, such as EVAL. False for the management commands
+     * SCRIPT and FUNCTION.
+     */
     public boolean isScriptThatMayWrite() {
         return family == CommandFamily.SCRIPT && mayWrite() && (keys.hasKeys() || has(RedisCommandFlag.WRITE));
     }
@@ -353,18 +359,18 @@ public final class CommandSpec {
                 ? argumentSchema
                 : FieldSchema.of(names.stream().map(Name::field).toArray(Field[]::new))
                         .and(argumentSchema);
-        return all.without(field -> isIn(path, field));
+        return all.without(field -> isPathVariable(path, field));
     }
 
     /** The field that describes a variable of its paths; null if there is none. */
     public @Nullable Field pathVariable(String variable) {
         return pathVariables.and(arguments("")).fields().stream()
-                .filter(field -> isIn("{" + variable + "}", field))
+                .filter(field -> isPathVariable("{" + variable + "}", field))
                 .findFirst()
                 .orElse(null);
     }
 
-    private static boolean isIn(String path, Field field) {
+    private static boolean isPathVariable(String path, Field field) {
         String variable = "{" + field.name() + "}";
         return path.contains(variable) || path.contains(variable.replace("_id}", "}"));
     }

@@ -20,8 +20,8 @@ public enum CommandTrait {
     /** A follower forwards the command to the leader, although it is a server command that does not write. */
     ON_LEADER,
     /**
-     * The command logs in, subscribes or unsubscribes. A follower executes it for its own connections, after a read
-     * fence.
+     * The command logs in, subscribes or unsubscribes. A follower executes it for its own connections, after catching
+     * up with the leader as for a linearizable read.
      */
     ON_MEMBER,
     /** The command opens a subscription that only the leader serves. */

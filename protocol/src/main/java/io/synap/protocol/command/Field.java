@@ -4,11 +4,16 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** An argument of a command, or a member of its result. Immutable. It is required unless declared {@link #optional}. */
+/**
+ * An argument of a command, or a member of its result. Immutable. It is required unless declared {@link #optional}.
+ *
+ * @param spelling how the field appears in the canonical HTTP API (the routes under /api/v1, with snake-case names
+ *     and times in milliseconds)
+ */
 public record Field(String name, JsonType type, String description, boolean required, Spelling spelling)
         implements FieldSchemaPart {
     public static Field field(String name, JsonType type, String description) {
-        return new Field(name, type, description, true, Spelling.Plain.CANONICAL);
+        return new Field(name, type, description, /* required= */ true, Spelling.Plain.CANONICAL);
     }
 
     public static Field string(String name, String description) {
@@ -77,7 +82,7 @@ public record Field(String name, JsonType type, String description, boolean requ
     }
 
     public Field optional() {
-        return new Field(name, type, description, false, spelling);
+        return new Field(name, type, description, /* required= */ false, spelling);
     }
 
     /** Omits the field from the canonical HTTP API, because another field replaces it. */

@@ -20,7 +20,8 @@ public record KeySpec(int first, int last, int step, String keyword, int countAt
     /** The argument after a subcommand. */
     public static final KeySpec AFTER_SUBCOMMAND = range(2, 2, 1);
 
-    public static final KeySpec AFTER_STREAMS = new KeySpec(0, 0, 0, "STREAMS", 0, 0);
+    public static final KeySpec AFTER_STREAMS =
+            new KeySpec(/* first= */ 0, /* last= */ 0, /* step= */ 0, "STREAMS", /* countAt= */ 0, /* optionsAt= */ 0);
 
     /** Key-value pairs, whose number is the first argument. */
     public static final KeySpec COUNTED_PAIRS = range(0, 0, 2).counted(1);

@@ -27,7 +27,7 @@ public final class NativeBuffer {
     }
 
     public NativeBuffer(int initialBytes) {
-        this(initialBytes, true);
+        this(initialBytes, /* isCounted= */ true);
     }
 
     private NativeBuffer(int initialBytes, boolean isCounted) {
@@ -40,7 +40,7 @@ public final class NativeBuffer {
      * it, and shrink it after use.
      */
     public static NativeBuffer uncounted(int initialBytes) {
-        return new NativeBuffer(initialBytes, false);
+        return new NativeBuffer(initialBytes, /* isCounted= */ false);
     }
 
     public long address() {

@@ -77,7 +77,10 @@ public final class RawMemory {
         }
     }
 
-    /** Reads up to eight bytes, the first one lowest, and nothing outside of them. */
+    /**
+     * Reads up to eight bytes as a little-endian number. Two overlapping reads cover the range without touching memory
+     * outside it.
+     */
     public static long getBytes(long address, int length) {
         if (length >= 4) {
             return Integer.toUnsignedLong(getInt(address))
@@ -138,7 +141,8 @@ public final class RawMemory {
 
     /** Copies; the ranges may overlap. */
     public static void copy(long source, long target, long length) {
-        // For a short range the call of the JVM's routine takes longer than the copy. All reads precede the writes.
+        // For short ranges, a few overlapping word copies are faster than calling the JVM's copy routine. All reads
+        // precede the writes, so the ranges may overlap.
         if (length >= 8 && length <= 32) {
             long inner = Math.min(8, length - 8);
             long first = getLong(source);

@@ -52,6 +52,7 @@ public record CollectionOperation(
         return out;
     }
 
+    /** Decodes the operation at this native memory address. */
     static CollectionOperation decode(long operation) {
         CollectionVerb verb = CollectionVerb.of(operation);
         ValueType type = CollectionOperationWriter.type(operation);

@@ -102,8 +102,8 @@ public final class CollectionOperationWriter {
     }
 
     /**
-     * Removes each {@link #range} from a list or sorted set. The ranks of a range are those after the earlier ranges are removed. The
-     * time does not grow with the length of a range.
+     * Removes each {@link #range} from a list or sorted set. A range's ranks refer to the collection after the earlier
+     * ranges are removed. The cost does not grow with the length of a range.
      */
     public CollectionOperationWriter removeRanges(ValueType type, long key, int keyLength) {
         return begin(CollectionVerb.REMOVE_RANGES, type, key, keyLength, 0, 0, 0);
@@ -154,7 +154,10 @@ public final class CollectionOperationWriter {
         return this;
     }
 
-    /** The deadline of a field, on the time scale of the state; 0 for none. A deadline that has passed removes the field. */
+    /**
+     * Adds a hash field's expiry time, in milliseconds of the shard's clock; 0 for none. A time in the past removes the
+     * field.
+     */
     public CollectionOperationWriter deadline(long deadline) {
         out.putLong(deadline);
         return this;

@@ -46,7 +46,7 @@ public final class EncodedOperation {
         RawMemory.putByte(operation + 6, (byte) event);
     }
 
-    /** The feature level that a reader of the operation must understand. */
+    /** Returns the lowest feature level (data format version) that a node must support to read the operation. */
     public static int featureLevel(long operation) {
         byte type = type(operation);
         if ((type == OperationType.ROOM_CONFIGURE && StreamOperationCodec.setsMemoryBytes(operation))
@@ -56,6 +56,7 @@ public final class EncodedOperation {
         if (type == OperationType.QUEUE_PUBLISH && has(operation, OperationFlags.OVERSHOOTS)) {
             return OperationType.QUEUE_OVERSHOOT_LEVEL;
         }
+        // Databases other than 0 need feature level 2.
         return Math.max(database(operation) != 0 ? 2 : 1, OperationType.featureLevel(type));
     }
 
@@ -129,7 +130,10 @@ public final class EncodedOperation {
         return prefixLength(flags(operation)) + keyLength(operation) + valueLength(operation);
     }
 
-    /** The sequence of this operation if it follows the sequence {@code last}. */
+    /**
+     * Returns the shard's sequence number after this operation, given the previous one. SKIP starts another epoch after
+     * a crash, and MOVE_LOAD catches up with the sequence of a migrated shard's source.
+     */
     public static long sequenceAfter(long last, long operation) {
         return switch (type(operation)) {
             case OperationType.SKIP -> last + EpochSequenceNumbers.SKIPPED;
@@ -142,6 +146,7 @@ public final class EncodedOperation {
     public static long putPrefix(
             long target, byte type, int flags, int keyLength, int valueLength, long deadline, long argument) {
         RawMemory.putInt(target, (type & 0xff) | flags << 16);
+        // Writing the u16 as an int also zeroes the event and reserved bytes.
         RawMemory.putInt(target + 4, keyLength);
         RawMemory.putInt(target + 8, valueLength);
         long at = target + HEADER_BYTES;

@@ -18,7 +18,10 @@ public final class EpochSequenceNumbers {
         return to & SKIPPED - 1;
     }
 
-    /** Counts the numbers assigned in a half-open range, at most two billion; 0 if the first was lost. */
+    /**
+     * Counts the numbers assigned in [from, to), at most two billion. The cast to int discards the skips. A negative
+     * difference means that {@code from} was lost in a crash, and gives 0.
+     */
     public static long count(long from, long to) {
         return Math.max(0, (int) (to - from));
     }

@@ -20,7 +20,10 @@ public final class IdempotencyHeader {
 
     private IdempotencyHeader() {}
 
-    /** The session's first half. Like the other methods, valid only for operations with IN_SESSION. */
+    /**
+     * Returns the first half of the session id. In all accessors, {@code operation} is the native address of an
+     * operation with the flag IN_SESSION.
+     */
     public static long high(long operation) {
         return RawMemory.getLong(headerAddress(operation));
     }
@@ -64,12 +67,13 @@ public final class IdempotencyHeader {
             long operation, long target, long high, long low, long number, long answeredBelow, int part) {
         int flags = EncodedOperation.flags(operation);
         int length = EncodedOperation.length(operation);
-        int head = EncodedOperation.prefixLength(flags);
-        long at = target + head;
-        if (at + BYTES != operation + head) {
-            RawMemory.copy(operation + head, at + BYTES, length - head);
+        int prefixLength = EncodedOperation.prefixLength(flags);
+        long at = target + prefixLength;
+        // Copy the key and the value, unless they are already in place.
+        if (at + BYTES != operation + prefixLength) {
+            RawMemory.copy(operation + prefixLength, at + BYTES, length - prefixLength);
         }
-        RawMemory.copy(operation, target, head);
+        RawMemory.copy(operation, target, prefixLength);
         RawMemory.putShort(target + 2, (short) (flags | OperationFlags.IN_SESSION));
         RawMemory.putLong(at, high);
         RawMemory.putLong(at + 8, low);

@@ -23,7 +23,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Converts between the encoded form of an operation and its decoded view. Thread-safe. */
+/**
+ * Converts between an operation's binary form in the write-ahead log ({@link EncodedOperation}) and the decoded
+ * {@link Operation} records. The {@code long} parameters {@code operation} and {@code target} are native memory
+ * addresses. Thread-safe.
+ */
 public final class OperationCodec {
     private OperationCodec() {}
 
@@ -193,7 +197,10 @@ public final class OperationCodec {
         return put(target, OperationType.MOVE_HOLD, 0, Bytes.EMPTY, Bytes.of(ids.array()), 0, 0);
     }
 
-    /** Returns the history file ids in a MOVE_HOLD or a HOLD_ITEM. */
+    /**
+     * Returns the ids of the history files (stream segments on disk) that a MOVE_HOLD or HOLD_ITEM retains for a shard
+     * migration.
+     */
     public static List<HistoryFileId> heldFiles(long operation) {
         OperationBodyReader body = new OperationBodyReader().of(operation);
         return Stream.generate(() -> new HistoryFileId(body.getLong(), body.getLong()))
@@ -226,7 +233,7 @@ public final class OperationCodec {
         return writer.copyTo(target);
     }
 
-    /** Reads a placement from the body of an operation, or of an item. */
+    /** Reads a shard's placement (which Raft group serves it) from the body of an operation or a snapshot item. */
     public static ShardPlacement placement(OperationBodyReader body) {
         return new ShardPlacement(ShardPlacement.State.ofCode(body.getByte()), body.getInt(), body.getLong());
     }
@@ -268,7 +275,13 @@ public final class OperationCodec {
 
     private static int encodeAdvance(ShardControlOperation.Advance advance, long target) {
         OperationWriter writer = OperationWriter.forOneOperation();
-        writer.begin(OperationType.ADVANCE, HAS_ARGUMENT, 0, 0, 0, advance.itemsMax());
+        writer.begin(
+                OperationType.ADVANCE,
+                HAS_ARGUMENT,
+                /* name= */ 0,
+                /* nameLength= */ 0,
+                /* deadline= */ 0,
+                advance.itemsMax());
         advance.expired().forEach(writer::putShortBytes);
         var _ = writer.end();
         return writer.copyTo(target);

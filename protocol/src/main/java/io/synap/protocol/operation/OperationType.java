@@ -1,8 +1,13 @@
 package io.synap.protocol.operation;
 
 /**
- * The type byte of an encoded operation, or of an item in a shard image (a snapshot). The MOVE_ types belong to shard
- * migration. Values are part of the on-disk format and are never reused.
+ * The type byte of an operation in the write-ahead log, or of an item in a shard image (a snapshot). Values are part of
+ * the on-disk format and are never reused.
+ *
+ * <p>ROOM_ types change rooms (streams), whose old events can be <em>sealed</em> into immutable history files on disk.
+ * SHARED_ types change Redis-style consumer groups, and TOPIC_ types change Kafka-style topics and their (exclusive)
+ * groups. MOVE_ types belong to shard migration. A <em>feature level</em> is the data format version that a reader must
+ * support.
  */
 public final class OperationType {
     /** Set a key: value, optional deadline, optional condition. */
@@ -22,8 +27,9 @@ public final class OperationType {
     /** Remove every key of a database in the shard. Rooms stay. */
     public static final byte FLUSH = 8;
     /**
-     * Advance the time: remove due items, earliest first, at most as many as the argument says. Once applied, the value
-     * lists the keys among them, which are all in the database of the operation: for each a u16 length and the bytes.
+     * Advance the shard's clock and remove expired items, earliest first; the argument limits their number. In the
+     * logged operation, the value lists the expired keys, each as a u16 length and the bytes. They all belong to the
+     * operation's database.
      */
     public static final byte ADVANCE = 9;
     /** Skip ahead in all counters of the shard, see {@link EpochSequenceNumbers}. */
@@ -186,7 +192,7 @@ public final class OperationType {
     public static final byte ROOM_ITEM = 96;
     /** A chunk of a room's events. */
     public static final byte CHUNK_ITEM = 97;
-    /** The outline of a history file. */
+    /** The metadata (outline) of a history file, without its event data. */
     public static final byte HISTORY_FILE_ITEM = 98;
     /** A shared group: its description, consumers and progress. */
     public static final byte SHARED_IMAGE = 104;
@@ -243,6 +249,8 @@ public final class OperationType {
 
     /** The feature level from which an operation exists. */
     static int featureLevel(byte type) {
+        // Level 2 covers COLLECTION, REMEMBER and ROOM_EXPIRE to ROOM_LEFT. HISTORY_LEVEL covers ROOM_SEAL to
+        // MOVE_HOLD.
         boolean isAboveFirstLevel = type == COLLECTION
                 || (type > QUEUE_REMOVE && type < STREAM_FIRST)
                 || (type > ROOM_SET_ID && type < SHARED_FIRST);

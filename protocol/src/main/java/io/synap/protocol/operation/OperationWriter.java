@@ -14,8 +14,8 @@ public final class OperationWriter {
     private static final int RETAINED_BUFFER_BYTES_MAX = 1 << 20;
 
     private final NativeBuffer buffer;
-    private long base;
-    private long used;
+    private long baseAddress;
+    private long usedBytes;
     private long bodyOffset;
 
     public OperationWriter() {
@@ -34,51 +34,51 @@ public final class OperationWriter {
     /** Starts an operation on a name in native memory. */
     public OperationWriter begin(byte type, int flags, long name, int nameLength, long deadline, long argument) {
         buffer.shrinkTo(RETAINED_BUFFER_BYTES_MAX);
-        used = 0;
+        usedBytes = 0;
         long target = reserve(EncodedOperation.PREFIX_BYTES_MAX + (long) nameLength);
         long at = EncodedOperation.putPrefix(target, type, flags, nameLength, 0, deadline, argument);
         RawMemory.copy(name, at, nameLength);
-        used = at + nameLength - target;
-        bodyOffset = used;
+        usedBytes = at + nameLength - target;
+        bodyOffset = usedBytes;
         return this;
     }
 
     /** Starts an operation without flags on a name in native memory. */
     public OperationWriter begin(byte type, long name, int nameLength) {
-        return begin(type, 0, name, nameLength, 0, 0);
+        return begin(type, /* flags= */ 0, name, nameLength, /* deadline= */ 0, /* argument= */ 0);
     }
 
     /** Starts an operation without flags. */
     public OperationWriter begin(byte type, Bytes name) {
-        return begin(type, 0, name, 0, 0);
+        return begin(type, /* flags= */ 0, name, /* deadline= */ 0, /* argument= */ 0);
     }
 
     OperationWriter begin(byte type, int flags, Bytes name, long deadline, long argument) {
         begin(type, flags, 0, 0, deadline, argument);
         // The prefix was written without the name's length, so the length is set here.
         long target = reserve((long) name.length());
-        EncodedOperation.putPrefix(base, type, flags, name.length(), 0, deadline, argument);
+        EncodedOperation.putPrefix(baseAddress, type, flags, name.length(), 0, deadline, argument);
         name.copyTo(target);
-        used += name.length();
-        bodyOffset = used;
+        usedBytes += name.length();
+        bodyOffset = usedBytes;
         return this;
     }
 
     public OperationWriter putByte(int value) {
         RawMemory.putByte(reserve(1), (byte) value);
-        used++;
+        usedBytes++;
         return this;
     }
 
     public OperationWriter putInt(int value) {
         RawMemory.putInt(reserve(4), value);
-        used += 4;
+        usedBytes += 4;
         return this;
     }
 
     public OperationWriter putLong(long value) {
         RawMemory.putLong(reserve(8), value);
-        used += 8;
+        usedBytes += 8;
         return this;
     }
 
@@ -86,21 +86,21 @@ public final class OperationWriter {
         long target = reserve(4L + length);
         RawMemory.putInt(target, length);
         RawMemory.copy(address, target + 4, length);
-        used += 4L + length;
+        usedBytes += 4L + length;
         return this;
     }
 
     /** Writes bytes without their length. */
     public OperationWriter putRaw(long address, int length) {
         RawMemory.copy(address, reserve(length), length);
-        used += length;
+        usedBytes += length;
         return this;
     }
 
     /** Writes the start of an event's field, see {@link StreamEventFieldFormat}; the value follows with {@link #putRaw}. */
     public OperationWriter putFieldHead(int code, long name, int nameLength, int valueLength) {
         long target = reserve((long) StreamEventFieldFormat.FIELD_OVERHEAD_BYTES_MAX + nameLength);
-        used += StreamEventFieldFormat.putHead(target, code, name, nameLength, valueLength) - target;
+        usedBytes += StreamEventFieldFormat.putHead(target, code, name, nameLength, valueLength) - target;
         return this;
     }
 
@@ -108,7 +108,7 @@ public final class OperationWriter {
         long target = reserve(4L + bytes.length());
         RawMemory.putInt(target, bytes.length());
         bytes.copyTo(target + 4);
-        used += 4L + bytes.length();
+        usedBytes += 4L + bytes.length();
         return this;
     }
 
@@ -117,40 +117,40 @@ public final class OperationWriter {
         long target = reserve(2L + bytes.length());
         RawMemory.putShort(target, (short) bytes.length());
         bytes.copyTo(target + 2);
-        used += 2L + bytes.length();
+        usedBytes += 2L + bytes.length();
         return this;
     }
 
     /** The current position in the body, for {@link #patchInt}. */
     public long mark() {
-        return used;
+        return usedBytes;
     }
 
     /** Overwrites an int at a position from {@link #mark}. */
     public void patchInt(long mark, int value) {
-        RawMemory.putInt(base + mark, value);
+        RawMemory.putInt(baseAddress + mark, value);
     }
 
     /** The body's length so far, in bytes. */
     public long bodyBytes() {
-        return used - bodyOffset;
+        return usedBytes - bodyOffset;
     }
 
     /** Ends the operation and returns its address. */
     public long end() {
-        EncodedOperation.setValueLength(base, (int) (used - bodyOffset));
-        return base;
+        EncodedOperation.setValueLength(baseAddress, (int) (usedBytes - bodyOffset));
+        return baseAddress;
     }
 
     /** The length of the whole finished operation in bytes. */
     public int length() {
-        return (int) used;
+        return (int) usedBytes;
     }
 
     /** Copies the finished operation to another address; returns its length in bytes. */
     int copyTo(long target) {
         try {
-            RawMemory.copy(base, target, used);
+            RawMemory.copy(baseAddress, target, usedBytes);
             return length();
         } finally {
             // The buffer's memory lives as long as the writer is reachable.
@@ -159,7 +159,7 @@ public final class OperationWriter {
     }
 
     private long reserve(long bytes) {
-        base = buffer.ensure(used + bytes, used);
-        return base + used;
+        baseAddress = buffer.ensure(usedBytes + bytes, usedBytes);
+        return baseAddress + usedBytes;
     }
 }

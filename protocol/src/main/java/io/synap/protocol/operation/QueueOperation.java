@@ -131,8 +131,8 @@ public sealed interface QueueOperation extends Operation {
      *
      * @param reason the code of a {@link DeathReason}, 0 for any
      * @param error a substring of the last error; empty for any error
-     * @param deadLetteredFrom milliseconds since 1970
-     * @param deadLetteredBefore milliseconds since 1970; 0 for no limit
+     * @param diedFrom the start of the dead-lettering time range, in milliseconds since 1970
+     * @param diedBefore the end of that range; 0 for no limit
      * @param messagesMax 0 for all
      * @param perSecond 0 for no limit
      */

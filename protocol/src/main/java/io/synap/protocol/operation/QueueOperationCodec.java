@@ -36,6 +36,12 @@ import java.util.Map;
  * u16 length and value.
  */
 public final class QueueOperationCodec {
+    /** A u8 code and an i64 value. */
+    private static final int SETTING_BYTES = 9;
+
+    /** An i64 message id and an i32 delivery number. */
+    private static final int RECEIPT_BYTES = 12;
+
     /** PUBLISH: u8 priority. */
     public static final int HAS_PRIORITY = 1;
     /** PUBLISH: i64 delay, milliseconds. */
@@ -97,6 +103,7 @@ public final class QueueOperationCodec {
     /** REDRIVE, a flag in each id with the meaning of {@link #REDRIVES_WITHOUT_TTL}. */
     public static final long WITHOUT_TTL = 1L << 62;
 
+    /** An upper bound on the fixed-size fields of one body or message. */
     private static final int FIXED_BYTES_MAX = 64;
 
     private QueueOperationCodec() {}
@@ -107,18 +114,21 @@ public final class QueueOperationCodec {
                 + FIXED_BYTES_MAX
                 + switch (operation) {
                     case QueueOperation.Configure configure ->
-                        9 * configure.changes().size();
+                        SETTING_BYTES * configure.changes().size();
                     case QueueOperation.Publish publish ->
                         publish.messages().stream()
                                 .mapToInt(QueueOperationCodec::lengthMax)
                                 .sum();
                     case QueueOperation.Receive receive -> receive.consumer().length();
-                    case QueueOperation.Ack ack -> 12 * ack.receipts().size();
+                    case QueueOperation.Ack ack ->
+                        RECEIPT_BYTES * ack.receipts().size();
                     case QueueOperation.Nack nack ->
-                        nack.error().length() + 12 * nack.receipts().size();
+                        nack.error().length() + RECEIPT_BYTES * nack.receipts().size();
                     case QueueOperation.Reject reject ->
-                        reject.error().length() + 12 * reject.receipts().size();
-                    case QueueOperation.Extend extend -> 12 * extend.receipts().size();
+                        reject.error().length()
+                                + RECEIPT_BYTES * reject.receipts().size();
+                    case QueueOperation.Extend extend ->
+                        RECEIPT_BYTES * extend.receipts().size();
                     case QueueOperation.Redrive redrive -> 8 * redrive.ids().size();
                     case QueueOperation.BeginRedrive begin -> begin.error().length();
                     case QueueOperation.Remove remove -> 8 * remove.ids().size();
@@ -298,7 +308,7 @@ public final class QueueOperationCodec {
         return settings;
     }
 
-    /** The number of messages in a PUBLISH, which must be well-formed. */
+    /** Counts the messages of the well-formed QUEUE_PUBLISH at this native address. */
     public static int messageCount(long publish) {
         long at = EncodedOperation.value(publish);
         long end = at + EncodedOperation.valueLength(publish);
@@ -310,8 +320,8 @@ public final class QueueOperationCodec {
                     + ((flags & HAS_DELAY) != 0 ? 8 : 0)
                     + ((flags & HAS_TTL) != 0 ? 8 : 0)
                     + ((flags & HAS_MAX_DELIVERIES) != 0 ? 4 : 0);
-            int ranges = 1 + Integer.bitCount(flags & (HAS_DEDUP_ID | HAS_ORDERING_KEY | HAS_HEADERS));
-            for (int i = 0; i < ranges; i++) {
+            int lengthPrefixedFields = 1 + Integer.bitCount(flags & (HAS_DEDUP_ID | HAS_ORDERING_KEY | HAS_HEADERS));
+            for (int i = 0; i < lengthPrefixedFields; i++) {
                 at += 4L + RawMemory.getInt(at);
             }
             count++;

@@ -5,15 +5,17 @@ import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Trim;
 
 /**
- * Iterates over the events of an encoded ROOM_APPEND and finds their types, without allocation. Confined to its owner,
- * which reuses it. The operation must stay in place meanwhile.
+ * Iterates over the events of an encoded ROOM_APPEND (a stream append) and finds each event's type field, without
+ * allocation. {@link StreamOperationCodec} documents the layout. Confined to its owner, which reuses it. The
+ * operation's native memory must stay valid during the iteration.
  */
 public final class RoomAppendCursor {
+    /** The size of the optional trim arguments that precede the events. */
     private static final int TRIM_BYTES = 1 + 3 * Long.BYTES;
 
     private final OperationBodyReader body = new OperationBodyReader();
     private int remaining;
-    private long type;
+    private long typeAddress;
     private int typeLength;
 
     /** Starts before the first event. */
@@ -45,17 +47,18 @@ public final class RoomAppendCursor {
         long at = fields;
         for (int i = 0; i < count; i++) {
             int code = RawMemory.getUnsignedByte(at++);
+            // Well-known field names are stored as a code. Code 0 means that the name follows as text.
             if (code == 0) {
                 at = skipLengthPrefixed(at);
             }
             if (code == StreamEventFieldFormat.EVENT) {
                 typeLength = StreamEventFieldFormat.varint(at);
-                type = at + StreamEventFieldFormat.varintBytes(typeLength);
+                typeAddress = at + StreamEventFieldFormat.varintBytes(typeLength);
                 return;
             }
             at = skipLengthPrefixed(at);
         }
-        type = fields;
+        typeAddress = fields;
         typeLength = 0;
     }
 
@@ -66,7 +69,7 @@ public final class RoomAppendCursor {
 
     /** The address of the current event's type. */
     public long type() {
-        return type;
+        return typeAddress;
     }
 
     /** The length of the type in bytes; 0 if the event has none. */

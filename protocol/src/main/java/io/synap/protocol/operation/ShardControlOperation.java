@@ -43,9 +43,10 @@ public sealed interface ShardControlOperation extends Operation {
     record MigrationChunk(Bytes bytes) implements ShardControlOperation {}
 
     /**
-     * Retains these history files, whether present or not, until the incoming shard is served or marked as away.
+     * Protects history files (stream segments on disk) from deletion until an incoming shard migration completes or is
+     * abandoned. The files need not exist yet.
      *
-     * @param files at most {@link #FILES_MAX}
+     * @param runs the file ids, at most {@link #FILES_MAX}
      */
     record Hold(List<HistoryFileId> runs) implements ShardControlOperation {
         public static final int FILES_MAX = 1024;

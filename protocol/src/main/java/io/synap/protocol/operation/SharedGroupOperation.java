@@ -57,7 +57,14 @@ public sealed interface SharedGroupOperation extends Operation {
 
         /** A group as in Redis: no leases, no retries, no dead letters. */
         public static Config plain(int pendingMax) {
-            return new Config(0, 0, 0, 0, false, 0, pendingMax);
+            return new Config(
+                    /* leaseMillis= */ 0,
+                    /* deliveriesMax= */ 0,
+                    /* backoffMinMillis= */ 0,
+                    /* backoffMaxMillis= */ 0,
+                    /* protectsEvents= */ false,
+                    /* deadLettersMax= */ 0,
+                    pendingMax);
         }
     }
 
@@ -110,8 +117,8 @@ public sealed interface SharedGroupOperation extends Operation {
          *
          * @param reason the code of a {@link DeathReason}, 0 for any
          * @param error a substring of the last error; empty for any error
-         * @param deadLetteredFrom milliseconds since 1970
-         * @param deadLetteredBefore milliseconds since 1970; 0 for no limit
+         * @param diedFrom the start of the dead-lettering time range, in milliseconds since 1970
+         * @param diedBefore the end of that range; 0 for no limit
          */
         record Matching(int reason, Bytes error, long diedFrom, long diedBefore) implements Selection {}
     }
@@ -119,7 +126,7 @@ public sealed interface SharedGroupOperation extends Operation {
     /** Controls a group's redrive in progress. */
     enum RedriveAction {
         CANCEL,
-        /** Continues after the circuit opened. */
+        /** Resumes a redrive that its circuit breaker has paused. */
         RESUME
     }
 

@@ -11,7 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes and decodes operations on shared groups. Stateless.
+ * Encodes and decodes the logged operations on shared groups, which are Redis-style consumer groups of a room (a
+ * stream). A {@code long operation} is the native address of an encoded operation. Stateless.
  *
  * <p>The key is the room's name. The body starts with the group's name, then the operation's fields follow in their
  * order: numbers as i32 or i64, booleans as u8, bytes with their length, lists last. A {@link Start}, {@link Target},
@@ -140,7 +141,10 @@ public final class SharedGroupOperationCodec {
                 .putInt(consumersMax);
     }
 
-    /** Writes one target of an ACK, a NACK or an EXTEND. */
+    /**
+     * Writes one target of an ACK, a NACK or an EXTEND. The two numbers are the halves of a stream id for
+     * {@link #TARGET_ID}, or the offset and delivery number for {@link #TARGET_DELIVERY}.
+     */
     public static void writeTarget(OperationWriter writer, int kind, long first, long second) {
         writer.putByte(kind).putLong(first).putLong(second);
     }
@@ -272,7 +276,7 @@ public final class SharedGroupOperationCodec {
                 new SharedGroupOperation.Nack(room, group, readRetry(body), bytes(body), targets(body));
             case OperationType.SHARED_EXTEND ->
                 new SharedGroupOperation.Extend(room, group, body.getLong(), targets(body));
-            default -> readDeadLetters(type, room, group, body);
+            default -> readDeadLetterOperation(type, room, group, body);
         };
     }
 
@@ -305,7 +309,8 @@ public final class SharedGroupOperationCodec {
                 ids(body));
     }
 
-    private static SharedGroupOperation readDeadLetters(byte type, Bytes room, Bytes group, OperationBodyReader body) {
+    private static SharedGroupOperation readDeadLetterOperation(
+            byte type, Bytes room, Bytes group, OperationBodyReader body) {
         return switch (type) {
             case OperationType.SHARED_REDRIVE -> {
                 long itemsMax = body.getLong();

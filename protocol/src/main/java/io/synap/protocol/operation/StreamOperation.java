@@ -119,7 +119,7 @@ public sealed interface StreamOperation extends Operation {
      */
     record Field(Bytes name, Bytes value, boolean text) {
         public Field(Bytes name, Bytes value) {
-            this(name, value, false);
+            this(name, value, /* text= */ false);
         }
     }
 
@@ -134,7 +134,8 @@ public sealed interface StreamOperation extends Operation {
      * @param limit the maximum number of events to remove; 0 for no limit
      */
     record Trim(By by, boolean approximate, long bound, long number, long limit) {
-        public static final Trim NONE = new Trim(By.NOTHING, false, 0, 0, 0);
+        public static final Trim NONE =
+                new Trim(By.NOTHING, /* approximate= */ false, /* bound= */ 0, /* number= */ 0, /* limit= */ 0);
 
         public enum By {
             NOTHING(0),

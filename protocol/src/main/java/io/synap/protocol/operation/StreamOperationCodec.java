@@ -20,8 +20,19 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The part of {@link OperationCodec} for rooms. */
+/**
+ * Encodes and decodes the logged operations on rooms (streams) for {@link OperationCodec}. {@link StreamOperation}
+ * documents the layouts. A {@code long operation} is the native address of an encoded operation.
+ */
 public final class StreamOperationCodec {
+    private static final int SETS_EVENTS_MAX = 1;
+    private static final int SETS_BYTES_MAX = 2;
+    private static final int SETS_AGE_MAX = 4;
+    private static final int SETS_COMPACTED = 8;
+
+    /** The last byte of ROOM_SET_ID, which means that the id of a trimmed event is never assigned again. */
+    private static final int FORBIDS_TRIMMED_IDS = 1;
+
     /** The bit of ROOM_CONFIGURE which says that memoryBytes follows. */
     public static final int SETS_MEMORY_BYTES = 16;
 
@@ -65,7 +76,7 @@ public final class StreamOperationCodec {
                         .putLong(set.entriesAdded())
                         .putLong(set.removedMillis())
                         .putLong(set.removedNumber())
-                        .putByte(1);
+                        .putByte(FORBIDS_TRIMMED_IDS);
             case Seal seal -> {
                 writer.begin(OperationType.ROOM_SEAL, seal.room())
                         .putLong(seal.epoch())
@@ -86,10 +97,10 @@ public final class StreamOperationCodec {
 
     private static void writeConfigure(Configure configure, OperationWriter writer) {
         Settings settings = configure.settings();
-        int presentMask = (settings.eventsMax() == null ? 0 : 1)
-                | (settings.bytesMax() == null ? 0 : 2)
-                | (settings.ageMillisMax() == null ? 0 : 4)
-                | (settings.compacted() == null ? 0 : 8)
+        int presentMask = (settings.eventsMax() == null ? 0 : SETS_EVENTS_MAX)
+                | (settings.bytesMax() == null ? 0 : SETS_BYTES_MAX)
+                | (settings.ageMillisMax() == null ? 0 : SETS_AGE_MAX)
+                | (settings.compacted() == null ? 0 : SETS_COMPACTED)
                 | (settings.memoryBytes() == null ? 0 : SETS_MEMORY_BYTES);
         writer.begin(OperationType.ROOM_CONFIGURE, configure.room())
                 .putByte(configure.mode().code())
@@ -151,13 +162,13 @@ public final class StreamOperationCodec {
             long at = begin;
             for (Field field : fields) {
                 Bytes name = field.name();
-                long text = arena.allocate(Math.max(1, name.length())).address();
-                name.copyTo(text);
+                long nameAddress = arena.allocate(Math.max(1, name.length())).address();
+                name.copyTo(nameAddress);
                 int code = field.text()
                         ? StreamEventFieldFormat.DATA_TEXT
-                        : StreamEventFieldFormat.codeOf(text, name.length());
+                        : StreamEventFieldFormat.codeOf(nameAddress, name.length());
                 at = StreamEventFieldFormat.putHead(
-                        at, code, text, name.length(), field.value().length());
+                        at, code, nameAddress, name.length(), field.value().length());
                 field.value().copyTo(at);
                 at += field.value().length();
             }
@@ -203,10 +214,10 @@ public final class StreamOperationCodec {
         long ageMillisMax = body.getLong();
         boolean compacted = body.getByte() != 0;
         return new Settings(
-                (presentMask & 1) == 0 ? null : eventsMax,
-                (presentMask & 2) == 0 ? null : bytesMax,
-                (presentMask & 4) == 0 ? null : ageMillisMax,
-                (presentMask & 8) == 0 ? null : compacted,
+                (presentMask & SETS_EVENTS_MAX) == 0 ? null : eventsMax,
+                (presentMask & SETS_BYTES_MAX) == 0 ? null : bytesMax,
+                (presentMask & SETS_AGE_MAX) == 0 ? null : ageMillisMax,
+                (presentMask & SETS_COMPACTED) == 0 ? null : compacted,
                 (presentMask & SETS_MEMORY_BYTES) == 0 ? null : body.getLong());
     }
 
@@ -235,6 +246,7 @@ public final class StreamOperationCodec {
         for (int i = 0; i < count; i++) {
             int code = RawMemory.getUnsignedByte(at++);
             Bytes name = Bytes.utf8(StreamEventFieldFormat.name(code));
+            // Code 0 means that the name is not a well-known one and follows as text.
             if (code == 0) {
                 name = bytes(at);
                 at += StreamEventFieldFormat.varintBytes(name.length()) + name.length();

@@ -17,7 +17,7 @@ public final class DumpPayloadWriter {
 
     /** @param hasFieldDeadlines whether the value is a hash in which at least one field expires */
     public DumpPayloadWriter(boolean hasFieldDeadlines) {
-        this(hasFieldDeadlines, false);
+        this(hasFieldDeadlines, /* prefersValkey= */ false);
     }
 
     /** @param prefersValkey see {@link RdbStreamWriter} */
@@ -48,6 +48,8 @@ public final class DumpPayloadWriter {
             case RdbValueElement.Field field -> {
                 beginItem(hasFieldDeadlines ? RdbTypes.VALKEY_HASH : RdbTypes.HASH, field.name());
                 out.writeString(field.value());
+                // Only Valkey's format stores an expiry time per field (-1 for none). A plain hash writes zero bytes
+                // here.
                 out.writeLittleEndian(field.deadline() == 0 ? -1 : field.deadline(), hasFieldDeadlines ? 8 : 0);
             }
             case RdbValueElement.Event event -> stream().add(event);

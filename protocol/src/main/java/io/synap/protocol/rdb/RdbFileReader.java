@@ -88,6 +88,7 @@ public final class RdbFileReader {
                     var _ = in.readStringOrSkip();
                 }
                 case OPCODE_RESIZEDB -> skipNumbers(2);
+                // An expiry time is at least 1, because 0 means that the key has none.
                 case OPCODE_EXPIRETIME_MS -> deadline = Math.max(1, in.readLittleEndian(8));
                 case OPCODE_EXPIRETIME -> deadline = Math.max(1, in.readLittleEndian(4) * 1000);
                 case OPCODE_SELECTDB -> database = in.readNumber();

@@ -101,16 +101,17 @@ public final class RdbFileWriter {
             long deadline,
             boolean hasFieldDeadlines,
             Consumer<Consumer<RdbValueElement>> itemSource) {
-        DumpPayloadWriter valueWriter = new DumpPayloadWriter(hasFieldDeadlines, true);
+        DumpPayloadWriter valueWriter = new DumpPayloadWriter(hasFieldDeadlines, /* prefersValkey= */ true);
         // The file position that corresponds to offset 0 of the payload. In the file, the key name lies between the
         // type byte and the rest of the payload.
-        long[] start = {-1};
+        long[] payloadPosition = {-1};
         Runnable drain = () -> {
             byte[] bytes = valueWriter.output().drain();
-            int from = start[0] < 0 && bytes.length > 0 ? 1 : 0;
+            // The first drained byte is the value's type, which belongs in the key header.
+            int from = payloadPosition[0] < 0 && bytes.length > 0 ? 1 : 0;
             if (from == 1) {
                 writeKeyHeader(keyDatabase, name, deadline, bytes[0]);
-                start[0] = size() - 1;
+                payloadPosition[0] = size() - 1;
             }
             append(bytes, from, bytes.length - from);
         };
@@ -125,7 +126,7 @@ public final class RdbFileWriter {
         drain.run();
         flush();
         for (RdbOutput.Counter counter : valueWriter.output().counters()) {
-            write(ByteBuffer.allocate(Integer.BYTES).putInt(0, counter.value), start[0] + counter.position);
+            write(ByteBuffer.allocate(Integer.BYTES).putInt(0, counter.value), payloadPosition[0] + counter.position);
         }
     }
 

@@ -71,6 +71,7 @@ final class RdbInput {
 
     boolean hasMore() {
         if (bufferPosition == bufferLimit) {
+            // Add the buffer to the checksum before it is refilled.
             var _ = checksum();
             bufferStartOffset += bufferLimit;
             bufferPosition = 0;
@@ -120,6 +121,8 @@ final class RdbInput {
     }
 
     private long readNumber(int first) {
+        // The top bits 00 mean a 6-bit number and 01 a 14-bit number. 0x80 and 0x81 precede a 32-bit and a 64-bit
+        // number.
         if (first < 0x80) {
             return first < 0x40 ? first : (first & 0x3f) << 8 | readUnsignedByte();
         }
@@ -144,6 +147,7 @@ final class RdbInput {
     /** Reads a string. Skips it and returns null if it exceeds the size limit. */
     byte @Nullable [] readStringOrSkip() {
         int first = readUnsignedByte();
+        // 0xc0 to 0xc2 precede a string stored as an integer of 1, 2 or 4 bytes, and 0xc3 an LZF-compressed string.
         if (first >= 0xc0 && first <= 0xc2) {
             return toDecimalBytes(readLittleEndian(1 << (first - 0xc0)));
         }
@@ -211,13 +215,16 @@ final class RdbInput {
         int done = 0;
         while (position() < endPosition) {
             int control = readUnsignedByte();
-            int kind = control >>> 5;
-            int run = kind == 0 ? control + 1 : kind + 2 + (kind == 7 ? readUnsignedByte() : 0);
-            int distance = kind == 0 ? 0 : ((control & 0x1f) << 8 | readUnsignedByte()) + 1;
+            // If the top three bits are 0, control + 1 literal bytes follow. Otherwise they are a back-reference's
+            // length minus 2, where 7 means that the next byte adds to it. The low five bits and one more byte are the
+            // distance minus 1.
+            int lengthCode = control >>> 5;
+            int run = lengthCode == 0 ? control + 1 : lengthCode + 2 + (lengthCode == 7 ? readUnsignedByte() : 0);
+            int distance = lengthCode == 0 ? 0 : ((control & 0x1f) << 8 | readUnsignedByte()) + 1;
             if (run > length - done || distance > done) {
                 throw RdbException.damaged("a compressed string refers to bytes outside of it");
             }
-            if (kind == 0) {
+            if (lengthCode == 0) {
                 copy(plain, done, run);
             } else {
                 // The copy can overlap its source, which repeats the bytes.

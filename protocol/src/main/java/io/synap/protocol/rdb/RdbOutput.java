@@ -40,7 +40,10 @@ final class RdbOutput extends ByteArrayOutputStream {
         writeLittleEndian(Long.reverseBytes(number) >>> (64 - 8 * bytes), bytes);
     }
 
-    /** Writes an unsigned number in the RDB length encoding. */
+    /**
+     * Writes an unsigned number in the RDB length encoding: the top bits 00 and 6 bits, 01 and 14 bits, the byte 0x80
+     * and 32 bits, or 0x81 and 64 bits.
+     */
     void writeNumber(long number) {
         if (number >>> 6 == 0) {
             write((int) number);
@@ -86,9 +89,10 @@ final class RdbOutput extends ByteArrayOutputStream {
         String text = string.length > INTEGER_CHARS_MAX ? "" : new String(string, StandardCharsets.ISO_8859_1);
         long number = INTEGER.matcher(text).matches() ? Long.parseLong(text) : Long.MAX_VALUE;
         if (number == (int) number) {
-            int size = number == (byte) number ? 0 : number == (short) number ? 1 : 2;
-            write(0xc0 + size);
-            writeLittleEndian(number, 1 << size);
+            int log2Bytes = number == (byte) number ? 0 : number == (short) number ? 1 : 2;
+            // 0xc0, 0xc1 and 0xc2 precede an integer of 1, 2 and 4 bytes.
+            write(0xc0 + log2Bytes);
+            writeLittleEndian(number, 1 << log2Bytes);
         } else {
             writeString(string);
         }

@@ -65,7 +65,8 @@ final class RdbPackedReader {
             case LISTPACK -> {
                 int start = position;
                 byte[] entry = readListpackEntry();
-                // Redis 7.0 writes a leading 0 for some sizes, and later servers do not.
+                // Skip the backlen field, which repeats the entry's size. Redis 7.0 pads it with a leading zero byte
+                // for some sizes.
                 var _ = advance(backlenBytes(position - start) + (bytes[position] == 0 ? 1 : 0));
                 yield entry;
             }
@@ -88,14 +89,20 @@ final class RdbPackedReader {
         return Math.ceilDiv(Integer.SIZE - Integer.numberOfLeadingZeros(size), 7);
     }
 
+    /** Decodes an entry by the number of leading 1 bits in its first byte, as in Redis' listpack.c. */
     private byte[] readListpackEntry() {
         int first = readUnsignedByte();
         return switch (Integer.numberOfLeadingZeros(~first << 24)) {
+            // 0xxxxxxx: a 7-bit unsigned integer.
             case 0 -> RdbInput.toDecimalBytes(first);
+            // 10xxxxxx: a string with a 6-bit length.
             case 1 -> readString(first & 0x3f);
+            // 110xxxxx: a 13-bit integer, which the shifts sign-extend.
             case 2 -> RdbInput.toDecimalBytes((first << 8 | readUnsignedByte()) << 19 >> 19);
+            // 1110xxxx: a string with a 12-bit length.
             case 3 -> readString((first & 0xf) << 8 | readUnsignedByte());
             default -> {
+                // 0xf0: a string with a 32-bit length. 0xf1 to 0xf4: an integer of 2, 3, 4 or 8 bytes.
                 check(first <= 0xf4);
                 yield first == 0xf0
                         ? readString(readSigned(4))
@@ -105,8 +112,11 @@ final class RdbPackedReader {
     }
 
     private byte[] readZiplistEntry() {
+        // Skip the previous entry's size: one byte, or 0xfe and four more.
         var _ = advance(readUnsignedByte() == 0xfe ? 4 : 0);
         int first = readUnsignedByte();
+        // As in Redis' ziplist.c, a string has a length of 6 bits (00xxxxxx), 14 bits (01xxxxxx) or 32 big-endian bits
+        // (0x80). All other encodings are integers.
         if (first < 0x80) {
             return readString(first < 0x40 ? first : (first & 0x3f) << 8 | readUnsignedByte());
         }
@@ -118,6 +128,7 @@ final class RdbPackedReader {
             case 0xd0 -> RdbInput.toDecimalBytes(readSigned(4));
             case 0xe0 -> RdbInput.toDecimalBytes(readSigned(8));
             default -> {
+                // 0xf1 to 0xfd stand for the integers 0 to 12.
                 check(first > 0xf0 && first != END);
                 yield RdbInput.toDecimalBytes(first - 0xf1);
             }

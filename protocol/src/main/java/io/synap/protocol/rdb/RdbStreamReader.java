@@ -81,6 +81,7 @@ final class RdbStreamReader {
     }
 
     private void readNode(StreamId base, RdbPackedReader listpack) {
+        // The node contains both live and deleted events.
         long count = listpack.nextInteger() + listpack.nextInteger();
         List<byte[]> masterFields = new ArrayList<>();
         if (!tryReadEntries(listpack, listpack.nextInteger(), masterFields)) {
@@ -128,17 +129,17 @@ final class RdbStreamReader {
     private void readCounters() {
         long length = in.readNumber();
         StreamId last = readId();
-        StreamId removed = StreamId.ZERO;
-        long added = length;
+        StreamId maxDeletedId = StreamId.ZERO;
+        long entriesAdded = length;
         if (type >= RdbTypes.STREAM_2) {
             // The first id follows from the events.
             var _ = readId();
-            removed = readId();
-            added = in.readNumber();
+            maxDeletedId = readId();
+            entriesAdded = in.readNumber();
         }
         check((isPartial || length == eventCount) && last.compareTo(previousId) >= 0);
         items.accept(new RdbValueElement.Counters(
-                last, Math.max(added, length), removed.compareTo(last) > 0 ? last : removed));
+                last, Math.max(entriesAdded, length), maxDeletedId.compareTo(last) > 0 ? last : maxDeletedId));
     }
 
     private void readGroup() {
@@ -149,13 +150,15 @@ final class RdbStreamReader {
         for (long consumers = in.readCount(); consumers > 0; consumers--) {
             byte[] consumer = valueReader.readString();
             items.accept(new RdbValueElement.Reader(group, consumer, in.readLittleEndian(8)));
+            // Skip the consumer's active time, which Redis 7.2 added.
             in.skip(type >= RdbTypes.STREAM_3 ? 8 : 0);
             readConsumerPending(group, consumer, in.readCount());
         }
-        long released = type >= RdbTypes.STREAM_5 ? in.readCount() : 0;
-        if (released > 0) {
+        // Since Redis 8.8, pending entries can have no consumer. They are emitted under an empty consumer name.
+        long unownedCount = type >= RdbTypes.STREAM_5 ? in.readCount() : 0;
+        if (unownedCount > 0) {
             items.accept(new RdbValueElement.Reader(group, NO_CONSUMER, 0));
-            readConsumerPending(group, NO_CONSUMER, released);
+            readConsumerPending(group, NO_CONSUMER, unownedCount);
         }
         check(isPartial || assigned.cardinality() == pendingCount);
     }
@@ -176,6 +179,7 @@ final class RdbStreamReader {
             pending[offset + 1] = in.readBigEndian(8);
             pending[offset + 2] = in.readLittleEndian(8);
             pending[offset + 3] = in.readNumber();
+            // An oversized value is only consumed: each entry overwrites the previous one.
             pendingCount += isPartial ? 0 : 1;
         }
     }
@@ -212,7 +216,7 @@ final class RdbStreamReader {
 
     /**
      * Skips the state of idempotent producers: two settings, the producers with the ids that they have sent, and two
-     * counters.
+     * counters. {@link #readId} also serves to skip the two pairs of numbers.
      */
     private void skipProducers() {
         var _ = readId();

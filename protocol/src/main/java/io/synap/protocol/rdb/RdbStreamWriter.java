@@ -10,6 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes one stream as Redis 7.0 does; {@link RdbStreamReader} describes the format. Confined to its owner. */
 final class RdbStreamWriter {
+    private static final int LISTPACK_INT16 = 0xf1;
+    private static final int LISTPACK_INT64 = 0xf4;
+    private static final int LISTPACK_STRING_6BIT = 0x80;
+    private static final int LISTPACK_STRING_32BIT = 0xf0;
 
     /** The default limits of Redis for a node. */
     private static final int NODE_EVENTS_MAX = 100;
@@ -111,6 +115,7 @@ final class RdbStreamWriter {
         }
         StreamId base = nodeEvents.getFirst().id();
         List<byte[]> masterFields = nodeEvents.getFirst().fields();
+        // The master entry: the live count, the deleted count, the field count, the field names and a terminating 0.
         writeEntry(nodeEvents.size());
         writeEntry(0);
         writeEntry(masterFields.size() / 2);
@@ -123,6 +128,7 @@ final class RdbStreamWriter {
         nodeCount.value++;
         out.writeNumber(2 * Long.BYTES);
         writeRawId(base);
+        // A listpack has a u32 size, a u16 entry count (0xffff for unknown), the entries and an end byte.
         int size = Integer.BYTES + Short.BYTES + listpack.size() + 1;
         out.writeNumber(size);
         out.writeLittleEndian(size, 4);
@@ -148,6 +154,7 @@ final class RdbStreamWriter {
         if (!hasSameFields) {
             writeEntry(fields.size() / 2);
         }
+        // Names and values alternate. If the names equal the master entry's, write only the values.
         for (int i = hasSameFields ? 1 : 0; i < fields.size(); i += hasSameFields ? 2 : 1) {
             writeEntry(fields.get(i));
         }
@@ -160,7 +167,7 @@ final class RdbStreamWriter {
             listpack.write((int) number);
         } else {
             boolean isShort = number == (short) number;
-            listpack.write(isShort ? 0xf1 : 0xf4);
+            listpack.write(isShort ? LISTPACK_INT16 : LISTPACK_INT64);
             listpack.writeLittleEndian(number, isShort ? 2 : 8);
         }
         endEntry(start);
@@ -169,9 +176,9 @@ final class RdbStreamWriter {
     private void writeEntry(byte[] string) {
         int start = listpack.size();
         if (string.length < 64) {
-            listpack.write(0x80 | string.length);
+            listpack.write(LISTPACK_STRING_6BIT | string.length);
         } else {
-            listpack.write(0xf0);
+            listpack.write(LISTPACK_STRING_32BIT);
             listpack.writeLittleEndian(string.length, 4);
         }
         listpack.writeBytes(string);
@@ -194,13 +201,13 @@ final class RdbStreamWriter {
         entryCount++;
     }
 
-    private void writeId(StreamId writeId) {
-        out.writeNumber(writeId.millis());
-        out.writeNumber(writeId.number());
+    private void writeId(StreamId id) {
+        out.writeNumber(id.millis());
+        out.writeNumber(id.number());
     }
 
-    private void writeRawId(StreamId writeId) {
-        out.writeBigEndian(writeId.millis(), 8);
-        out.writeBigEndian(writeId.number(), 8);
+    private void writeRawId(StreamId id) {
+        out.writeBigEndian(id.millis(), 8);
+        out.writeBigEndian(id.number(), 8);
     }
 }

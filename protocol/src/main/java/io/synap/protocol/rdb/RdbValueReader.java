@@ -39,6 +39,7 @@ final class RdbValueReader {
                 emitItems(() ->
                         new RdbValueElement.Field(readString(), readString(), Math.max(0, in.readLittleEndian(8))));
             case RdbTypes.HASH_WITH_DEADLINES -> {
+                // Each field stores its expiry time minus the earliest one, plus 1; 0 means no expiry.
                 long earliest = in.readLittleEndian(8);
                 emitItems(() -> {
                     long delta = in.readNumber();
@@ -154,6 +155,8 @@ final class RdbValueReader {
     static String skipModule(RdbInput in) {
         long id = in.readNumber();
         for (long kind = in.readNumber(); kind != 0; kind = in.readNumber()) {
+            // The module opcodes are 1 and 2 for integers, 3 for a float, 4 for a double and 5 for a string; 0 ends the
+            // data.
             switch (Math.clamp(kind, 0, 6)) {
                 case 1, 2 -> in.readNumber();
                 case 3 -> in.skip(4);
@@ -162,6 +165,7 @@ final class RdbValueReader {
                 default -> throw RdbException.damaged("the data of a module has a part of an unknown kind");
             }
         }
+        // The module id holds nine 6-bit name characters, followed by a 10-bit version.
         StringBuilder name = new StringBuilder();
         for (int shift = 58; shift >= 10; shift -= 6) {
             name.append(MODULE_NAME_ALPHABET.charAt((int) (id >>> shift) & 63));

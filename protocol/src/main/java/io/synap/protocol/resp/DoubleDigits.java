@@ -4,26 +4,34 @@ import io.synap.protocol.memory.RawMemory;
 import java.math.BigInteger;
 
 /**
- * The decimal digits of a positive, finite double. Thread-safe, no state.
+ * Formats a positive, finite double as Redis does, writing to the native address {@code target}. Stateless.
+ * {@link Double#toString} is unsuitable: it allocates, and its last digit differs from Redis' for about one number in a
+ * thousand.
  *
- * <p>The method is Grisu2 (Loitsch, "Printing floating-point numbers quickly and accurately with integers", 2010), as in Redis.
- * {@link Double#toString} allocates, and has other last digits for about one number in a thousand.
+ * <p>The algorithm is Grisu2 (Loitsch, "Printing floating-point numbers quickly and accurately with integers", 2010).
+ * Any decimal between the midpoints to the two neighbouring doubles (the <em>rounding interval</em>) parses back to the
+ * same double. The interval is scaled by a cached power of ten into 64-bit fixed point, and digits are generated until
+ * the result lies inside it.
  */
 final class DoubleDigits {
+    private static final double LOG10_OF_2 = 0.30103;
     private static final int FRACTION_BITS = 52;
     private static final long HIDDEN_BIT = 1L << FRACTION_BITS;
+
+    /** The IEEE 754 bias of 1023 plus 52, because the significand is treated as an integer. */
     private static final int EXPONENT_BIAS = 1075;
 
-    /** The scaled number has at least this many bits after its point. */
-    private static final int POINT_MIN = 32;
+    /** The minimum number of fraction bits of the scaled fixed-point number. */
+    private static final int SCALED_FRACTION_BITS_MIN = 32;
 
-    private static final int POINT_MAX = 60;
+    private static final int SCALED_FRACTION_BITS_MAX = 60;
 
-    // Every eighth power of ten, as 64 bits and a binary exponent.
+    // The decimal exponent of the first cached power. Every eighth power of ten is cached as a 64-bit significand and a
+    // binary exponent.
     private static final int POWER_FIRST = -348;
     private static final int POWER_STEP = 8;
-    private static final long[] POWER_BITS = new long[87];
-    private static final int[] POWER_EXPONENTS = new int[POWER_BITS.length];
+    private static final long[] POWER_SIGNIFICANDS = new long[87];
+    private static final int[] POWER_EXPONENTS = new int[POWER_SIGNIFICANDS.length];
 
     private static final long[] POWERS_OF_TEN = new long[19];
 
@@ -31,13 +39,14 @@ final class DoubleDigits {
         for (int i = 0; i < POWERS_OF_TEN.length; i++) {
             POWERS_OF_TEN[i] = i == 0 ? 1 : 10 * POWERS_OF_TEN[i - 1];
         }
+        // Multiplying by 2^1300 leaves even 10^-348 with more than 64 significant bits.
         int scale = 1300;
-        for (int i = 0; i < POWER_BITS.length; i++) {
+        for (int i = 0; i < POWER_SIGNIFICANDS.length; i++) {
             int power = POWER_FIRST + i * POWER_STEP;
             BigInteger size = BigInteger.TEN.pow(Math.abs(power));
             BigInteger scaled = power < 0 ? BigInteger.ONE.shiftLeft(scale).divide(size) : size.shiftLeft(scale);
             int excess = scaled.bitLength() - Long.SIZE;
-            POWER_BITS[i] = scaled.shiftRight(excess).longValue() + (scaled.testBit(excess - 1) ? 1 : 0);
+            POWER_SIGNIFICANDS[i] = scaled.shiftRight(excess).longValue() + (scaled.testBit(excess - 1) ? 1 : 0);
             POWER_EXPONENTS[i] = excess - scale;
         }
     }
@@ -52,37 +61,39 @@ final class DoubleDigits {
     /** Writes the number as decimal text, and returns the address after the text. */
     static long put(long target, double number) {
         long bits = Double.doubleToRawLongBits(number);
-        int biased = (int) (bits >>> FRACTION_BITS);
-        long significand = biased == 0 ? bits : (bits & (HIDDEN_BIT - 1)) | HIDDEN_BIT;
-        // The number and the midpoints to its neighbours get one exponent, at which the upper midpoint fills 64 bits.
+        int biasedExponent = (int) (bits >>> FRACTION_BITS);
+        long significand = biasedExponent == 0 ? bits : (bits & (HIDDEN_BIT - 1)) | HIDDEN_BIT;
+        // Normalize the significand to 64 bits, and compute the distances to the ends of the rounding interval. Below a
+        // power of two, doubles are twice as dense.
         int shift = Long.numberOfLeadingZeros(significand);
-        int exponent = Math.max(1, biased) - EXPONENT_BIAS - shift;
+        int exponent = Math.max(1, biasedExponent) - EXPONENT_BIAS - shift;
         long exact = significand << shift;
-        long above = 1L << (shift - 1);
-        long below = significand == HIDDEN_BIT ? above / 2 : above;
+        long upperMargin = 1L << (shift - 1);
+        long lowerMargin = significand == HIDDEN_BIT ? upperMargin / 2 : upperMargin;
 
-        // 0.30103 is the decimal logarithm of 2.
-        int power = ((int) (-(exponent + POWER_BITS.length) * 0.30103) - POWER_FIRST) / POWER_STEP;
-        while (fractionBits(exponent, power) > POINT_MAX) {
-            power++;
+        // Estimate which cached power scales the number into the fixed-point range. The loops correct the estimate.
+        int powerIndex = ((int) (-(exponent + POWER_SIGNIFICANDS.length) * LOG10_OF_2) - POWER_FIRST) / POWER_STEP;
+        while (fractionBits(exponent, powerIndex) > SCALED_FRACTION_BITS_MAX) {
+            powerIndex++;
         }
-        while (fractionBits(exponent, power) < POINT_MIN) {
-            power--;
+        while (fractionBits(exponent, powerIndex) < SCALED_FRACTION_BITS_MIN) {
+            powerIndex--;
         }
-        long upper = multiplyHigh(exact + above, POWER_BITS[power]) - 1;
-        long lower = multiplyHigh(exact - below, POWER_BITS[power]) + 1;
-        long distance = upper - multiplyHigh(exact, POWER_BITS[power]);
+        // Narrow the interval by one unit at each end, to allow for the rounding error of the multiplication.
+        long upper = multiplyHigh(exact + upperMargin, POWER_SIGNIFICANDS[powerIndex]) - 1;
+        long lower = multiplyHigh(exact - lowerMargin, POWER_SIGNIFICANDS[powerIndex]) + 1;
+        long distance = upper - multiplyHigh(exact, POWER_SIGNIFICANDS[powerIndex]);
         return putShortestDigits(
                 target,
                 upper,
                 upper - lower,
                 distance,
-                fractionBits(exponent, power),
-                -POWER_FIRST - power * POWER_STEP);
+                fractionBits(exponent, powerIndex),
+                -POWER_FIRST - powerIndex * POWER_STEP);
     }
 
-    private static int fractionBits(int exponent, int power) {
-        return -(exponent + POWER_EXPONENTS[power] + Long.SIZE);
+    private static int fractionBits(int exponent, int powerIndex) {
+        return -(exponent + POWER_EXPONENTS[powerIndex] + Long.SIZE);
     }
 
     /** The upper half of the product, rounded. */
@@ -101,12 +112,12 @@ final class DoubleDigits {
         long integerPart = upper >>> point;
         long one = 1L << point;
         long fraction = upper & (one - 1);
-        for (int cut = RespText.length(integerPart) - 1; cut >= 0; cut--) {
-            long dropped = ((integerPart % POWERS_OF_TEN[cut]) << point) + fraction;
+        for (int droppedDigits = RespText.length(integerPart) - 1; droppedDigits >= 0; droppedDigits--) {
+            long dropped = ((integerPart % POWERS_OF_TEN[droppedDigits]) << point) + fraction;
             if (Long.compareUnsigned(dropped, width) <= 0) {
-                long digits = integerPart / POWERS_OF_TEN[cut]
-                        - roundingSteps(dropped, POWERS_OF_TEN[cut] << point, width, distance);
-                return putDigits(target, digits, exponent + cut);
+                long digits = integerPart / POWERS_OF_TEN[droppedDigits]
+                        - roundingSteps(dropped, POWERS_OF_TEN[droppedDigits] << point, width, distance);
+                return putDigits(target, digits, exponent + droppedDigits);
             }
         }
         long digits = integerPart;

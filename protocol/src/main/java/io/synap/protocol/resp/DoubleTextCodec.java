@@ -20,6 +20,8 @@ public final class DoubleTextCodec {
 
     private static final int LONG_DIGITS = 18;
     private static final long EXACT_INTEGER_MAX = 1L << 53;
+
+    /** Whole numbers up to this magnitude are written as integers, without an exponent. */
     private static final double PLAIN_INTEGER_MAX = 0x1p62;
 
     private static final Pattern DECIMAL = Pattern.compile("[+-]?([0-9]++\\.?[0-9]*+|\\.[0-9]++)([eE][+-]?[0-9]++)?");
@@ -30,7 +32,7 @@ public final class DoubleTextCodec {
 
     /** Parses a double. Returns NaN if the text is not a number, or if it overflows or underflows a double. */
     public static double parse(long address, int length) {
-        return parse(address, length, false);
+        return parse(address, length, /* saturates= */ false);
     }
 
     /**
@@ -49,7 +51,7 @@ public final class DoubleTextCodec {
         if (end > TEXT_BYTES_MAX) {
             return Double.NaN;
         }
-        return end == 0 ? 0 : parse(address + start, end - start, true);
+        return end == 0 ? 0 : parse(address + start, end - start, /* saturates= */ true);
     }
 
     private static double parse(long address, int length, boolean saturates) {
@@ -58,25 +60,25 @@ public final class DoubleTextCodec {
         double sign = first == '-' ? -1 : 1;
         long significand = 0;
         int digits = 0;
-        int point = -1;
+        int digitsBeforePoint = -1;
         int position = start;
         for (; position < length && digits < LONG_DIGITS; position++) {
             int digit = RawMemory.getByte(address + position) - '0';
             if (digit >= 0 && digit <= 9) {
                 significand = significand * 10 + digit;
                 digits++;
-            } else if (digit == '.' - '0' && point < 0) {
-                point = digits;
+            } else if (digit == '.' - '0' && digitsBeforePoint < 0) {
+                digitsBeforePoint = digits;
             } else {
                 break;
             }
         }
-        if (position == length && digits > 0 && point < 0) {
+        if (position == length && digits > 0 && digitsBeforePoint < 0) {
             return sign * significand;
         }
         if (position == length && digits > 0 && significand <= EXACT_INTEGER_MAX) {
             // Both numbers are exact, so the quotient is rounded once.
-            return sign * significand / DoubleDigits.powerOfTen(digits - point);
+            return sign * significand / DoubleDigits.powerOfTen(digits - digitsBeforePoint);
         }
         if (RespText.equalsIgnoreCase(address + start, length - start, "INF")
                 || RespText.equalsIgnoreCase(address + start, length - start, "INFINITY")) {
@@ -92,6 +94,7 @@ public final class DoubleTextCodec {
             if (!parts.usePattern(HEXADECIMAL).matches()) {
                 return Double.NaN;
             }
+            // Java requires a binary exponent in a hexadecimal number.
             complete = parts.group(2) == null ? text + "p0" : text;
         }
         double number = Double.parseDouble(complete);

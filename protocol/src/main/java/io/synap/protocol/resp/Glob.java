@@ -199,6 +199,8 @@ public final class Glob {
                 index = next;
                 textIndex++;
             } else if (starIndex >= 0) {
+                // After a mismatch, -next is the position after the symbol. Charge the pattern bytes tried since the
+                // star.
                 backtracked += -next - starIndex - 1;
                 if (backtracked > (long) BACKTRACKED_PER_BYTE_MAX * length + BACKTRACK_BASE_BUDGET) {
                     return matchesBitParallel(starIndex + 1, text + starTextIndex, length - starTextIndex);
@@ -223,11 +225,15 @@ public final class Glob {
         return index >= 0;
     }
 
-    /** Whether the rest of the pattern matches. It starts with a symbol, and a star precedes it. */
+    /**
+     * Matches the pattern from position {@code from}, which directly follows a star, with Shift-And. Each pass handles
+     * up to 64 symbols, and may start wherever a match of the previous passes ended.
+     */
     private boolean matchesBitParallel(int from, long text, int length) {
         // Bit n says that the pattern so far can match the first n bytes.
-        long[] ends = new long[length / Long.SIZE + 1];
-        Arrays.fill(ends, -1);
+        long[] matchEnds = new long[length / Long.SIZE + 1];
+        Arrays.fill(matchEnds, -1);
+        // For each byte value, one bit per symbol of the current pass that accepts it.
         long[] masks = new long[256];
         int firstWord = 0;
         for (int index = from, passes = 0; index < pattern.length; passes++) {
@@ -238,34 +244,37 @@ public final class Glob {
                                 + " characters");
             }
             Arrays.fill(masks, 0);
-            long beforeStar = 0;
-            long last = 0;
+            long symbolsBeforeStar = 0;
+            long lastSymbolBit = 0;
             for (long bit = 1; bit != 0 && index < pattern.length; bit <<= 1) {
                 for (index = addSymbol(index, bit, masks); index < pattern.length && pattern[index] == '*'; index++) {
-                    beforeStar |= bit;
+                    symbolsBeforeStar |= bit;
                 }
-                last = bit;
+                lastSymbolBit = bit;
             }
             long state = 0;
-            for (int word = firstWord; word < ends.length; word++) {
-                long starts = ends[word];
+            for (int word = firstWord; word < matchEnds.length; word++) {
+                long starts = matchEnds[word];
                 long matched = 0;
                 int offset = word * Long.SIZE;
                 int bytes = Math.min(Long.SIZE, length - offset);
                 for (int i = 0; i < bytes; i++) {
-                    matched |= (state & last) == 0 ? 0 : 1L << i;
+                    matched |= (state & lastSymbolBit) == 0 ? 0 : 1L << i;
                     long mask = masks[RawMemory.getByte(text + offset + i) - Byte.MIN_VALUE];
-                    state = (((state << 1) | ((starts >>> i) & 1)) & mask) | (state & beforeStar);
+                    // Bit k of the state means that this pass's symbols 0 to k match up to here. Each bit advances if
+                    // the next symbol accepts the byte. A bit followed by a star stays set, because the star absorbs
+                    // the byte.
+                    state = (((state << 1) | ((starts >>> i) & 1)) & mask) | (state & symbolsBeforeStar);
                 }
-                ends[word] = bytes < Long.SIZE && (state & last) != 0 ? matched | (1L << bytes) : matched;
+                matchEnds[word] = bytes < Long.SIZE && (state & lastSymbolBit) != 0 ? matched | (1L << bytes) : matched;
             }
-            while (ends[firstWord] == 0) {
-                if (++firstWord == ends.length) {
+            while (matchEnds[firstWord] == 0) {
+                if (++firstWord == matchEnds.length) {
                     return false;
                 }
             }
         }
-        return ((ends[length / Long.SIZE] >>> (length % Long.SIZE)) & 1) != 0;
+        return ((matchEnds[length / Long.SIZE] >>> (length % Long.SIZE)) & 1) != 0;
     }
 
     /** Sets a bit in the mask of each byte that a symbol matches, and returns the position after the symbol. */

@@ -26,6 +26,8 @@ import io.synap.protocol.memory.RawMemory;
  * <p>It follows the Redis serialization protocol specification, and uses Redis' error messages.
  */
 public final class RespParser {
+    private static final int CRLF_BYTES = 2;
+
     private enum State {
         BEGIN,
         INLINE,
@@ -138,7 +140,7 @@ public final class RespParser {
     }
 
     private long bulkEnd() {
-        return position + (long) bulkLength + 2;
+        return position + (long) bulkLength + CRLF_BYTES;
     }
 
     private boolean parseArgumentCount(long start, long end) {
@@ -191,6 +193,7 @@ public final class RespParser {
         if (end - start - position < SHORT_LINE_BYTES_MAX) {
             return -1;
         }
+        // Read four bytes at once, lowest first: the prefix, a digit, and then CR, or a second digit and CR.
         int line = RawMemory.getInt(start + position);
         int first = (line >> 8 & 0xff) - '0';
         int second = (line >> 16 & 0xff) - '0';

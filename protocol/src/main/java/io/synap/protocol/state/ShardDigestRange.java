@@ -3,21 +3,27 @@ package io.synap.protocol.state;
 import java.util.function.LongUnaryOperator;
 
 /**
- * The sample of a shard that one digest covers. The shard is divided into 2<sup>bits</sup> parts, and each round
- * selects the next part. The selection is independent of the storage layout, so all replicas sample the same data.
- * Immutable.
+ * The sample of a shard that one digest covers. Replicas compare digests (hashes of their data) to detect divergence.
+ * The shard is divided into 2<sup>bits</sup> parts, and each round of comparison selects the next part.
  *
- * @param seed the seed of the hash that assigns keys to parts
+ * <p>Keys are assigned to parts by the top bits of their hash, list elements round-robin by index, and numbered items
+ * (such as stream offsets) round-robin in blocks. This is independent of the storage layout, so all replicas sample the
+ * same data. Immutable.
+ *
+ * @param seed the seed of the key hash
  */
 public record ShardDigestRange(long seed, int bits, long round) {
     /** The range that covers the whole shard. */
-    public static final ShardDigestRange ALL = new ShardDigestRange(0, 0, 0);
+    public static final ShardDigestRange ALL = new ShardDigestRange(/* seed= */ 0, /* bits= */ 0, /* round= */ 0);
 
     // The approximate maximum size of one part.
     private static final long PART_KEYS_MAX = 4 << 10;
     private static final long PART_BYTES_MAX = 2 << 20;
 
-    /** Returns a range that covers a small part of a shard with the given key count and size. */
+    /**
+     * Returns the range for a round. The part count is the smallest power of two that keeps an average part below
+     * {@link #PART_KEYS_MAX} and {@link #PART_BYTES_MAX}.
+     */
     public static ShardDigestRange of(long seed, long keys, long bytes, long round) {
         return new ShardDigestRange(
                 seed,

@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.util.Map;
 
 /**
- * A shard's content at one sequence, read in slices while the shard continues to change. Confined to one thread; it
- * takes the shard's lock for one slice at a time, never while the sink runs.
+ * A point-in-time snapshot of a shard at one operation sequence number. It is read in slices while the shard continues
+ * to change. Confined to one thread; it takes the shard's lock for one slice at a time, never while the sink runs.
  */
 public interface ShardImage extends AutoCloseable {
     /** The sequence of the content. */

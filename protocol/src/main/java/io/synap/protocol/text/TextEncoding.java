@@ -33,6 +33,8 @@ public record TextEncoding(Charset charset) {
     /** Detects the encoding from the first bytes of a text. */
     public static TextEncoding of(byte[] text) {
         int length = Math.min(text.length, START_BYTES);
+        // Classify each byte: '0' is zero, 'F' is 0xff and 'E' is 0xfe (the bytes of a byte-order mark), and 'x' is any
+        // other.
         StringBuilder signature = new StringBuilder(START_BYTES);
         for (int i = 0; i < length; i++) {
             signature.append(

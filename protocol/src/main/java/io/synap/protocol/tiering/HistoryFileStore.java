@@ -5,8 +5,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.LongConsumer;
 
 /**
- * Stores history files, whose content is an immutable byte array. Thread-safe. No method blocks or does file I/O, so
- * all may be called under a shard's lock. The engine's state never depends on their results.
+ * The tiered storage of rooms (streams). Old events move from memory into history files, whose content is an immutable
+ * byte array. Thread-safe. No method blocks or does file I/O, so all may be called under a shard's lock. The engine's
+ * state never depends on their results.
  */
 public interface HistoryFileStore {
     /** Keeps loaded ranges in the cache until it is closed. */

@@ -89,6 +89,7 @@ public final class ProtobufReader {
 
     public int readTag() {
         long tag = readVarint();
+        // The low three bits are the wire type, so a tag up to 7 has the invalid field number 0.
         if (tag <= 7 || tag > 0xffff_ffffL) {
             throw malformed("a field has no number");
         }

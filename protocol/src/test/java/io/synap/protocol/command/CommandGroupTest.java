@@ -11,7 +11,7 @@ class CommandGroupTest {
     private final CommandGroup all = new CommandGroup(CommandFamily.QUEUE);
 
     @Test
-    void derivedGroupSharesCommandListButNotDefaultFields() {
+    void withDefaultsAddsDefaultArgumentsOnlyToCommandsDeclaredThroughIt() {
         CommandSpec push = all.withDefaults(command -> command.takes(QUEUE))
                 .write("queue.push", "")
                 .takes(CommonCommandFields.LIMIT);

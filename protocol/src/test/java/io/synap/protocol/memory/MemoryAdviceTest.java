@@ -15,7 +15,7 @@ final class MemoryAdviceTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void onlyWholePagesWithinTheRangeAreDiscarded() {
+    void madviseDiscardsOnlyMemoryPagesLyingFullyInsideTheRange() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment memory = arena.allocate(4 * PAGE, PAGE).fill((byte) 1);
 

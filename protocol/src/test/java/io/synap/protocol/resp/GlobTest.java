@@ -30,7 +30,7 @@ final class GlobTest {
     }
 
     @Test
-    void paddedPatternMatchesSameInputsAsEquivalentShortPattern() {
+    void repeatingAStarOrCharacterClassMemberDoesNotChangeWhichInputsMatch() {
         Random random = new Random(SEED);
         for (int i = 0; i < 2000; i++) {
             String start = new String[] {"*", "[z", "[^z"}[i % 3];

@@ -92,7 +92,7 @@ class RespParserTest {
     }
 
     @Test
-    void negativeAndZeroCountsAreEmptyRequests() {
+    void zeroOrNegativeMultibulkLengthParsesAsEmptyRequest() {
         assertThat(parse("*0\r\n*-1\r\n*-5\r\n\r\n*1\r\n$4\r\nping\r\n"))
                 .isEqualTo(List.of(List.of(), List.of(), List.of(), List.of(), List.of("ping")));
     }
@@ -116,7 +116,7 @@ class RespParserTest {
     }
 
     @Test
-    void deferredRequestIsReturnedAgainAfterBufferRelocation() {
+    void postponedRequestParsesToSameArgumentsAfterInputBufferIsMoved() {
         byte[] bytes = "set k \"a b\"\r\n".getBytes(StandardCharsets.US_ASCII);
         RespParser parser = new RespParser(LIMITS);
         try (Arena arena = Arena.ofConfined()) {

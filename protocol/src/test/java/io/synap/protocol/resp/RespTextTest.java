@@ -42,7 +42,7 @@ class RespTextTest {
     }
 
     @Test
-    void onlyTheCanonicalFormIsAnInteger() {
+    void integerCheckRejectsPlusSignLeadingZerosSpacesAndOverflow() {
         for (String other : List.of(
                 "",
                 "-",

@@ -43,8 +43,9 @@ import java.util.stream.Collectors;
 
 /**
  * Copies the files of a manifest into an empty directory and verifies them, for a backup or a restore. The caller runs
- * {@code copy}, {@code copyHistory} and {@link #finish} in this order; until then the target is marked as unfinished.
- * Confined to one thread.
+ * {@code copy} (snapshots and write-ahead log), {@code copyHistory} (history files, which hold old stream events tiered
+ * to disk) and {@link #finish} in this order. Until then a marker file flags the target as unfinished. Confined to one
+ * thread.
  */
 final class BackupCopyJob {
     private interface Step {
@@ -72,7 +73,10 @@ final class BackupCopyJob {
 
     private final List<String> extraFiles = new ArrayList<>();
     private boolean lacksHistory;
+
+    /** Whether the copy omits Raft entries that the source had not applied yet. */
     private boolean isAppliedOnly;
+
     private int fileCount;
     private long bytes;
 
@@ -116,7 +120,7 @@ final class BackupCopyJob {
     }
 
     /** Deletes an incomplete copy, and fails. Its directory stays marked as unfinished, so no server starts on it. */
-    void refuseIncomplete() throws IOException {
+    void discardAndFailIfIncomplete() throws IOException {
         if (!isComplete()) {
             resetTarget();
             String listed = warnings.stream().limit(LISTED_WARNINGS_MAX).collect(Collectors.joining("\n"));
@@ -204,7 +208,7 @@ final class BackupCopyJob {
         try {
             RequiredHistoryFileList.read(files, target).stream()
                     .filter(fileId -> !sourceFiles.contains(fileId))
-                    .forEach(fileId -> warnOfLoss(sourceHistory.path(fileId) + " is missing"));
+                    .forEach(fileId -> recordLostHistoryFile(sourceHistory.path(fileId) + " is missing"));
         } catch (CorruptDataException e) {
             lacksHistory = true;
             warn("it is unknown whether history files are missing: " + e.describe());
@@ -221,16 +225,17 @@ final class BackupCopyJob {
             var _ = targetHistory.verify(fileId);
         } catch (IOException e) {
             try {
+                // If the source is corrupt too, record the loss and continue. Otherwise the copying itself has failed.
                 var _ = sourceHistory.verify(fileId);
-            } catch (CorruptDataException ofSource) {
-                warnOfLoss(ofSource.describe());
+            } catch (CorruptDataException sourceCorruption) {
+                recordLostHistoryFile(sourceCorruption.describe());
                 return;
             }
             throw e;
         }
     }
 
-    private void warnOfLoss(String problem) {
+    private void recordLostHistoryFile(String problem) {
         lacksHistory = true;
         warn("the copy lacks sealed events: " + problem);
     }

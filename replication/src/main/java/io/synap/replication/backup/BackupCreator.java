@@ -74,9 +74,10 @@ public final class BackupCreator {
         // interrupted one.
         synchronized (persistence) {
             try (HistoryFileStore.Pin _ = persistence.historyFiles().holdAll()) {
-                // Nothing is deleted between snapshots, so the files in the manifest stay.
+                // Snapshots and log segments are deleted only while a snapshot is taken, so excluding snapshots keeps
+                // the manifest's files in place.
                 Copied copied = await(persistence.snapshots().runExclusive(() -> copyRunning(persistence, job)));
-                // This can take hours, so snapshots continue meanwhile.
+                // Copying the history files can take hours, so it runs outside the exclusive section.
                 job.copyHistory(copied.historyFiles()::contains, fileTimeout);
                 if (wasLeaderless || isLeaderless.getAsBoolean()) {
                     job.markAppliedOnly();
@@ -112,7 +113,7 @@ public final class BackupCreator {
      * {@link RaftLogTail}.
      */
     public static BackupReport create(Path directory, FileStore files, Path target) throws IOException {
-        return create(directory, files, target, true);
+        return create(directory, files, target, /* includeRaftTail= */ true);
     }
 
     /** Backs up the data directory of a stopped server, with or without the unapplied tail of its Raft log. */

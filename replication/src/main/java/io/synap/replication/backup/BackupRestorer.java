@@ -30,7 +30,7 @@ public final class BackupRestorer {
      */
     public static BackupReport restore(
             Path backup, Path directory, FileStore files, Clock clock, RandomGenerator random) throws IOException {
-        return restore(backup, directory, files, clock, random, false);
+        return restore(backup, directory, files, clock, random, /* allowsIncomplete= */ false);
     }
 
     /** Restores a backup, optionally even if it is incomplete. The report then says what is missing. */
@@ -64,7 +64,7 @@ public final class BackupRestorer {
             job.copy(restored, segments, content.end());
             job.copyHistory(_ -> true);
             if (!allowsIncomplete) {
-                job.refuseIncomplete();
+                job.discardAndFailIfIncomplete();
             }
             return job.finish(restored);
         }

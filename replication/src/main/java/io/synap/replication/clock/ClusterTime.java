@@ -11,6 +11,6 @@ package io.synap.replication.clock;
 public record ClusterTime(long stateMillis, long wallAheadMillis, long shownAheadMillis, boolean estimated) {
     /** Creates a time that was received from a leader, and so is not estimated. */
     public ClusterTime(long stateMillis, long wallAheadMillis, long shownAheadMillis) {
-        this(stateMillis, wallAheadMillis, shownAheadMillis, false);
+        this(stateMillis, wallAheadMillis, shownAheadMillis, /* estimated= */ false);
     }
 }

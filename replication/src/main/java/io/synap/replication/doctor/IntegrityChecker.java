@@ -29,13 +29,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
 
-/** Reads and checks a directory once, without changing it. Confined to one thread; used once. */
+/**
+ * Checks the manifest, snapshots and write-ahead log of a data directory without changing them, and plans the repair
+ * that would keep the most operations. A <em>base</em> is the snapshot from which the log is replayed. Confined to one
+ * thread; used once.
+ */
 final class IntegrityChecker {
     private final FileStore files;
     private final Path directory;
     private final List<IntegrityFinding> findings = new ArrayList<>();
     private final List<SnapshotInfo> validSnapshots = new ArrayList<>();
     private Optional<StorageManifest> manifest = Optional.empty();
+
+    /** The highest sequence of each shard found anywhere, even after damage. It shows how much a repair would lose. */
     private ShardSequenceVector highestSequences = ShardSequenceVector.ZERO;
 
     IntegrityChecker(FileStore files, Path directory) {
@@ -144,12 +150,13 @@ final class IntegrityChecker {
                 add(
                         Severity.WARNING,
                         "%s; %s; this part was not durable yet, and the next start removes it"
-                                .formatted(torn.damage().describe(), describeExtent(torn.damage())));
+                                .formatted(torn.damage().describe(), recordAndDescribeExtent(torn.damage())));
             case WalEndState.Broken broken ->
                 add(
                         Severity.DAMAGE,
                         "%s; %s; this part was already durable"
-                                .formatted(broken.corruption().describe(), describeExtent(broken.corruption())));
+                                .formatted(
+                                        broken.corruption().describe(), recordAndDescribeExtent(broken.corruption())));
         }
         examineLogRange(segmentNumbers, scan);
         Optional<ReplicationHistoryId> unknownHistory =
@@ -196,15 +203,15 @@ final class IntegrityChecker {
                         Plural.of(scan.segments().size(), "segment"));
     }
 
-    private String describeExtent(WalCorruption corruption) {
-        highestSequences = highestSequences.max(corruption.farthest());
-        String bytes = "%d bytes follow".formatted(corruption.bytesBehind());
-        return corruption.readable()
+    private String recordAndDescribeExtent(WalCorruption corruption) {
+        highestSequences = highestSequences.max(corruption.highestSequences());
+        String bytes = "%d bytes follow".formatted(corruption.bytesAfter());
+        return corruption.hasValidRecords()
                 ? "%s, with operations of %s to %s"
                         .formatted(
                                 bytes,
-                                Instant.ofEpochMilli(corruption.timeFrom()),
-                                Instant.ofEpochMilli(corruption.timeTo()))
+                                Instant.ofEpochMilli(corruption.firstTimeMillis()),
+                                Instant.ofEpochMilli(corruption.lastTimeMillis()))
                 : bytes;
     }
 
@@ -237,9 +244,10 @@ final class IntegrityChecker {
             WalScanResult scan = scan(
                     segmentNumbers.stream().filter(number -> number >= first).toList());
             if (from.isWithin(scan.sequences())) {
-                return new RepairPlan(base, first, scan.end(), scan.sequences(), highestSequences, true);
+                return new RepairPlan(
+                        base, first, scan.end(), scan.sequences(), highestSequences, /* isLogContiguous= */ true);
             }
         }
-        return new RepairPlan(base, -1, WalPosition.START, from, highestSequences, false);
+        return new RepairPlan(base, -1, WalPosition.START, from, highestSequences, /* isLogContiguous= */ false);
     }
 }

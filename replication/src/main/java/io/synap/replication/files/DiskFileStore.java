@@ -154,7 +154,7 @@ public final class DiskFileStore implements FileStore {
         Closeable directoryLock =
                 descriptor == FileSyscalls.UNSUPPORTED ? () -> {} : () -> FileSyscalls.close(descriptor);
         try {
-            if (descriptor != FileSyscalls.UNSUPPORTED && FileSyscalls.isLockedByAnother(descriptor)) {
+            if (descriptor != FileSyscalls.UNSUPPORTED && FileSyscalls.lockOrDetectConflict(descriptor)) {
                 throw new FileLockedException(directory + " is locked by another process, or by this one");
             }
             FileChannel lockedChannel = lockFile(file);

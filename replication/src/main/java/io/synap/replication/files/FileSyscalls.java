@@ -104,7 +104,7 @@ final class FileSyscalls {
      * Tries to flock an open file. Returns true if the lock is held elsewhere; otherwise this descriptor has taken it,
      * if the system supports flock.
      */
-    static boolean isLockedByAnother(int descriptor) {
+    static boolean lockOrDetectConflict(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = arena.allocate(Linker.Option.captureStateLayout());
             int result = Locking.FLOCK.isEmpty()

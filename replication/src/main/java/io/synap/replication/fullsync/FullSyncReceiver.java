@@ -46,7 +46,10 @@ public final class FullSyncReceiver implements Closeable {
      */
     private static final String MOVING = "MOVING";
 
+    /** The folder that keeps the previous data until the replica has caught up. */
     private static final String REPLACED = "replaced";
+
+    /** The folder for the data of a full sync that was itself replaced before it caught up. */
     private static final String DISCARDED = "discarded";
     /** The name prefix of folders with quarantined data. */
     public static final String DAMAGED = "damaged-";
@@ -106,6 +109,7 @@ public final class FullSyncReceiver implements Closeable {
             throws IOException {
         file.sync();
         verify();
+        // Create an empty log segment 1 that starts at the snapshot, so that the folder is a valid data directory.
         WalFiles.open(
                         files,
                         folder,
@@ -126,8 +130,8 @@ public final class FullSyncReceiver implements Closeable {
     }
 
     /**
-     * Returns the name of the folder for the old data. If that data is itself a full sync that never caught up, it must
-     * not overwrite the data that it had replaced.
+     * Chooses the folder for the old data. Data with operations that the primary lacks is quarantined. Other data goes
+     * to {@link #REPLACED}, unless that folder still holds the last consistent data from before an earlier full sync.
      */
     private String oldDataFolder(long lostOperations, Clock clock) throws IOException {
         if (lostOperations > 0) {

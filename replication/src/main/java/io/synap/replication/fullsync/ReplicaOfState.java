@@ -40,11 +40,14 @@ public record ReplicaOfState(
             boolean isIncomplete =
                     files.exists(directory.resolve(MARKER)) && FullSyncReceiver.hasReplacedData(files, directory);
             return new ReplicaOfState(
-                    configured, configured, false, isIncomplete ? UNTIL_CAUGHT_UP : ShardSequenceVector.ZERO);
+                    configured,
+                    configured,
+                    /* replacesUnrelatedData= */ false,
+                    isIncomplete ? UNTIL_CAUGHT_UP : ShardSequenceVector.ZERO);
         }
         return stored.configured.equals(configured)
                 ? stored
-                : new ReplicaOfState(configured, configured, false, stored.completeAt);
+                : new ReplicaOfState(configured, configured, /* replacesUnrelatedData= */ false, stored.completeAt);
     }
 
     /** Whether the directory followed another server until its last stop. */
@@ -114,7 +117,7 @@ public record ReplicaOfState(
 
     /** Returns the state for a full sync that becomes consistent at these sequences. */
     public ReplicaOfState afterFullSync(ShardSequenceVector consistentAt) {
-        return new ReplicaOfState(primary, configured, false, consistentAt);
+        return new ReplicaOfState(primary, configured, /* replacesUnrelatedData= */ false, consistentAt);
     }
 
     /** Stores this state durably. */

@@ -11,8 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Validates committed Raft entries, and applies their records to the state and the local log of a member. Confined to
- * the thread that applies entries; any thread can read its progress.
+ * Validates committed Raft entries, and applies their records to a member's state and local write-ahead log. Confined
+ * to the thread that applies entries; any thread can read its progress.
+ *
+ * <p>The leader executes operations before it proposes them. Each entry therefore carries its <em>execution term</em>
+ * and its serial number within that term. An entry is accepted only if it was committed in that term, has the next
+ * number, and continues each shard's operation sequence.
  *
  * <p>All members must accept or ignore the same entries. That includes a member that reapplies entries after a restart,
  * whose state already has later operations. The decision therefore depends only on the preceding entries, never on the
@@ -27,7 +31,7 @@ public final class CommittedEntryApplier implements Closeable {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommittedEntryApplier.class);
 
-    private final WalRecordReassembler records = new WalRecordReassembler();
+    private final WalRecordReassembler reassembler = new WalRecordReassembler();
     private final WalRecordBuilder record = new WalRecordBuilder();
     /** The last sequence of each shard in the local log. */
     private final long[] loggedSequences;
@@ -78,13 +82,14 @@ public final class CommittedEntryApplier implements Closeable {
         long executionTerm = header.getLong();
         long entryNumber = header.getLong();
         if (executionTerm != term) {
-            // A leader's incomplete record is discarded with its term.
-            records.clear();
+            // A large record can span several entries. Discard one that the previous leader left incomplete.
+            reassembler.clear();
             term = executionTerm;
             lastEntryNumber = 0;
         }
         if (executionTerm == commitTerm && entryNumber > lastEntryNumber + ReplicatedLog.IN_FLIGHT_MAX) {
-            // A leader can be this far ahead only if it has accepted the entry that this member still expects.
+            // A leader has at most IN_FLIGHT_MAX uncommitted entries. A larger gap proves that it accepted an entry
+            // that this member lacks.
             throw new IOException(
                     "this member lacks operations that the others have committed; start it with an empty folder"
                             + " (--data)");
@@ -92,15 +97,15 @@ public final class CommittedEntryApplier implements Closeable {
         if (executionTerm != commitTerm || entryNumber != lastEntryNumber + 1) {
             return false;
         }
-        records.add(entry, ReplicatedLog.HEADER_BYTES);
+        reassembler.add(entry, ReplicatedLog.HEADER_BYTES);
         ShardSequenceVector before = lastEntrySequences;
         if (before != null) {
             long[] after = before.toArray();
-            if (!records.allMatch(record, candidate -> advanceSequences(candidate, after))) {
+            if (!reassembler.allMatch(record, candidate -> advanceSequences(candidate, after))) {
                 LOG.error(
                         "an entry of the leader of term {} is ignored: its operations do not follow those before",
                         term);
-                records.clear();
+                reassembler.clear();
                 return false;
             }
             lastEntrySequences = ShardSequenceVector.of(after);
@@ -129,7 +134,7 @@ public final class CommittedEntryApplier implements Closeable {
     public void apply(boolean comparesDigests, RecordSink sink) throws IOException {
         Consumer<ShardDigest> listener = comparesDigests ? this::compareDigest : digest -> time = digest.time();
         boolean advanced = false;
-        while (records.next(record, shard -> loggedSequences[shard], listener)) {
+        while (reassembler.next(record, shard -> loggedSequences[shard], listener)) {
             sink.accept(record);
             time = record.time();
             for (int i = 0; i < record.count(); i++) {
@@ -174,11 +179,11 @@ public final class CommittedEntryApplier implements Closeable {
     }
 
     boolean isBetweenRecords() {
-        return records.isEmpty();
+        return reassembler.isEmpty();
     }
 
     @Override
     public void close() {
-        records.close();
+        reassembler.close();
     }
 }

@@ -37,7 +37,10 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     private static final long SHORT_PARK_NANOS = 1_000_000;
     private static final long DEFER_NANOS = 10_000_000;
+
+    /** The number of idle polls after which the writer parks until it is woken. */
     private static final int SHORT_PARKS_MAX = 64;
+
     private static final long IDLE_NANOS = 1_000_000_000;
     private static final long SYNC_POLL_NANOS = 100_000;
 
@@ -359,14 +362,14 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
             rollRequested = false;
             writer.roll();
         }
-        ring.limitToDiskSpace(chain.checkCapacity());
+        ring.limitToDiskSpace(chain.updateCapacity());
         syncIfDue();
         readable.notifyReaders();
         appendBuffer.wakeCapacityWaiters();
         return wrote;
     }
 
-    /** Whether the log has no threads. */
+    /** Whether the log runs without threads, so that a deterministic test drives it with {@link #step}. */
     public boolean isStepped() {
         return options.stepped();
     }
@@ -378,7 +381,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     public void step() {
         try {
             if (!failure.isSet() && !writeBatch()) {
-                markIfIdle();
+                recordSyncedPositionIfIdle();
             }
             if (syncer.takeRequest() && syncInBackground()) {
                 readable.notifyReaders();
@@ -401,11 +404,12 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
             writer.drain();
         }
         // Threads may still be copying into space they have claimed; the request waits for them.
-        boolean written = ring.consumed() >= syncTarget;
-        if (written) {
+        boolean isTargetWritten = ring.consumed() >= syncTarget;
+        if (isTargetWritten) {
             syncTarget = Long.MAX_VALUE;
         }
-        if (written || (options.fsync() == FsyncPolicy.OS && chain.hasRetired())) {
+        // Under the OS policy, also sync after a segment roll, because full segments are closed only after an fsync.
+        if (isTargetWritten || (options.fsync() == FsyncPolicy.OS && chain.hasRetired())) {
             syncer.request();
         }
     }
@@ -415,29 +419,30 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
             if (idleIterations > 0) {
                 // Record the synced position at once. Otherwise recovery could mistake corrupt acknowledged data for a
                 // torn write.
-                markIfIdle();
+                recordSyncedPositionIfIdle();
                 park();
             }
         } else if (defersWrites
                 && idleIterations == 0
                 && ring.isHalfEmpty()
                 && System.nanoTime() - lastTailedNanos > IDLE_NANOS) {
+            // The Raft log already has these records and no reader tails this log, so collect a larger batch.
             LockSupport.parkNanos(DEFER_NANOS);
         } else if ((defersWrites || idleIterations > SHORT_PARKS_MAX) && ring.claimed() == ring.consumed()) {
             park();
         } else if (ring.isHalfEmpty()) {
-            // Under load this collects a batch; no thread waits for it, so no thread needs to wake the writer.
+            // Sleep briefly to collect a batch. The writer polls in this state, so appenders need not wake it.
             LockSupport.parkNanos(SHORT_PARK_NANOS);
         }
     }
 
     private void park() throws IOException {
         if (appendBuffer.park(IDLE_NANOS, () -> syncRequested || closing)) {
-            markIfIdle();
+            recordSyncedPositionIfIdle();
         }
     }
 
-    private void markIfIdle() throws IOException {
+    private void recordSyncedPositionIfIdle() throws IOException {
         if (ring.claimed() == ring.consumed()) {
             writer.markIdle();
         }

@@ -9,11 +9,12 @@ import java.util.concurrent.atomic.AtomicLong;
  * {@link System#nanoTime}.
  *
  * <ul>
- *   <li>A small entry waits for the commit of the previous entry, unless that commit is slow.
- *   <li>If records were waiting when an entry was committed, clients are concurrent. The next entry then lingers until
- *       the clients that just got their replies have written again, at most as long as the last commit took.
- *   <li>If they all did, they share one entry and no record waits at its commit. They still count as concurrent;
- *       otherwise the first of them would get an entry of its own.
+ * <li>A small entry waits for the commit of the previous entry, unless that commit is slow.
+ * <li>If records are waiting when an entry commits, several clients are writing. The next entry then lingers (like
+ * Kafka's linger.ms) until the clients that just got their replies have written again, at most as long as the last
+ * commit took.
+ * <li>If that entry collected all expected records, none is waiting when it commits. The next entry lingers anyway,
+ * because the fastest client would otherwise get an entry of its own.
  * </ul>
  *
  * <p>A single client never waits, and neither does a large entry.
@@ -35,7 +36,10 @@ final class RaftProposalPacer {
     private int inFlight;
     private long proposedNanos;
     private long proposedRecords;
+
+    /** Whether the last proposed entry lingered for several records and got all of them. */
     private boolean allExpectedArrived;
+
     private long lingerEndNanos;
 
     /**

@@ -115,17 +115,17 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
             throw new IllegalStateException("this member leads already, or has to load its state again");
         }
         leaseEndNanos = System.nanoTime();
-        // After a failed transfer there is no lease for the rest of the term, because the transfer's target can still
-        // take over.
+        // If this term already has entries, this member is resuming after a failed leadership transfer. It uses no read
+        // lease for the rest of the term, because the transfer's target can still take over.
         leaseNanos = newTerm == term() && lastEntryNumber() > 0 ? 0 : leaseNanosMax;
         // A member can lead again in the same term, if its leadership transfer has failed.
-        long last = newTerm == term() ? lastEntryNumber() : 0;
+        long lastNumberInTerm = newTerm == term() ? lastEntryNumber() : 0;
         // Do not reuse a barrier of an earlier leadership: it counts as committed even if it was never proposed.
         lastReadBarrier = 0;
         leaderTerm = newTerm;
         transferBarrier = 0;
         batcher = new RaftEntryBatcher(appendBuffer, ENTRY_BYTES_MAX);
-        lastProposedNumber = last;
+        lastProposedNumber = lastNumberInTerm;
         proposer = raftProposer;
         startProposing();
     }
@@ -177,8 +177,8 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         long endPosition = appendBuffer.appendBarrier();
         appendBuffer.endBatch();
-        // The commit is awaited later, because read barriers can keep entries in flight for as long as this member
-        // proposes.
+        // First wait only until all writes are proposed. Their commit is awaited after the proposer has stopped,
+        // because read barriers could otherwise keep entries in flight indefinitely.
         if (!awaitProposals(
                 () -> (inFlight.isEmpty() ? commitPosition : inFlight.getLast().end()) >= endPosition, deadline)) {
             return false;
@@ -472,12 +472,15 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
             return 0;
         }
         position = lastReadBarrier;
+        // The lease has expired, so the read waits for the commit of a barrier (an empty marker), which confirms the
+        // leadership. Reads share a barrier that has not been proposed yet.
         if (position <= appendBuffer.ring.consumed()) {
             position = appendBuffer.appendBarrier();
             lastReadBarrier = position;
             appendBuffer.endBatch();
         }
-        // After a transfer nobody would commit this position. The transfer has proved the leadership.
+        // If a leadership transfer stopped the proposer meanwhile, this barrier would never commit. The transfer's last
+        // commit has confirmed the leadership, so wait for the transfer barrier instead.
         return leaderTerm == NOT_LEADING ? transferBarrier : position;
     }
 

@@ -10,12 +10,17 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Buffers records between the appending threads and one consumer. Thread-safe.
+ * Buffers write-ahead log records between the appending threads and one consumer, which is the log writer or the Raft
+ * proposer. Thread-safe.
  *
- * <p>Appending copies the operation into a ring buffer in native memory. After {@link #hasCapacity} it never waits,
- * allocates or does I/O, except for large records.
+ * <p>Appending copies the operation into a ring buffer in native memory; {@code long} values named {@code operation}
+ * and {@code record} are addresses. A large record is <em>external</em>: it is allocated separately, and the ring holds
+ * only a stub with its address and length. After {@link #hasCapacity}, appending never waits or does I/O, and allocates
+ * only for external records.
  */
 final class WalAppendBuffer {
+    private static final int STUB_ADDRESS_OFFSET = 8;
+    private static final int STUB_LENGTH_OFFSET = 16;
     private static final long SHORT_PARK_NANOS = 1_000_000;
 
     final WalRingBuffer ring;
@@ -63,7 +68,10 @@ final class WalAppendBuffer {
         wakeCapacityWaiters();
     }
 
-    /** Runs the actions that wait for capacity, if there is some. */
+    /**
+     * Runs the callbacks that wait for capacity once the ring and the external memory are both half empty, or the log
+     * has failed.
+     */
     void wakeCapacityWaiters() {
         while (failure.isSet() || (ring.isHalfEmpty() && externalBytes.get() <= options.externalBytesMax() / 2)) {
             Runnable callback = capacityWaiters.poll();
@@ -147,8 +155,8 @@ final class WalAppendBuffer {
     private long appendExternal(long record, long bytes) {
         long position = claim(WalRingBuffer.STUB_BYTES);
         long stub = ring.address(position);
-        RawMemory.putLong(stub + 8, record);
-        RawMemory.putLong(stub + 16, bytes);
+        RawMemory.putLong(stub + STUB_ADDRESS_OFFSET, record);
+        RawMemory.putLong(stub + STUB_LENGTH_OFFSET, bytes);
         ring.publish(position, WalRingBuffer.STUB | WalRingBuffer.STUB_BYTES);
         return position + WalRingBuffer.STUB_BYTES;
     }

@@ -15,14 +15,14 @@ import java.nio.file.Path;
 public record WalCorruption(
         Path file,
         WalPosition position,
-        String what,
-        long bytesBehind,
-        boolean readable,
-        ShardSequenceVector farthest,
-        long timeFrom,
-        long timeTo) {
+        String problem,
+        long bytesAfter,
+        boolean hasValidRecords,
+        ShardSequenceVector highestSequences,
+        long firstTimeMillis,
+        long lastTimeMillis) {
     /** The position and the problem. */
     public String describe() {
-        return file + " at byte " + position.offset() + ": " + what;
+        return file + " at byte " + position.offset() + ": " + problem;
     }
 }

@@ -11,8 +11,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Checks the part of a log after an invalid position: whether a valid record there proves that the position had been
- * synced, and what would be lost if the log ended there. Confined to one thread.
+ * Scans the write-ahead log after an invalid record, to tell a torn write from corruption and to measure what
+ * truncation would lose. Control records store the position up to which the log was fsynced. If one points past the
+ * invalid record, durable data is corrupt (<em>broken</em>); otherwise a crash explains the damage (<em>torn</em>).
+ * Confined to one thread.
  */
 final class WalCorruptionScanner {
     private final FileStore files;
@@ -59,7 +61,8 @@ final class WalCorruptionScanner {
                     scanRest(reader);
                 }
             } catch (CorruptDataException e) {
-                // Headers are durable before the file gets its name, so this cannot be an incomplete write.
+                // A segment's header is synced before the file gets its name, so a bad header cannot be a torn write.
+                // Treat the whole log as synced.
                 provenSynced = new WalPosition(Long.MAX_VALUE, 0);
             }
         }
@@ -82,12 +85,12 @@ final class WalCorruptionScanner {
         lastTimeMillis = Math.max(lastTimeMillis, time);
         long at = record + WalRecordFormat.HEADER_BYTES;
         for (int i = WalRecordFormat.partCount(record); i > 0; i--) {
-            long part = RawMemory.getLong(at);
-            int shard = WalRecordFormat.shard(part);
+            long shardAndSequence = RawMemory.getLong(at);
+            int shard = WalRecordFormat.shard(shardAndSequence);
             if (shard >= HashSlots.SHARDS) {
                 return;
             }
-            highestSequences[shard] = Math.max(highestSequences[shard], WalRecordFormat.sequence(part));
+            highestSequences[shard] = Math.max(highestSequences[shard], WalRecordFormat.sequence(shardAndSequence));
             at += WalRecordFormat.PART_BYTES;
             if (i > 1) {
                 at += EncodedOperation.length(at);

@@ -49,7 +49,15 @@ public record WalOptions(
             long externalBytesMax,
             long segmentBytes,
             long syncIntervalMillis) {
-        this(fsync, ringBytes, inlineBytesMax, appendersMax, externalBytesMax, segmentBytes, syncIntervalMillis, false);
+        this(
+                fsync,
+                ringBytes,
+                inlineBytesMax,
+                appendersMax,
+                externalBytesMax,
+                segmentBytes,
+                syncIntervalMillis,
+                /* stepped= */ false);
     }
 
     /** The bytes that all threads together may append after their capacity checks. */
@@ -63,7 +71,14 @@ public record WalOptions(
 
     /** Options for a log without any appends. */
     public static WalOptions empty() {
-        return new WalOptions(FsyncPolicy.OS, 1 << 12, 256, 1, 1, 64 << 10, 1000);
+        return new WalOptions(
+                FsyncPolicy.OS,
+                1 << 12,
+                /* inlineBytesMax= */ 256,
+                /* appendersMax= */ 1,
+                /* externalBytesMax= */ 1,
+                64 << 10,
+                /* syncIntervalMillis= */ 1000);
     }
 
     /** The same log without threads. */
@@ -76,7 +91,7 @@ public record WalOptions(
                 externalBytesMax,
                 segmentBytes,
                 syncIntervalMillis,
-                true);
+                /* stepped= */ true);
     }
 
     public WalOptions withSegmentBytes(long bytes) {

@@ -25,6 +25,7 @@ import io.synap.replication.files.Crc32cChecksum;
  * a record cannot be mistaken for one when the end of a log is searched for marks.
  */
 final class WalRecordFormat {
+    private static final int CHECKSUM_OFFSET = 4;
     static final byte OPERATIONS = 1;
     /** A record with the position up to which the log is known to be synced. */
     static final byte MARK = 2;
@@ -121,16 +122,16 @@ final class WalRecordFormat {
 
     /** Writes the checksum for the record's position. */
     static void writeChecksum(Crc32cChecksum checksum, long record, long length, int salt, long fileOffset) {
-        RawMemory.putInt(record + 4, seed(salt, fileOffset));
-        RawMemory.putInt(record + 4, checksum.of(record, length));
+        RawMemory.putInt(record + CHECKSUM_OFFSET, seed(salt, fileOffset));
+        RawMemory.putInt(record + CHECKSUM_OFFSET, checksum.of(record, length));
     }
 
     /** Whether the checksum is valid; does not change the record. */
     static boolean hasValidChecksum(Crc32cChecksum checksum, long record, long length, int salt, long fileOffset) {
-        int stored = RawMemory.getInt(record + 4);
-        RawMemory.putInt(record + 4, seed(salt, fileOffset));
+        int stored = RawMemory.getInt(record + CHECKSUM_OFFSET);
+        RawMemory.putInt(record + CHECKSUM_OFFSET, seed(salt, fileOffset));
         boolean matches = checksum.of(record, length) == stored;
-        RawMemory.putInt(record + 4, stored);
+        RawMemory.putInt(record + CHECKSUM_OFFSET, stored);
         return matches;
     }
 

@@ -73,8 +73,8 @@ public final class WalRecordReassembler implements Closeable {
             WalRecordBuilder target, IntToLongFunction appliedSequence, @Nullable Consumer<ShardDigest> digestListener)
             throws IOException {
         while (writeOffset - readOffset >= WalRecordFormat.HEADER_BYTES) {
-            long record = buffer.address() + readOffset;
-            long length = Integer.toUnsignedLong(RawMemory.getInt(record));
+            long recordAddress = buffer.address() + readOffset;
+            long length = Integer.toUnsignedLong(RawMemory.getInt(recordAddress));
             if (length % 8 != 0
                     || length <= WalRecordFormat.HEADER_BYTES
                     || length > WalRecordFormat.RECORD_BYTES_MAX) {
@@ -85,10 +85,10 @@ public final class WalRecordReassembler implements Closeable {
             }
             readOffset += length;
             if (digestListener != null
-                    && WalRecordFormat.type(record) == WalRecordFormat.CHECK
+                    && WalRecordFormat.type(recordAddress) == WalRecordFormat.CHECK
                     && length == ShardDigest.BYTES) {
-                digestListener.accept(ShardDigest.read(record));
-            } else if (readNewOperations(record, length, target, appliedSequence)) {
+                digestListener.accept(ShardDigest.read(recordAddress));
+            } else if (readNewOperations(recordAddress, length, target, appliedSequence)) {
                 return true;
             }
         }
@@ -109,20 +109,26 @@ public final class WalRecordReassembler implements Closeable {
     }
 
     private static boolean readNewOperations(
-            long record, long length, WalRecordBuilder target, IntToLongFunction appliedSequence) throws IOException {
-        int count = WalRecordFormat.partCount(record);
-        if (WalRecordFormat.type(record) != WalRecordFormat.OPERATIONS
-                || !WalScanner.isWellFormed(record, length, count)) {
+            long recordAddress, long length, WalRecordBuilder target, IntToLongFunction appliedSequence)
+            throws IOException {
+        int count = WalRecordFormat.partCount(recordAddress);
+        if (WalRecordFormat.type(recordAddress) != WalRecordFormat.OPERATIONS
+                || !WalScanner.isWellFormed(recordAddress, length, count)) {
             throw new IOException("the operations of a record that was received are malformed");
         }
-        target.begin(WalRecordFormat.time(record));
-        long cursor = record + WalRecordFormat.HEADER_BYTES;
+        target.begin(WalRecordFormat.time(recordAddress));
+        long cursor = recordAddress + WalRecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            long part = RawMemory.getLong(cursor);
+            long shardAndSequence = RawMemory.getLong(cursor);
             long operation = cursor + WalRecordFormat.PART_BYTES;
             int bytes = EncodedOperation.length(operation);
-            if (WalRecordFormat.sequence(part) > appliedSequence.applyAsLong(WalRecordFormat.shard(part))) {
-                target.add(WalRecordFormat.shard(part), WalRecordFormat.sequence(part), operation, bytes);
+            if (WalRecordFormat.sequence(shardAndSequence)
+                    > appliedSequence.applyAsLong(WalRecordFormat.shard(shardAndSequence))) {
+                target.add(
+                        WalRecordFormat.shard(shardAndSequence),
+                        WalRecordFormat.sequence(shardAndSequence),
+                        operation,
+                        bytes);
             }
             cursor = operation + bytes;
         }

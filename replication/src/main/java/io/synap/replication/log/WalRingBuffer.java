@@ -31,10 +31,13 @@ final class WalRingBuffer {
 
     static final int EMPTY_BYTES = 8;
 
-    // Immutable.
+    // The native address of the ring.
     private final long base;
     private final long capacity;
+
+    /** The headroom for one maximum-size record per appender, in bytes. */
     private final long reserve;
+
     private final long bytes;
 
     /** Keeps the native memory reachable, so that it is not freed. */
@@ -46,6 +49,8 @@ final class WalRingBuffer {
     // Written by the writer.
     private final PaddedCounter consumed = new PaddedCounter();
     private long diskSpaceBytes = Long.MAX_VALUE;
+
+    /** The most bytes that may be claimed but unwritten while {@link #hasCapacity} still returns true. */
     private volatile long claimable;
 
     /**
@@ -144,7 +149,7 @@ final class WalRingBuffer {
         return new Crc32cChecksum(base, bytes);
     }
 
-    /** Whether a record at this position starts a new lap, so it is not adjacent in memory. */
+    /** Whether the ring wraps around between the two positions, so that their records are not adjacent in memory. */
     boolean beginsLap(long from, long position) {
         return (position & -capacity) != (from & -capacity);
     }

@@ -221,7 +221,10 @@ public final class WalScanner {
         syncedPosition = synced.isAfter(syncedPosition) ? synced : syncedPosition;
     }
 
-    /** Checks all parts before the first one is emitted; returns the error, if any. */
+    /**
+     * Validates the structure of the record at this native address, then passes its operations to the visitor. Returns
+     * a description of the problem, or null.
+     */
     private @Nullable String readOperations(long record, long length) {
         int count = WalRecordFormat.partCount(record);
         if (!isWellFormed(record, length, count)) {
@@ -230,9 +233,9 @@ public final class WalScanner {
         long time = WalRecordFormat.time(record);
         long cursor = record + WalRecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            long part = RawMemory.getLong(cursor);
-            int shard = WalRecordFormat.shard(part);
-            long sequence = WalRecordFormat.sequence(part);
+            long shardAndSequence = RawMemory.getLong(cursor);
+            int shard = WalRecordFormat.shard(shardAndSequence);
+            long sequence = WalRecordFormat.sequence(shardAndSequence);
             long operation = cursor + WalRecordFormat.PART_BYTES;
             if (sequence != EncodedOperation.sequenceAfter(sequences[shard], operation)) {
                 return "shard %d goes from sequence %d to %d".formatted(shard, sequences[shard], sequence);
@@ -268,6 +271,7 @@ public final class WalScanner {
             }
             cursor = operation + bytes;
         }
+        // Only the padding to a multiple of eight bytes may remain.
         return count > 0 && end - cursor < 8;
     }
 }

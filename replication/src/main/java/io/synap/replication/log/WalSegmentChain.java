@@ -26,8 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The segment files of a log that is being written. Writing is confined to the log writer's thread; {@link #sync},
- * {@link #trim} and the accessors are thread-safe.
+ * The segment files of the write-ahead log: it appends to the current segment, rolls to a preallocated next one,
+ * fsyncs, and deletes old segments.
+ *
+ * <p>Besides operations, it writes control records. A <em>start</em> record opens each segment with every shard's
+ * sequence number. A <em>mark</em> stores the fsynced position, so that recovery can tell a torn write from corruption.
+ * The <em>end</em> record shows a clean shutdown.
+ *
+ * <p>Writing is confined to the log writer's thread; {@link #sync}, {@link #trim} and the accessors are thread-safe.
  */
 final class WalSegmentChain implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(WalSegmentChain.class);
@@ -63,7 +69,7 @@ final class WalSegmentChain implements Closeable {
     // Written by the thread that closes the log.
     private volatile boolean stopping;
 
-    // Guarded by this.
+    // Full segments that are closed after their final fsync. This field and the following ones are guarded by this.
     private final List<FileHandle> retiredFiles = new ArrayList<>();
     private final List<LiveWalSegment> liveSegments = new ArrayList<>();
     /** The offset after the last record of each full segment, by segment number. */
@@ -116,6 +122,7 @@ final class WalSegmentChain implements Closeable {
         firstRecordEnd = offset;
     }
 
+    /** Returns the random value that the current segment mixes into its record checksums. */
     int salt() {
         return current.header().salt();
     }
@@ -168,8 +175,12 @@ final class WalSegmentChain implements Closeable {
         return Math.max(writeTimer.elapsedNanos(), syncTimer.elapsedNanos());
     }
 
-    /** Checks the disk space; returns how many bytes may be waiting to be written. */
-    long checkCapacity() {
+    /**
+     * Updates {@link #capacity()}. If the next segment cannot be allocated, the log first accepts only deletes and then
+     * nothing as the current segment fills. Returns how many bytes may be buffered for writing; Long.MAX_VALUE for no
+     * limit.
+     */
+    long updateCapacity() {
         boolean isDiskFull = next.lacksSpace();
         long remainingBytes = current.bytes() - offset;
         LogCapacity newCapacity = LogCapacity.ENOUGH;
@@ -185,7 +196,8 @@ final class WalSegmentChain implements Closeable {
             capacity = newCapacity;
         }
         boolean isSpaceLimited = isDiskFull || current.bytes() < options.segmentBytes();
-        // Subtract the tails of both segments, because the next record may not fit into them.
+        // Each of the two segments may waste its tail: the closing control records, plus a gap too small for the next
+        // record.
         return isSpaceLimited && newCapacity != LogCapacity.NONE
                 ? remainingBytes + next.bytes() - 2L * (options.inlineBytesMax() + END_BYTES)
                 : Long.MAX_VALUE;
@@ -236,6 +248,7 @@ final class WalSegmentChain implements Closeable {
     /** Writes a mark record with the synced position, if that has advanced since the last mark. */
     void mark(long time) throws IOException {
         WalPosition synced = syncedPosition();
+        // A segment that an oversized record has already extended may grow further.
         boolean fits = offset + END_BYTES <= current.bytes() || offset > current.bytes();
         // If the mark does not fit, the start record of the next segment carries the position.
         if (fits && synced.isAfter(lastMarkedPosition)) {
@@ -402,18 +415,20 @@ final class WalSegmentChain implements Closeable {
      * their count.
      */
     int trim(ShardSequenceVector sequences, long firstRetained) throws IOException {
-        long needed = Math.min(firstRetained, segmentsFrom(sequences).getFirst());
-        // The start of a later segment is not durable, so a power cut could leave no log at all.
-        needed = Math.min(needed, syncedPosition().segment());
+        long firstKeptSegment = Math.min(firstRetained, segmentsFrom(sequences).getFirst());
+        // Keep the last synced segment. Later segments have no durable start record, so a power cut could otherwise
+        // leave no log at all.
+        firstKeptSegment = Math.min(firstKeptSegment, syncedPosition().segment());
         int deleted = 0;
         while (true) {
             LiveWalSegment oldest;
             synchronized (this) {
                 oldest = liveSegments.getFirst();
-                if (oldest.number() >= needed) {
+                if (oldest.number() >= firstKeptSegment) {
                     return deleted;
                 }
-                // Removed first, so that a reader that does not find the file can determine the reason.
+                // Unlist the segment before deleting it, so that a reader that misses the file reports it as trimmed
+                // rather than corrupt.
                 liveSegments.removeFirst();
                 endOffsets.remove(oldest.number());
             }

@@ -11,7 +11,11 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Reads a segment file record by record. Confined to one thread. */
+/**
+ * Reads a write-ahead log segment record by record, through a buffered window of the file. Records are aligned to eight
+ * bytes, and each starts with its length and checksum (four bytes each). Unused space is zero-filled. Confined to one
+ * thread.
+ */
 final class WalSegmentReader implements Closeable {
     /** The result of a read at a file position. */
     enum Outcome {
@@ -23,7 +27,10 @@ final class WalSegmentReader implements Closeable {
     }
 
     private static final long WINDOW_BYTES = 1 << 20;
-    /** The checksum budget of a record search; beyond it only small records are tried. */
+    /**
+     * The most bytes that {@link #search} checksums in vain. After that it tries only candidates no larger than a
+     * control record.
+     */
     private static final long SEARCH_BYTES_MAX = 1 << 30;
 
     private final Path path;
@@ -98,7 +105,7 @@ final class WalSegmentReader implements Closeable {
         return Outcome.RECORD;
     }
 
-    /** Moves to the next valid record after the current position, and skips everything in between. */
+    /** Resynchronizes after damage: tries each later aligned offset until it finds a record with a valid checksum. */
     Outcome search() throws IOException {
         long budget = SEARCH_BYTES_MAX;
         length = 0;
@@ -113,6 +120,7 @@ final class WalSegmentReader implements Closeable {
                 length = declaredLength;
                 return Outcome.RECORD;
             }
+            // Charge only plausible lengths. The others were rejected without computing a checksum.
             budget -= declaredLength % 8 == 0 && declaredLength <= size - scanOffset ? declaredLength : 0;
         }
         offset = size;
@@ -170,6 +178,7 @@ final class WalSegmentReader implements Closeable {
             long bytes = Math.min(WINDOW_BYTES, size - scanOffset);
             long address = load(scanOffset, bytes);
             for (long i = 0; i < bytes; i++) {
+                // Skip zeros eight bytes at a time.
                 if (i % 8 == 0 && i + 8 <= bytes && RawMemory.getLong(address + i) == 0) {
                     i += 7;
                 } else if (RawMemory.getByte(address + i) != 0) {

@@ -45,11 +45,11 @@ public final class WalTailer implements Closeable {
     /** Whether the current segment is complete, and its reader uses the final size. */
     private boolean isSegmentComplete;
 
-    // The current record: its parts, and the index of the current one.
+    // The current record's execution time. A record has one or more parts: operations that were executed atomically.
     private long time;
-    private int count;
-    private int part = -1;
-    private long[] parts = new long[8];
+    private int currentPartCount;
+    private int partIndex = -1;
+    private long[] partHeaders = new long[8];
     private long[] operationAddresses = new long[8];
 
     /** Starts at a position after which all operations that follow the sequences are found. */
@@ -76,7 +76,7 @@ public final class WalTailer implements Closeable {
      */
     public boolean next(WalPosition end) throws IOException {
         while (true) {
-            while (++part < count) {
+            while (++partIndex < currentPartCount) {
                 if (consumePart()) {
                     return true;
                 }
@@ -94,7 +94,7 @@ public final class WalTailer implements Closeable {
     public boolean nextRecord(WalPosition end) throws IOException {
         while (readRecord(end)) {
             boolean isNew = false;
-            while (++part < count) {
+            while (++partIndex < currentPartCount) {
                 isNew |= consumePart();
             }
             if (isNew) {
@@ -113,7 +113,7 @@ public final class WalTailer implements Closeable {
                 .filter(shard -> readSequences[shard] < startSequences[shard])
                 .count();
         while (shardsLeft > 0 && readRecord(end)) {
-            while (++part < count) {
+            while (++partIndex < currentPartCount) {
                 int shard = shard();
                 boolean skipping = readSequences[shard] < startSequences[shard];
                 var _ = consumePart();
@@ -146,8 +146,8 @@ public final class WalTailer implements Closeable {
     }
 
     private boolean readRecord(WalPosition end) throws IOException {
-        count = 0;
-        part = -1;
+        currentPartCount = 0;
+        partIndex = -1;
         while (true) {
             WalSegmentReader current = reader;
             if (current == null) {
@@ -238,18 +238,18 @@ public final class WalTailer implements Closeable {
         if (!WalScanner.isWellFormed(record, length, partCount)) {
             throw damaged("the record is valid, but its operations are malformed");
         }
-        if (partCount > parts.length) {
-            parts = new long[partCount];
+        if (partCount > partHeaders.length) {
+            partHeaders = new long[partCount];
             operationAddresses = new long[partCount];
         }
         long cursor = record + WalRecordFormat.HEADER_BYTES;
         for (int i = 0; i < partCount; i++) {
-            parts[i] = RawMemory.getLong(cursor);
+            partHeaders[i] = RawMemory.getLong(cursor);
             operationAddresses[i] = cursor + WalRecordFormat.PART_BYTES;
             cursor = operationAddresses[i] + EncodedOperation.length(operationAddresses[i]);
         }
         time = WalRecordFormat.time(record);
-        count = partCount;
+        currentPartCount = partCount;
     }
 
     private CorruptDataException damaged(String problem) {
@@ -258,14 +258,14 @@ public final class WalTailer implements Closeable {
         return new CorruptDataException(chain.path(segment), offset, problem);
     }
 
-    // The current operation, valid until the next step.
+    // Returns the current operation's shard. The accessors are valid until the tailer advances.
 
     public int shard() {
-        return WalRecordFormat.shard(parts[part]);
+        return WalRecordFormat.shard(partHeaders[partIndex]);
     }
 
     public long sequence() {
-        return WalRecordFormat.sequence(parts[part]);
+        return WalRecordFormat.sequence(partHeaders[partIndex]);
     }
 
     /** The execution time of the current operation, in epoch milliseconds. */
@@ -275,17 +275,17 @@ public final class WalTailer implements Closeable {
 
     /** The encoded operation's address. */
     public long operation() {
-        return operationAddresses[part];
+        return operationAddresses[partIndex];
     }
 
     /** The index of the operation among those that were executed atomically, from 0. */
     public int part() {
-        return part;
+        return partIndex;
     }
 
     /** The number of operations executed atomically. */
     public int parts() {
-        return count;
+        return currentPartCount;
     }
 
     /** The address of another operation of the same atomic group. */
@@ -293,9 +293,10 @@ public final class WalTailer implements Closeable {
         return operationAddresses[index];
     }
 
-    // The current record, after nextRecord, valid until the next step.
-
-    /** The address of the current record, in {@link WalRecordFormat}. */
+    /**
+     * Returns the native address of the record found by {@link #nextRecord}, in {@link WalRecordFormat}. It is valid
+     * until the tailer advances.
+     */
     public long record() throws IOException {
         return Objects.requireNonNull(reader).record();
     }
@@ -307,8 +308,6 @@ public final class WalTailer implements Closeable {
     public long recordBytes() {
         return Objects.requireNonNull(reader).length();
     }
-
-    // Progress.
 
     /** Returns an upper bound of the bytes from the start of the current record to this position. */
     public long bytesLeft(WalPosition end) {

@@ -15,11 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file with the position up to which the log was synced. Thread-safe. Damage to the end of a segment also removes the marks in it, so
- * only another file can tell that damage from a torn write.
+ * A file with the position up to which the write-ahead log was fsynced. The log also stores this position in its own
+ * control records, but damage to its tail destroys those too. A separate file lets recovery tell such damage from a
+ * torn write. Thread-safe.
  *
- * <p>It is written after each fsync of the log, and is never synced itself. So it is exact after a crash of the process, and a lower bound
- * after a power cut.
+ * <p>The file is written after each fsync of the log, and is never synced itself. So it is exact after a process crash,
+ * and a lower bound after a power cut. The segment's random salt ties it to one particular log.
  */
 public final class WalWatermark implements Closeable {
     /** The name of the file. */

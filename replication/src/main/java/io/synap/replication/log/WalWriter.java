@@ -7,8 +7,15 @@ import io.synap.replication.files.Crc32cChecksum;
 import java.io.IOException;
 import java.time.Clock;
 
-/** Moves records from the ring into segment files. Confined to the log writer's thread. */
+/**
+ * Moves write-ahead log records from the ring buffer into segment files. It adds their checksums in place, and writes
+ * adjacent records with one system call. A ring slot starts with a length word, which is 0 until the slot is published.
+ * A <em>stub</em> slot points to a large record outside the ring. Confined to the log writer's thread.
+ */
 final class WalWriter {
+    private static final int STUB_ADDRESS_OFFSET = 8;
+    private static final int STUB_LENGTH_OFFSET = 16;
+
     /** Large enough that system calls cost little, and small enough that the data is still in the CPU cache. */
     private static final long BATCH_BYTES_MAX = 512 << 10;
 
@@ -95,8 +102,8 @@ final class WalWriter {
 
     /** Writes and frees a record that is stored outside the ring. */
     private void writeExternal(long stub) throws IOException {
-        long record = RawMemory.getLong(stub + 8);
-        long length = RawMemory.getLong(stub + 16);
+        long record = RawMemory.getLong(stub + STUB_ADDRESS_OFFSET);
+        long length = RawMemory.getLong(stub + STUB_LENGTH_OFFSET);
         if (!chain.fits(0, length)) {
             roll();
         }
@@ -114,9 +121,9 @@ final class WalWriter {
         int count = WalRecordFormat.partCount(record);
         long cursor = record + WalRecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            long part = RawMemory.getLong(cursor);
-            int shard = WalRecordFormat.shard(part);
-            long sequence = WalRecordFormat.sequence(part);
+            long shardAndSequence = RawMemory.getLong(cursor);
+            int shard = WalRecordFormat.shard(shardAndSequence);
+            long sequence = WalRecordFormat.sequence(shardAndSequence);
             long operation = cursor + WalRecordFormat.PART_BYTES;
             if (shard >= HashSlots.SHARDS || sequence != EncodedOperation.sequenceAfter(sequences[shard], operation)) {
                 throw new IllegalStateException(

@@ -30,7 +30,8 @@ public record AppliedIndex(
     static final String RAFT_DIRECTORY = "consensus";
 
     /** The applied index of data that existed before the cluster was bootstrapped. */
-    static final AppliedIndex BOOTSTRAP = new AppliedIndex(0, 0, 0, 0, null);
+    static final AppliedIndex BOOTSTRAP = new AppliedIndex(
+            /* term= */ 0, /* index= */ 0, /* executedTerm= */ 0, /* number= */ 0, /* sequences= */ null);
 
     private static final String HEADER = "synap-agreed 1\n";
     private static final String SEQUENCES = "sequences ";

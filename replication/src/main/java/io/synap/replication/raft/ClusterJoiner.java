@@ -48,11 +48,14 @@ final class ClusterJoiner implements AutoCloseable {
 
     private static final long POLL_MILLIS = 200;
     private static final long RETRY_MILLIS = 3_000;
+
+    /** How long unreachable members, a missing leader or a name conflict are tolerated before they are reported. */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(15);
+
     private static final Logger LOG = LoggerFactory.getLogger(ClusterJoiner.class);
 
     private final RaftGroupClient group;
-    private final BootstrapGuard guard;
+    private final BootstrapGuard bootstrapGuard;
     private final ClusterMember self;
     private final MemberStateMachine membership;
     private final MemberCapabilities capabilities;
@@ -79,7 +82,7 @@ final class ClusterJoiner implements AutoCloseable {
             MembershipMonitor monitor,
             GroupActions actions) {
         this.group = group;
-        this.guard = group.bootstrapGuard();
+        this.bootstrapGuard = group.bootstrapGuard();
         this.self = self;
         this.membership = membership;
         this.capabilities = capabilities;
@@ -147,6 +150,7 @@ final class ClusterJoiner implements AutoCloseable {
         pollDelayMillis = POLL_MILLIS;
         List<ClusterMember> unreachable = new ArrayList<>();
         boolean isBootstrapMember = group.bootstrapMember().equals(self.name());
+        // A spare is a standby replica that can replace a failed voter. It never initiates the bootstrap.
         boolean bootstrapping = isBootstrapMember && !promotion.spare();
         for (ClusterMember other : group.otherMembers(self.name())) {
             RaftGroupClient.BootstrapStage stage;
@@ -165,12 +169,13 @@ final class ClusterJoiner implements AutoCloseable {
             }
             bootstrapping |= stage == RaftGroupClient.BootstrapStage.BOOTSTRAPPING;
         }
-        // Evaluate this before findCluster, so that the nodes of a directory that has just become complete are still
-        // queried.
+        // During the grace period, the bootstrap member waits until the discovery directory lists all configured
+        // members. Check this before findCluster, so that nodes listed in between are still queried before
+        // bootstrapping.
         boolean awaitsDirectory = isBootstrapMember
                 && System.nanoTime() - startNanos < GRACE_NANOS
-                && !guard.directoryContainsAll(group.members());
-        String discoveredMember = membership.state() == State.EMPTY ? guard.findCluster(group) : null;
+                && !bootstrapGuard.directoryContainsAll(group.members());
+        String discoveredMember = membership.state() == State.EMPTY ? bootstrapGuard.findCluster(group) : null;
         if (discoveredMember != null) {
             return join(discoveredMember);
         }
@@ -180,7 +185,7 @@ final class ClusterJoiner implements AutoCloseable {
         if (membership.state() != State.EMPTY || !unreachable.isEmpty()) {
             return false;
         }
-        if (guard.isForbidden()) {
+        if (bootstrapGuard.isForbidden()) {
             warnOnce("the members that this server has discovered belong to no cluster; start it with an empty folder");
             return false;
         }

@@ -33,8 +33,10 @@ import org.apache.ratis.util.SizeInBytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the data folder of a stopped member into a cluster with one voter, after the quorum was lost. Confined to one
- * thread. An interrupted recovery can be run again; until then, no member can start on the folder.
+ * Turns the data folder of a stopped member into a cluster with one voter after the quorum was lost, like etcd's
+ * --force-new-cluster. The <em>tail</em> consists of the member's Raft entries that it has not applied, which may be
+ * uncommitted. Confined to one thread. An interrupted recovery can be run again; until then, no member can start on the
+ * folder.
  */
 public final class ClusterQuorumRecovery implements Closeable {
     /**
@@ -91,9 +93,10 @@ public final class ClusterQuorumRecovery implements Closeable {
         formerClusterId = newClusterId.equals(id) ? null : id;
         PersistenceOptions options = new PersistenceOptions(
                 RaftLogTail.LOG_OPTIONS,
-                new SnapshotOptions(Long.MAX_VALUE, 0, 0, 1),
+                new SnapshotOptions(
+                        Long.MAX_VALUE, /* intervalMillis= */ 0, /* bytesPerSecond= */ 0, /* attemptsPerShard= */ 1),
                 Runtime.getRuntime().availableProcessors(),
-                true);
+                /* isReplica= */ true);
         persistence = NodePersistence.open(directory, options, files, machine, clock, random);
     }
 
@@ -204,8 +207,8 @@ public final class ClusterQuorumRecovery implements Closeable {
 
     private void applyTail() throws IOException {
         ShardSequenceVector logged = persistence.recovery().sequences();
-        // Branch the history: the former cluster may have committed other operations, so its replicas share no history
-        // with the tail.
+        // Start another replication history. The former cluster may have committed other operations than this tail, so
+        // its replicas must not treat the two as the same log.
         var _ = persistence
                 .manifest()
                 .change(manifest -> manifest.branched(

@@ -42,10 +42,11 @@ public record ClusterStatus(String leader, long term, List<MemberProgress> membe
      */
     public record MemberProgress(ClusterMember member, Role role, boolean reachable, long lag, long silentMillis) {}
 
+    /** The leader that a follower names is ignored if the follower has not heard from it for this long. */
     private static final long LEADER_SILENT_MILLIS_MAX = 3_000;
     /**
-     * Equals the longest election timeout, because a new leader starts as if all members had last responded that long
-     * ago.
+     * The silence after which a member counts as unreachable. It equals the longest election timeout, because a freshly
+     * elected leader reports that much silence for members that have not responded yet.
      */
     private static final long MEMBER_SILENT_MILLIS_MAX = 2_000;
 
@@ -91,7 +92,7 @@ public record ClusterStatus(String leader, long term, List<MemberProgress> membe
 
     /** Combines the replies of one or more members into a status. */
     static ClusterStatus of(Collection<GroupInfoReply> replies) {
-        // A partitioned leader can still believe that it leads.
+        // Trust the reply with the highest term, because a partitioned former leader can still claim to lead.
         GroupInfoReply newestReply = replies.stream()
                 .max(Comparator.comparingLong(ClusterStatus::termOf).thenComparing(ClusterStatus::isLeader))
                 .orElseThrow();

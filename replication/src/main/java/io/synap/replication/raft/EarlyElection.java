@@ -33,12 +33,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts an election before Ratis' election timeout, when a majority suspects that the leader has failed (decision 78).
- * Thread-safe.
+ * Starts an election before Ratis' election timeout when a majority suspects that the leader has failed (design
+ * decision 78). Thread-safe.
  *
- * <p>When the leader's heartbeat is overdue, a follower requests the suspicion and last log entry of the other
- * followers. If a majority suspects the leader, the follower with the newest log starts an election, at most once per
- * term.
+ * <p>When the leader's heartbeat is overdue, a follower polls the other followers for their <em>suspicion</em>: whether
+ * they consider the leader failed, plus their term and last log entry. It may also <em>probe</em> the leader's port,
+ * because a refused connection indicates a dead process. If a majority suspects the leader, the follower with the
+ * newest log starts an election, at most once per term.
  *
  * <p>The thread of this class does no network I/O, because the {@link LeaderFailureDetector} treats a late tick as a
  * process pause.
@@ -66,7 +67,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
             Comparator.comparingLong(LeaderSuspicion::getLastTerm).thenComparingLong(LeaderSuspicion::getLastIndex);
 
     private final RaftGroupClient group;
-    private final RaftTermGuard guard;
+    private final RaftTermGuard termGuard;
     private final LongSupplier clock;
     private final LeaderFailureDetector detector;
     private final FormerLeaderLease lease;
@@ -80,7 +81,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     private volatile BooleanSupplier declinesCandidacy = () -> false;
     private volatile @Nullable Thread thread;
 
-    /** Null before the first append. */
+    /** Ratis' handle for this member of the Raft group; null before the first AppendEntries. */
     private volatile RaftServer.@Nullable Division division;
 
     // Confined to the thread.
@@ -91,9 +92,9 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     private long suspectedNanos;
 
     /** @param clock measures the silence and the lease, in nanoseconds */
-    EarlyElection(RaftGroupClient group, RaftTermGuard guard, LongSupplier clock) {
+    EarlyElection(RaftGroupClient group, RaftTermGuard termGuard, LongSupplier clock) {
         this.group = group;
-        this.guard = guard;
+        this.termGuard = termGuard;
         this.clock = clock;
         this.detector = new LeaderFailureDetector(clock);
         this.lease = new FormerLeaderLease(clock);
@@ -220,6 +221,8 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
             lastPollNanos = clock.getAsLong();
         }
         RaftConfiguration configuration = member.getRaftConf();
+        // Stop if nothing is due, this term already had an attempt, a membership change is in progress, or this member
+        // is no voter.
         if (!(pollsFollowers || detector.needsProbe())
                 || term == attemptedTerm
                 || !configuration.getPreviousPeers().isEmpty()
@@ -228,7 +231,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         }
         List<ClusterMember> voters = RaftGroupClient.members(configuration.getCurrentPeers());
         responses.values().removeIf(response -> System.nanoTime() - response.requestedNanos() > RESPONSE_AGE_NANOS_MAX);
-        if (suspecting && tryStart(member, leader, voters)) {
+        if (suspecting && tryStartElection(member, leader, voters)) {
             return;
         }
         for (ClusterMember voter : voters) {
@@ -244,11 +247,12 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         }
     }
 
-    private boolean tryStart(RaftServer.Division member, RaftPeerId leader, List<ClusterMember> voters)
+    private boolean tryStartElection(RaftServer.Division member, RaftPeerId leader, List<ClusterMember> voters)
             throws IOException {
         Map<String, LeaderSuspicion> others = new HashMap<>();
         responses.forEach((name, response) -> others.put(name, response.suspicion()));
         others.keySet().retainAll(voters.stream().map(ClusterMember::name).toList());
+        // Responses are expected from all voters except two: this member and the leader.
         boolean awaitsStragglers =
                 others.size() < voters.size() - 2 && System.nanoTime() - suspectedNanos < STRAGGLER_WAIT_NANOS_MAX;
         LeaderSuspicion ownSuspicion = suspicion();
@@ -258,13 +262,15 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
             return false;
         }
         attemptedTerm = ownSuspicion.getTerm();
-        // Ratis refuses unless this entry is of the current term, so a late attempt cannot end a later term.
+        // Use Ratis' leadership transfer request (TimeoutNow), as if the leader had sent it. Ratis refuses it unless
+        // the last entry is of the current term, so a delayed attempt cannot disrupt a later term.
         StartLeaderElectionRequestProto request = StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(header(member, leader, member.getId()))
                 .setLeaderLastEntry(TermIndex.valueOf(ownSuspicion.getLastTerm(), ownSuspicion.getLastIndex())
                         .toProto())
                 .build();
-        if (guard.startElection(member.getRaftServer(), request)
+        if (termGuard
+                .startElection(member.getRaftServer(), request)
                 .getServerReply()
                 .getSuccess()) {
             electionsStarted.increment();

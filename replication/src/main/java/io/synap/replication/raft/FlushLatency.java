@@ -20,7 +20,10 @@ final class FlushLatency {
     private final long[] window = new long[WINDOW_TICKS];
 
     private long ticks;
+
+    /** The Raft index of the entry whose flush is being timed. */
     private long timedIndex = -1;
+
     private long previousFlushIndex = -1;
     private long waitedMillis;
     private long completedMillis;
@@ -37,6 +40,7 @@ final class FlushLatency {
         if (flushIndex < timedIndex) {
             waitedMillis += TICK_MILLIS;
         } else {
+            // Keep the previous measurement while the log is idle.
             if (waitedMillis > 0 || flushIndex > previousFlushIndex) {
                 completedMillis = waitedMillis;
             }

@@ -3,7 +3,11 @@ package io.synap.replication.raft;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Decides whether a follower suspects its leader. A pause of the follower does not count as silence. Thread-safe. */
+/**
+ * Decides whether a follower suspects that its leader has failed. It does so after a long silence (the time without
+ * contact with the leader), or as soon as the leader's port refuses a connection. A pause of the follower's own
+ * process, such as a GC pause, does not count as silence. Thread-safe.
+ */
 final class LeaderFailureDetector {
     /** The silence after which a heartbeat is overdue. An idle leader sends one every 500 ms. */
     static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(800);
@@ -50,7 +54,10 @@ final class LeaderFailureDetector {
         streamClosed = true;
     }
 
-    /** Whether a connection attempt can show that the leader's process has ended. */
+    /**
+     * Whether the caller should try to connect to the leader, because its AppendEntries stream has closed. A refused
+     * connection shows that the leader's process has ended, without waiting for the timeout.
+     */
     synchronized boolean needsProbe() {
         return streamClosed && !suspectsLeader();
     }

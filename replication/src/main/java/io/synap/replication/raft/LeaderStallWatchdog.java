@@ -12,9 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a stalled leader step down. Its heartbeats prevent elections, so it would stop the whole cluster. A leader
- * serves only after it has applied all earlier entries, and Ratis commits no entry before the leader's own disk has it.
- * One check runs at a time.
+ * Makes a stalled leader step down. A stalled leader still sends heartbeats, which prevent an election, so the whole
+ * cluster would be unavailable.
+ *
+ * <p>Two stalls are detected. A newly elected leader may not become ready, because it must first apply all earlier
+ * entries. Or the leader's disk may hang, and Ratis commits no entry before that disk has it. The check runs once a
+ * second, never concurrently.
  */
 final class LeaderStallWatchdog {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderStallWatchdog.class);
@@ -24,7 +27,7 @@ final class LeaderStallWatchdog {
             CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread);
 
     // Seconds are measured by counting checks, so a pause of the process adds only one.
-    private long seconds;
+    private long secondsSinceElection;
     private long stalledSeconds;
     private long lastApplied = -1;
 
@@ -44,6 +47,8 @@ final class LeaderStallWatchdog {
             }
             long applied = member.getInfo().getLastAppliedIndex();
             RaftLog log = member.getRaftLog();
+            // The leader is the bottleneck if the next entry is flushed and committed but not applied, or if a follower
+            // has flushed that entry and the leader has not.
             boolean waitsForLeader = log.getFlushIndex() > applied
                     ? log.getLastCommittedIndex() > applied
                     : isAnyAhead(RaftLeadershipTransfer.matchIndexes(member).values(), log.getFlushIndex());
@@ -54,7 +59,7 @@ final class LeaderStallWatchdog {
                         ClusterMember.name(member.getId()),
                         term,
                         reason);
-                // Only a leader that is ready can name its successor.
+                // Step down instead of transferring the leadership, because a transfer needs a leader that is ready.
                 RaftLeadershipTransfer.stepDown(member);
             }
             checkLater(memberReference, term);
@@ -77,11 +82,13 @@ final class LeaderStallWatchdog {
      */
     @Nullable
     String tick(boolean ready, long applied, boolean waitsForLeader) {
-        seconds++;
+        secondsSinceElection++;
         stalledSeconds = waitsForLeader && applied == lastApplied ? stalledSeconds + 1 : 0;
         lastApplied = applied;
         if (!ready) {
-            return seconds < READY_SECONDS_MAX ? null : "was elected " + seconds + " seconds ago and cannot serve yet";
+            return secondsSinceElection < READY_SECONDS_MAX
+                    ? null
+                    : "was elected " + secondsSinceElection + " seconds ago and cannot serve yet";
         }
         return stalledSeconds < STALLED_SECONDS_MAX ? null : "has waited " + stalledSeconds + " seconds for its disk";
     }

@@ -110,6 +110,10 @@ final class LegacyRpcCodec {
         };
     }
 
+    /**
+     * Encodes a status as one line of space-separated fields, an optional line with the applied index, an empty line,
+     * and the capabilities.
+     */
     private static String printStatus(MemberStatus status) {
         AppliedIndex appliedIndex = status.appliedIndex();
         return "%d %d %s %d %s %d %d %d %b %b\n%s\n%s"
@@ -137,6 +141,8 @@ final class LegacyRpcCodec {
         String[] parts = text.split("\n\n", 2);
         String[] lines = parts[0].split("\n", 2);
         String[] words = lines[0].split(" ", -1);
+        // The fields are: 0 HTTP port, 1 RESP port, 2 token, 3 replication port, 4 shard sequences, 5 to 8 cluster
+        // time, 9 requiresToken. Fields 8 and 9 are optional.
         if (parts.length != 2 || words.length < 8) {
             throw new IllegalArgumentException("malformed status response from another member: " + text);
         }
@@ -154,7 +160,7 @@ final class LegacyRpcCodec {
                 ShardSequenceVector.parse(words[4]),
                 parseCapabilities(parts[1]),
                 OptionalLong.empty(),
-                false);
+                /* isBelowDiskReserve= */ false);
     }
 
     private static String printCapabilities(MemberCapabilities member) {

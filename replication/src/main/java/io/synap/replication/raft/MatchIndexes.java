@@ -17,9 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * For each member, the highest committed index that it has acknowledged, and the index at which a spare replaced it. A
- * member cannot detect a rollback of its own directory, but the others can. Thread-safe. The indexes only grow, so
- * members merge them in any order.
+ * Records the highest committed Raft index that each member has acknowledged. A member whose data directory was rolled
+ * back, for example to a disk snapshot, cannot detect that alone; it compares its log with the index that the others
+ * have recorded for it.
+ *
+ * <p>The class also records the index at which a member was removed by an administrator or replaced by a spare (a
+ * non-voting standby server). Indexes only grow, so members can merge their copies in any order. Thread-safe.
  */
 final class MatchIndexes {
     private static final Logger LOG = LoggerFactory.getLogger(MatchIndexes.class);
@@ -80,7 +83,7 @@ final class MatchIndexes {
         return proto.build();
     }
 
-    /** The lines of the file. */
+    /** Formats the indexes for the file, as one "kind member index" line each. */
     synchronized String print() {
         return indexes.entrySet().stream()
                 .map(entry -> entry.getKey() + " " + entry.getValue() + "\n")
@@ -108,6 +111,7 @@ final class MatchIndexes {
     private synchronized void advance(String key, long index) {
         indexes.merge(key, index, Math::max);
         if (indexes.size() > LINES_MAX) {
+            // Bound the size by evicting the entry with the oldest index.
             indexes.remove(Collections.min(indexes.entrySet(), Map.Entry.comparingByValue())
                     .getKey());
         }

@@ -22,7 +22,11 @@ import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Quarantines the files of a member that cannot start, so that it can rejoin. No state. */
+/**
+ * Moves the files of a Raft member that cannot start into a quarantine directory, so that the member can rejoin empty
+ * and copy the leader's data. This applies if its files are corrupt or rolled back, or if its address has changed.
+ * Stateless.
+ */
 public final class MemberDataQuarantine {
     /** The member's configured address differs from its address in the cluster. */
     static final class AddressChangedException extends IOException {
@@ -56,8 +60,8 @@ public final class MemberDataQuarantine {
      * @param failure the cause of the failed start; everything from that start must be stopped
      * @return whether the member can start
      */
-    public static boolean repair(RaftGroupClient group, String self, Path directory, Throwable failure, Clock clock)
-            throws IOException {
+    public static boolean quarantineForRejoin(
+            RaftGroupClient group, String self, Path directory, Throwable failure, Clock clock) throws IOException {
         boolean addressChanged = failure instanceof AddressChangedException;
         FileStore files = new DiskFileStore();
         if (!(addressChanged || isDamage(failure)) || !hasClusterData(files, directory)) {

@@ -59,6 +59,7 @@ public final class MemberDiskLatencies {
                 .filter(entry -> entry.getValue().isMuchFasterThan(ownLatency))
                 .map(Map.Entry::getKey)
                 .toList();
+        // A quorum is a majority of all voters: the followers plus this leader.
         return 2 * faster.size() > followers.size() + 1 ? faster : List.of();
     }
 }

@@ -113,8 +113,8 @@ final class MemberStateMachine {
     }
 
     /**
-     * Whether this server has become a voter. Before that, the match indexes under its name may refer to an earlier
-     * data directory.
+     * Whether this server has become a voter. Until then, the index that other members have recorded as acknowledged
+     * under its name may refer to an earlier data directory.
      */
     boolean wasPromoted() {
         return isIn(State.VOTER, State.REMOVED);

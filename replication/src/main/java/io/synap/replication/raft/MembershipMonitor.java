@@ -25,13 +25,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that this server is still a valid member of its cluster. It detects a data folder that was rolled back or
- * belongs to another cluster, a quorum recovery without this member, and the member's removal or replacement. It owns
- * the {@link MatchIndexes} and the spare registry. Thread-safe.
+ * Checks that this server is still a valid member of its Raft cluster. Thread-safe. It detects:
+ *
+ * <ul>
+ * <li>a rollback of the data directory: the log ends before this member's match index, the highest index that it is
+ * known to have acknowledged. Members exchange these indexes as {@link MatchIndexes};
+ * <li>a data directory of another cluster;
+ * <li>a recovery from quorum loss that excluded this member, which is then fenced;
+ * <li>the member's removal, or its replacement by a spare (a non-voting standby server).
+ * </ul>
+ *
+ * <p>The monitor also tracks the heartbeats of spares. A division is Ratis' name for the local member of a Raft group.
  */
 final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipMonitor.class);
+
+    /** The number of periodic checks after startup that also compare cluster ids. */
     private static final int CLUSTER_ID_CHECKS = 15;
+
     private static final long CHECK_SECONDS = 2;
     private static final int CHECKS_PER_SAVE = 5;
 
@@ -91,7 +102,8 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
             matchIndexes.exchange(group, other.name());
             rollbackCheckedWith.add(other.id());
         });
-        checkFence(ids.join());
+        fenceIfSuperseded(ids.join());
+        // The first start after a quorum recovery has no stored Raft configuration.
         if (RaftNode.storedMembers(promotion.directory(), group.raftGroup().getGroupId())
                 .isEmpty()) {
             FormerMemberFence.ensureOnlyRecovery(group.raftGroup().getGroupId(), ids.join());
@@ -208,6 +220,8 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      */
     void announceReplacement(String lostMember, String leader) throws IOException {
         matchIndexes.exchange(group, leader);
+        // The first exchange fetched the latest index, at which the replacement is recorded. The next ones publish the
+        // record; only the leader has to respond.
         matchIndexes.markReplaced(lostMember);
         matchIndexes.exchange(group, leader);
         matchIndexes.exchangeWithOthers(group, lostMember);
@@ -240,7 +254,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     /** Merges the match indexes of another member, and returns the result. */
     MatchIndexList onMatchIndexes(MatchIndexList received) {
         matchIndexes.merge(received);
-        division().ifPresent(this::checkRollback);
+        division().ifPresent(this::failIfRolledBack);
         return matchIndexes.toProto();
     }
 
@@ -248,7 +262,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      * Updates the match indexes, and stops this member if they show a rollback. This covers a member that started
      * before the members that know of its rollback.
      */
-    private void checkRollback(RaftServer.Division division) {
+    private void failIfRolledBack(RaftServer.Division division) {
         recordCommitIndexes(division);
         // Read the match index before the log index, because both grow concurrently.
         long acknowledgedIndex = matchIndexes.matchIndex(self);
@@ -277,7 +291,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
                         && division()
                                 .filter(MembershipMonitor::hasUnreachableMember)
                                 .isPresent()) {
-                    checkFence(group.clusterIds(self));
+                    fenceIfSuperseded(group.clusterIds(self));
                 }
                 if (i % CHECKS_PER_SAVE == 0) {
                     saveMatchIndexes(false);
@@ -303,7 +317,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
                                 follower.getLastRpcElapsedTimeMs() > TimeUnit.SECONDS.toMillis(CHECK_SECONDS));
     }
 
-    private void checkFence(Map<String, RaftGroupId> ids) throws IOException {
+    private void fenceIfSuperseded(Map<String, RaftGroupId> ids) throws IOException {
         FormerMemberFence.fenceIfSuperseded(
                 group.raftGroup().getGroupId(), ids.values(), promotion.files(), promotion.directory());
     }
@@ -375,7 +389,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      */
     private void checkClusterIds() throws IOException {
         Map<String, RaftGroupId> ids = group.clusterIds(self);
-        checkFence(ids);
+        fenceIfSuperseded(ids);
         RaftGroupId ownId = group.raftGroup().getGroupId();
         // Former members of a recovered cluster stop by themselves.
         ids.values().removeIf(id -> id.equals(ownId) || FormerMemberFence.supersedes(ownId, id));

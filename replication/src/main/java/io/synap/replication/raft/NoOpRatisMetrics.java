@@ -13,7 +13,10 @@ import org.apache.ratis.metrics.RatisMetricRegistry;
 import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.util.TimeDuration;
 
-/** Turns off the metrics of Ratis, which times each step of each entry. Synap reads none. Ratis loads this as a service. No state. */
+/**
+ * Disables the metrics of Ratis, which would time each step of each log entry although Synap never reads them. Ratis
+ * loads this class through {@code ServiceLoader}. Stateless.
+ */
 public final class NoOpRatisMetrics extends MetricRegistries {
     private record Registry(MetricRegistryInfo info) implements RatisMetricRegistry, LongCounter {
         @Override

@@ -18,10 +18,10 @@ final class RaftDirectorySyncer {
     /**
      * The resolution of modification times: changes within one tick of the system clock give the folder the same time.
      */
-    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long MTIME_RESOLUTION_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** The resolution on file systems without sub-second timestamps. */
-    private static final long COARSE_TICK_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long COARSE_MTIME_RESOLUTION_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
      * The number of parent directories to fsync: the Raft group's folder, Ratis' storage root, and the data directory.
@@ -57,7 +57,10 @@ final class RaftDirectorySyncer {
         }
         if (!synced) {
             files.syncDirectory(path);
-            synced = now - changeDetectedNanos > (current.toMillis() % 1_000 == 0 ? COARSE_TICK_NANOS : TICK_NANOS);
+            // A second change within the timestamp resolution would not change the modification time, so keep fsyncing
+            // until that interval has passed. A timestamp of whole seconds suggests a coarse file system.
+            synced = now - changeDetectedNanos
+                    > (current.toMillis() % 1_000 == 0 ? COARSE_MTIME_RESOLUTION_NANOS : MTIME_RESOLUTION_NANOS);
         }
     }
 }

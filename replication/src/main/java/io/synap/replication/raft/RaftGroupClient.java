@@ -37,8 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends RPCs to the members of one Raft group. The member list starts as cluster.nodes, and then follows the Raft
- * configuration. Thread-safe; the RPCs block.
+ * Sends membership and administration RPCs to the members of one Raft group. The member list starts as the setting
+ * {@code cluster.nodes}, and then follows the Raft configuration. The cluster id is the id of the Raft group; a spare
+ * is a non-voting standby server. Thread-safe; the RPCs block.
  */
 public final class RaftGroupClient {
     /**
@@ -92,7 +93,8 @@ public final class RaftGroupClient {
         this.tlsFailures = logger;
         this.tls = tls;
         this.clientFactory = clientFactory;
-        // Only the bootstrap member's id counts; the others adopt it.
+        // The random id becomes the cluster id only if this server bootstraps the cluster. Otherwise it is a
+        // placeholder until the real id is known.
         this.raftGroup = RaftGroup.valueOf(RaftGroupId.randomId(), peers(members));
     }
 
@@ -298,7 +300,8 @@ public final class RaftGroupClient {
     }
 
     static MemberResponse send(RaftClient client, ClusterMember member, MemberRequest request) throws IOException {
-        // A member that has just started must serve these RPCs, although it has no commit index yet.
+        // Membership RPCs travel as Ratis stale reads, which any member serves once it has reached a minimum commit
+        // index. With -1, even a member that has just started and has no commit index responds.
         long commitIndexMin = request.hasSpares() || request.hasMatchIndexes() || request.hasSuspicion() ? -1 : 0;
         MembershipRpcCodec.RpcChannel channel = content -> {
             RaftClientReply reply = client.io().sendStaleRead(Message.valueOf(content), commitIndexMin, member.id());
@@ -461,6 +464,7 @@ public final class RaftGroupClient {
     public void remove(String name, ClusterStatus currentStatus) throws IOException {
         MatchIndexes matchIndexes = MatchIndexes.fetch(this, currentStatus.leader());
         matchIndexes.exchangeWithOthers(this, name);
+        // Record the removal at the latest index that any member knows, and then publish the record.
         matchIndexes.markRemoved(name);
         matchIndexes.exchangeWithOthers(this, name);
         changeMembers(currentStatus.votersExcept(name), currentStatus);
@@ -501,7 +505,8 @@ public final class RaftGroupClient {
         String target = name;
         try {
             target = member(name).toString();
-            // The timeout is a property of the client, so only clients with the default timeout are pooled.
+            // The timeout is a property of the client, so only clients with the default timeout are pooled. Others use
+            // an unopened pool, which closes the client after the call.
             RaftClientPool clients = timeout.equals(RPC_TIMEOUT) ? pool : new RaftClientPool();
             T response = clients.call(raftGroup, member(name).id(), () -> client(name, timeout), rpc);
             tlsFailures.onResponse(target);
@@ -509,7 +514,7 @@ public final class RaftGroupClient {
         } catch (IOException e) {
             tlsFailures.onFailure(target, e);
             throw e;
-        } catch (RuntimeException e) { // the transport throws these
+        } catch (RuntimeException e) { // The gRPC transport reports some failures as unchecked exceptions.
             tlsFailures.onFailure(target, e);
             throw new IOException(name + " does not answer", e);
         }

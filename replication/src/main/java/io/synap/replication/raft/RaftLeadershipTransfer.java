@@ -60,7 +60,8 @@ final class RaftLeadershipTransfer {
             return true;
         } catch (IOException e) {
             if (!member.getInfo().isLeader()) {
-                // A slow disk takes longer than the timeout to store the vote for the successor.
+                // The transfer has timed out, but this member has stepped down. This happens if a slow disk delays
+                // storing its vote for the successor.
                 return true;
             }
             LOG.warn("the leadership transfer to {} has failed: {}", ClusterMember.name(successor), e.getMessage());

@@ -6,7 +6,11 @@ import java.util.Collection;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.protocol.RaftPeer;
 
-/** Decides which entries of the Raft log are kept for other members. No state. */
+/**
+ * Decides how much of the Raft log can be purged. The newest entries, given by {@code BYTES_MIN} and
+ * {@code ENTRIES_MIN}, are always retained. Older entries are retained while a lagging member needs them, up to
+ * {@code BYTES_MAX} and {@code ENTRIES_MAX}. Stateless.
+ */
 final class RaftLogRetention {
     /**
      * The time that a server has to load a full sync and join. It is not yet a member, but needs the entries that

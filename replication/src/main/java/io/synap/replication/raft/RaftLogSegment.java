@@ -26,10 +26,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads, verifies and repairs the segment files of the Raft log. A crash or power cut can leave the last segment with a
- * torn tail, which has zeros in place of unwritten bytes. Ratis would refuse to start, so the tail is truncated.
- * Corruption can look the same, so {@link RaftStorageCheck} must first have compared the log with what the member has
- * acknowledged.
+ * Reads, verifies and repairs the segment files of the Ratis Raft log. A closed segment is named
+ * {@code log_FIRST-LAST}, after its entry indexes; the open segment, to which entries are appended, is named
+ * {@code log_inprogress_FIRST}. An instance holds the bytes of one file.
+ *
+ * <p>A crash or power cut can leave the open segment with a torn tail, which has zeros in place of unwritten bytes.
+ * Ratis would refuse to start, so the tail is truncated. Corruption can look the same, so {@link RaftStorageCheck} must
+ * first have compared the log with the last index that the member has acknowledged.
+ *
+ * <p>A full sync replaces the member's data with a copy of the leader's, but leaves its Raft log in place. The repair
+ * therefore also deletes segments that are outdated or conflict with the copied data.
  */
 final class RaftLogSegment {
     @FunctionalInterface
@@ -52,10 +58,16 @@ final class RaftLogSegment {
     private static final int POLYNOMIAL = 0x82f63b78;
 
     private static final long NO_TERM = -1;
+
+    /** The depth of a segment below the Ratis storage folder: {@code GROUP_ID/current/SEGMENT}. */
     private static final int SEARCH_DEPTH = 3;
+
     private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
     private static final int HEADER_BYTES = HEADER.length;
+
+    /** The maximum size of the varint that holds an entry's length. */
     private static final int LENGTH_BYTES_MAX = 3;
+
     private static final int CHECKSUM_BYTES = 4;
     private static final int ENTRY_BYTES_MAX = 2 << 20;
 
@@ -82,18 +94,18 @@ final class RaftLogSegment {
         }
         long index = applied.index();
         long term = termAt(folder, index);
-        // A folder written by an older Synap version may have acknowledged entries after the conflict. Each term starts
-        // a new file.
+        // An older Synap version may have appended acknowledged entries after the conflicting ones. Keep them if their
+        // term is at least the applied term. They are in separate files, because each term starts a segment.
         long nextTerm = termAt(folder, index + 1);
         boolean keepsLaterSegments = nextTerm >= applied.term() && nextTerm != term;
-        List<Path> kept = keepsLaterSegments ? segmentsAfter(folder, index) : List.of();
+        List<Path> retainedSegments = keepsLaterSegments ? segmentsAfter(folder, index) : List.of();
         Path conflicting = segmentsAfter(folder, index - 1).getFirst();
-        if (kept.contains(conflicting)) {
+        if (retainedSegments.contains(conflicting)) {
             return lastIndex;
         }
         LOG.info("{} has uncommitted entries of term {}, which a full sync has replaced", conflicting, term);
         for (Path segmentFile : segmentsAfter(folder, -1)) {
-            if (!segmentFile.equals(conflicting) && !kept.contains(segmentFile)) {
+            if (!segmentFile.equals(conflicting) && !retainedSegments.contains(segmentFile)) {
                 Files.delete(segmentFile);
             }
         }
@@ -120,6 +132,7 @@ final class RaftLogSegment {
                 folder, SEARCH_DEPTH, (path, _) -> path.getFileName().toString().startsWith(OPEN_PREFIX))) {
             openSegments = files.toList();
         }
+        // With limits of 0, lastPurgeableIndex returns the last index of the newest closed segment.
         long lastIndex = Math.max(applied, lastPurgeableIndex(folder, 0, 0));
         for (Path segmentFile : openSegments) {
             long next = new RaftLogSegment(segmentFile).repair(applied);
@@ -171,7 +184,7 @@ final class RaftLogSegment {
      */
     static Extent verify(Path path) throws IOException {
         RaftLogSegment logSegment = new RaftLogSegment(path);
-        // Ratis syncs the header before it writes an entry.
+        // Ratis fsyncs the header before it writes an entry, so a file without a header must be all zeros.
         boolean hasHeader = Arrays.equals(HEADER, Arrays.copyOf(logSegment.bytes, HEADER_BYTES));
         if (!hasHeader && !logSegment.isZero(0, logSegment.bytes.length)) {
             throw new CorruptDataException(path, 0, "the header of the Raft segment is damaged");
@@ -190,6 +203,7 @@ final class RaftLogSegment {
 
     /** Whether the log has an open segment whose end is incomplete. */
     static boolean hasTornTail(Path folder) throws IOException {
+        // Only an open segment has no upper bound on its indexes.
         List<Path> openSegments = segmentsAfter(folder, Long.MAX_VALUE - 1);
         return !openSegments.isEmpty() && verify(openSegments.getLast()).isTorn();
     }
@@ -263,7 +277,7 @@ final class RaftLogSegment {
         RaftLogSegment logSegment = new RaftLogSegment(path);
         Scan scan = logSegment.scan(Long.MAX_VALUE, visitor);
         if (!logSegment.isZero(scan.endOffset(), logSegment.bytes.length)) {
-            logSegment.ensureTorn(scan.endOffset(), scan.nextEntry(), true);
+            logSegment.ensureTorn(scan.endOffset(), scan.nextEntry(), /* mustBeLast= */ true);
         }
     }
 
@@ -293,7 +307,7 @@ final class RaftLogSegment {
     }
 
     /**
-     * Returns the index after the last entry that is left.
+     * Truncates this file's torn tail, if any, and fsyncs the file. Returns the index after its last remaining entry.
      *
      * @param applied the last entry that the data directory contains
      */
@@ -358,9 +372,9 @@ final class RaftLogSegment {
      * The result of checking one entry.
      *
      * @param end the offset after the entry's checksum; beyond the file if the entry is truncated
-     * @param difference the XOR of the stored and the computed checksum; also 0 if there is no checksum
+     * @param checksumXor the XOR of the stored and the computed checksum; also 0 if there is no checksum
      */
-    private record Entry(int end, boolean isIntact, int difference) {}
+    private record Entry(int end, boolean isIntact, int checksumXor) {}
 
     /**
      * Checks the entry at an offset. An entry consists of its length as a varint, its bytes, and the checksum of both.
@@ -376,21 +390,25 @@ final class RaftLogSegment {
         }
         long end = (long) offset + Math.max(0, length) + CHECKSUM_BYTES;
         if (length <= 0 || end > bytes.length) {
-            return new Entry((int) Math.min(end, Integer.MAX_VALUE), false, 0);
+            return new Entry((int) Math.min(end, Integer.MAX_VALUE), /* isIntact= */ false, 0);
         }
         int checksumOffset = (int) end - CHECKSUM_BYTES;
         CRC32C checksum = new CRC32C();
         checksum.update(bytes, start, checksumOffset - start);
-        int difference = (int) checksum.getValue() ^ ByteBuffer.wrap(bytes).getInt(checksumOffset);
-        return new Entry((int) end, difference == 0, difference);
+        int checksumXor = (int) checksum.getValue() ^ ByteBuffer.wrap(bytes).getInt(checksumOffset);
+        return new Entry((int) end, checksumXor == 0, checksumXor);
     }
 
     private LogEntryProto parse(int start, Entry entry) throws IOException {
         return LogEntryProto.parseDelimitedFrom(new ByteArrayInputStream(bytes, start, entry.end() - start));
     }
 
-    /** Whether a single flipped bit explains the invalid entry. Zeros in an entry do not prove a torn write. */
+    /**
+     * Whether a single flipped bit explains the invalid entry, which indicates corruption instead of a torn write. The
+     * check is needed because valid entries can contain zeros too.
+     */
     private boolean hasFlippedBit(int start, Entry entry) {
+        // Case 1: the bit is in the length prefix. Flip each of its bits, and check the entry again.
         for (int bit = 0; bit < Byte.SIZE * LENGTH_BYTES_MAX && start + bit / Byte.SIZE < bytes.length; bit++) {
             byte mask = (byte) (1 << bit % Byte.SIZE);
             bytes[start + bit / Byte.SIZE] ^= mask;
@@ -400,18 +418,20 @@ final class RaftLogSegment {
                 return true;
             }
         }
-        if (entry.difference() == 0) {
+        if (entry.checksumXor() == 0) {
             return false;
         }
-        // The effect of a flipped bit on a CRC depends only on the bit's distance from the end.
+        // Case 2: the bit is in the data. A CRC is linear, so a flipped bit XORs it with a value (the syndrome) that
+        // depends only on the bit's distance from the end. Each CRC shift step gives the syndrome of the next distance.
         int syndrome = 1;
         for (long bit = 0; bit < (long) Byte.SIZE * (entry.end() - start - CHECKSUM_BYTES); bit++) {
             syndrome = (syndrome >>> 1) ^ (-(syndrome & 1) & POLYNOMIAL);
-            if (syndrome == entry.difference()) {
+            if (syndrome == entry.checksumXor()) {
                 return true;
             }
         }
-        return Integer.bitCount(entry.difference()) == 1 && isFollowedByIntactEntry(entry);
+        // Case 3: the bit is in the stored checksum itself.
+        return Integer.bitCount(entry.checksumXor()) == 1 && isFollowedByIntactEntry(entry);
     }
 
     /** Whether a part of an entry was never written: its end is missing, or one of its sectors has only zeros. */

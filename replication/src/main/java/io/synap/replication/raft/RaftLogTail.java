@@ -16,8 +16,9 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of a stopped member's Raft log that its operation log lacks. A follower learns of a commit only after the leader has
- * acknowledged it, so the tail can contain acknowledged writes, and also writes that were never committed. Confined to one thread.
+ * Reads the tail of a stopped member's Raft log: the entries that were not yet applied to its operation log (the local
+ * write-ahead log). A follower learns of a commit only after the leader has acknowledged it, so the tail can contain
+ * both acknowledged and uncommitted writes. Confined to one thread.
  */
 public final class RaftLogTail {
     /**
@@ -87,7 +88,14 @@ public final class RaftLogTail {
 
     private void readAfter(@Nullable AppliedIndex applied, Path directory, ShardSequenceVector logged)
             throws IOException {
-        AppliedIndex appliedIndex = applied == null ? new AppliedIndex(0, -1, 0, 0, ShardSequenceVector.ZERO) : applied;
+        AppliedIndex appliedIndex = applied == null
+                ? new AppliedIndex(
+                        /* term= */ 0,
+                        /* index= */ -1,
+                        /* executedTerm= */ 0,
+                        /* number= */ 0,
+                        ShardSequenceVector.ZERO)
+                : applied;
         term = appliedIndex.term();
         index = appliedIndex.index();
         appliedIndex.ensureLogged(logged, directory);
@@ -117,10 +125,11 @@ public final class RaftLogTail {
                 && applier.accept(
                         entry.getTerm(),
                         entry.getStateMachineLogEntry().getLogData().toByteArray())) {
-            applier.apply(false, record -> {
-                sink.accept(record);
-                operations += record.count();
-            });
+            applier.apply(
+                    /* comparesDigests= */ false, record -> {
+                        sink.accept(record);
+                        operations += record.count();
+                    });
         }
         term = entry.getTerm();
         index = entry.getIndex();

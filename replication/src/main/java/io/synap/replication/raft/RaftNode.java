@@ -88,7 +88,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     private final AtomicLong lastCallId = new AtomicLong();
     private final MembershipMonitor monitor;
     private final EarlyElection election;
-    private final RaftTermGuard guard;
+    private final RaftTermGuard termGuard;
     private final FlushLatencySampler sampler = new FlushLatencySampler();
     private final RaftPeerReconnector reconnector = new RaftPeerReconnector();
     private @Nullable ClusterJoiner joiner;
@@ -100,19 +100,19 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             RaftServer server,
             MembershipMonitor monitor,
             EarlyElection election,
-            RaftTermGuard guard) {
+            RaftTermGuard termGuard) {
         this.stateMachine = stateMachine;
         this.log = log;
         this.group = group;
         this.server = server;
         this.monitor = monitor;
         this.election = election;
-        this.guard = guard;
+        this.termGuard = termGuard;
     }
 
     /**
-     * Starts the node. A directory without an applied index votes only if all others are new too; otherwise it may have
-     * lost acknowledged entries, so it needs a full sync first.
+     * Starts the node. A server without an applied index may have lost acknowledged entries together with its data. It
+     * therefore votes only if the whole cluster is being bootstrapped, and otherwise needs a full sync first.
      *
      * @param name the name of this member
      * @param host the address to listen on
@@ -133,12 +133,13 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             throws IOException {
         Path directory = storage.directory();
         FormerMemberFence.ensureStartable(storage.files(), directory);
-        RaftGroupId id = clusterIdOf(storage.files(), directory);
-        AppliedIndex appliedIndex = appliedIndexOf(storage, id, keepsData, group, name);
+        RaftGroupId storedClusterId = clusterIdOf(storage.files(), directory);
+        AppliedIndex appliedIndex = loadOrBootstrapAppliedIndex(storage, storedClusterId, keepsData, group, name);
         // A server that bootstraps with existing data is the only initial voter. The other members get that data by a
         // full sync, and then join.
         boolean isSoleInitialVoter = AppliedIndex.BOOTSTRAP.equals(appliedIndex);
-        MemberStateMachine membership = new MemberStateMachine(storage.files(), directory, id != null, appliedIndex);
+        MemberStateMachine membership =
+                new MemberStateMachine(storage.files(), directory, storedClusterId != null, appliedIndex);
         State initialState = membership.state();
         ClusterMember self = group.member(name);
         ensurePortFree(host, self.port());
@@ -146,16 +147,17 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         MembershipRpcHandler rpcHandler = new MembershipRpcHandler(roleListener, memberStatus);
         RaftStateMachine stateMachine = new RaftStateMachine(
                 group, log, storage.files(), directory, replayer, roleListener, rpcHandler, membership::onRemoved);
-        RaftTermGuard guard = new RaftTermGuard(log::stepDown);
-        EarlyElection election = new EarlyElection(group, guard, System::nanoTime);
-        RaftServer.Builder builder = builder(group, self, host, directory, stateMachine, guard, election)
-                .setOption(id == null ? StartupOption.FORMAT : StartupOption.RECOVER);
+        RaftTermGuard termGuard = new RaftTermGuard(log::stepDown);
+        EarlyElection election = new EarlyElection(group, termGuard, System::nanoTime);
+        RaftServer.Builder builder = builder(group, self, host, directory, stateMachine, termGuard, election)
+                .setOption(storedClusterId == null ? StartupOption.FORMAT : StartupOption.RECOVER);
         long lastIndex = -1;
-        if (id != null) {
-            group.setClusterId(id);
-            lastIndex = RaftStorageCheck.verifyAndRepair(storage.files(), folder(directory, id), appliedIndex);
+        if (storedClusterId != null) {
+            group.setClusterId(storedClusterId);
+            lastIndex =
+                    RaftStorageCheck.verifyAndRepair(storage.files(), folder(directory, storedClusterId), appliedIndex);
         }
-        if (id != null || isSoleInitialVoter) {
+        if (storedClusterId != null || isSoleInitialVoter) {
             // A server that is catching up starts without peers, because the configured list would let it vote before
             // it was added.
             builder.setGroup(group.withMembers(
@@ -166,9 +168,9 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         RaftServer server = builder.build();
         MembershipMonitor monitor = new MembershipMonitor(group, server, promotion, roleListener, membership);
         rpcHandler.attach(monitor, election);
-        RaftNode node = new RaftNode(log, group, stateMachine, server, monitor, election, guard);
-        node.startServer(directory, id, lastIndex, initialState, self, roleListener);
-        monitor.start(id != null || isSoleInitialVoter);
+        RaftNode node = new RaftNode(log, group, stateMachine, server, monitor, election, termGuard);
+        node.startServer(directory, storedClusterId, lastIndex, initialState, self, roleListener);
+        monitor.start(storedClusterId != null || isSoleInitialVoter);
         if (initialState == State.RECOVERING) {
             membership.resume();
         } else {
@@ -179,29 +181,29 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
 
     private void startServer(
             Path directory,
-            @Nullable RaftGroupId id,
+            @Nullable RaftGroupId storedClusterId,
             long lastIndex,
             State initialState,
             ClusterMember self,
             RoleListener roleListener)
             throws IOException {
         try {
-            if (id == null) {
-                guard.setListeners(election, monitor);
+            if (storedClusterId == null) {
+                termGuard.setListeners(election, monitor);
                 server.start();
             } else {
-                TornTailGuard tornTail = new TornTailGuard(folder(directory, id), server, id);
-                guard.setListeners(tornTail, election, monitor);
+                TornTailGuard tornTail = new TornTailGuard(folder(directory, storedClusterId), server, storedClusterId);
+                termGuard.setListeners(tornTail, election, monitor);
                 monitor.ensureNotRolledBack(lastIndex);
                 server.start();
                 tornTail.onStarted();
             }
-            if (id != null && initialState == State.RECOVERING) {
-                loadConfiguration(id, self, roleListener);
+            if (storedClusterId != null && initialState == State.RECOVERING) {
+                loadConfiguration(storedClusterId, self, roleListener);
             }
         } catch (IOException | RuntimeException e) {
             server.close();
-            guard.onServerClosed();
+            termGuard.onServerClosed();
             stateMachine.closeWatermark();
             throw e;
         }
@@ -231,10 +233,10 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             String host,
             Path directory,
             RaftStateMachine stateMachine,
-            RaftTermGuard guard,
+            RaftTermGuard termGuard,
             EarlyElection election) {
         Parameters parameters = group.parameters();
-        parameters.put(RaftTransport.GUARD, guard, RaftTermGuard.class);
+        parameters.put(RaftTransport.GUARD, termGuard, RaftTermGuard.class);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
                 (services, _) -> services.intercept(new DurableRaftReplyInterceptor(stateMachine))
@@ -260,8 +262,11 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         joiner.start();
     }
 
-    /** The applied index of a directory; the bootstrap index if the cluster begins with its data. */
-    private static @Nullable AppliedIndex appliedIndexOf(
+    /**
+     * Reads the directory's applied index; null if it has none. If the directory has standalone data that the cluster
+     * is to start with, this stores and returns {@link AppliedIndex#BOOTSTRAP}.
+     */
+    private static @Nullable AppliedIndex loadOrBootstrapAppliedIndex(
             ReplicationStorage storage, @Nullable RaftGroupId id, boolean keepsData, RaftGroupClient group, String name)
             throws IOException {
         AppliedIndex appliedIndex = AppliedIndex.read(storage.files(), storage.directory());
@@ -365,7 +370,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                         .addAllPeers(ProtoUtils.toRaftPeerProtos(RaftGroupClient.peers(status.voters()))))
                 .build();
         Path file = folder(directory, id).resolve(CONFIGURATION_FILE);
-        // The next start records the checksum of this entry.
+        // Clear the recorded checksum of the configuration file before replacing the file. The next start records the
+        // checksum of the replacement.
         RaftWatermark.store(
                 folder(directory, id), RaftWatermark.read(folder(directory, id)).withConfiguration(new byte[0]));
         try (OutputStream out = new AtomicFileOutputStream(file.toFile())) {
@@ -440,7 +446,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     }
 
     /**
-     * Allows elections before the election timeout while the condition holds. It must hold only if all members respect
+     * Allows an election to start before the election timeout, as long as the condition holds. The condition must
+     * ensure that every member, if elected, waits for the former leader's read lease to expire; see
      * {@link #formerLeaseNanos}.
      */
     public void enableEarlyElections(BooleanSupplier condition) {
@@ -539,7 +546,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         reconnector.close();
         monitor.close();
         server.close();
-        guard.onServerClosed();
+        termGuard.onServerClosed();
         group.pool().close();
         stateMachine.closeWatermark();
         LOG.debug("left the cluster");

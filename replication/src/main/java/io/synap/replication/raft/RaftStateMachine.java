@@ -78,6 +78,8 @@ final class RaftStateMachine extends BaseStateMachine {
     private static final long FULL_SYNC_START_SECONDS_MAX = 10;
     // A checkpoint is taken after 64 MB or 2,048 entries. This bounds what a restart applies again.
     private static final long CHECKPOINT_BYTES = 64 << 20;
+
+    /** Each entry counts as at least this many bytes, so that one counter enforces both checkpoint limits. */
     private static final long ENTRY_BYTES_MIN = CHECKPOINT_BYTES / 2_048;
 
     private final RaftGroupClient group;
@@ -106,7 +108,10 @@ final class RaftStateMachine extends BaseStateMachine {
 
     private final Object checkpointLock = new Object();
 
-    /** The last applied entry that ends at a record boundary; written by the apply thread. */
+    /**
+     * The last applied entry that ends with a complete operation log record; a large record can span several entries.
+     * Written by the apply thread.
+     */
     private volatile @Nullable AppliedIndex applied;
 
     private volatile @Nullable AppliedIndex checkpointed;
@@ -117,7 +122,10 @@ final class RaftStateMachine extends BaseStateMachine {
 
     /** Null until Ratis has opened its storage directory. */
     private volatile @Nullable RaftDirectorySyncer directorySyncer;
-    /** Null until Ratis has opened its directory. */
+    /**
+     * The file that records the last acknowledged index, vote and configuration. Null until Ratis has opened its
+     * directory.
+     */
     private volatile @Nullable RaftWatermark watermark;
 
     /** The last index of the newest segment that could not be read; -1 for none. */
@@ -201,7 +209,7 @@ final class RaftStateMachine extends BaseStateMachine {
 
     /** Makes the term and the vote durable, and records them. Must be called before another member relies on them. */
     void recordVote() {
-        update(openWatermark -> {
+        updateWatermark(openWatermark -> {
             // Read first, because the sync does not cover a later vote.
             RaftStorageMetadata vote = division().getRaftLog().loadMetadata();
             syncDirectory();
@@ -211,7 +219,7 @@ final class RaftStateMachine extends BaseStateMachine {
 
     /** Must be called before this member acknowledges durable entries in a term, to the leader or to a client. */
     void recordAcknowledged(long term, long index) {
-        update(openWatermark -> {
+        updateWatermark(openWatermark -> {
             if (term > openWatermark.term()) {
                 recordVote();
             }
@@ -222,12 +230,13 @@ final class RaftStateMachine extends BaseStateMachine {
     /** Called before Ratis removes the uncommitted entries from this index on. */
     @Override
     public CompletableFuture<Void> truncate(long index) {
-        update(openWatermark -> openWatermark.truncate(division().getInfo().getCurrentTerm(), index));
+        updateWatermark(
+                openWatermark -> openWatermark.truncate(division().getInfo().getCurrentTerm(), index));
         return CompletableFuture.completedFuture(null);
     }
 
     /** Updates the watermark. A failure stops this member. */
-    private void update(WatermarkUpdate update) {
+    private void updateWatermark(WatermarkUpdate update) {
         RaftWatermark openWatermark = watermark;
         try {
             if (openWatermark != null) {
@@ -286,8 +295,9 @@ final class RaftStateMachine extends BaseStateMachine {
                     log.localLog().holds().wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE));
             long purgeIndex = Math.min(durableIndex, Math.max(unneededIndex, unreadableIndex.get()));
             if (purgeIndex >= 0) {
-                // Once the configuration entry is purged, only the watermark can verify the stored configuration.
-                update(RaftWatermark::sync);
+                // Fsync the watermark first. Once the configuration entry is purged, only the watermark's checksum can
+                // verify the stored configuration.
+                updateWatermark(RaftWatermark::sync);
                 // Ratis logs a failed purge, and the next purge covers these entries too.
                 var _ = member.getRaftLog().purge(purgeIndex);
             }
@@ -346,7 +356,8 @@ final class RaftStateMachine extends BaseStateMachine {
         LogEntryProto entry = transaction.getLogEntry();
         byte[] content = entry.getStateMachineLogEntry().getLogData().toByteArray();
         if (entry.getTerm() == lastLeaderTerm) {
-            // A leader commits only what is on its own disk.
+            // This member committed the entry as the leader, so the entry is on its own disk. Record that before
+            // clients get their replies.
             recordAcknowledged(entry.getTerm(), entry.getIndex());
         }
         try {
@@ -372,7 +383,8 @@ final class RaftStateMachine extends BaseStateMachine {
     /** Receives the RPCs of other members and shard groups. */
     @Override
     public CompletableFuture<Message> queryStale(Message request, long indexMin) {
-        // Hide the bootstrap index: a member that copied it would bootstrap the cluster itself.
+        // Do not report the placeholder index that marks pre-cluster data. A member that copied it in a full sync would
+        // bootstrap a cluster itself.
         AppliedIndex appliedIndex = AppliedIndex.BOOTSTRAP.equals(applied) ? null : applied;
         return rpcHandler.handle(request.getContent(), appliedIndex).thenApply(Message::valueOf);
     }
@@ -415,8 +427,9 @@ final class RaftStateMachine extends BaseStateMachine {
                 .setConfigurationEntry(members)
                 .build();
         syncDirectory();
-        update(openWatermark -> {
-            // Ratis only logs a failed write, and keeps the former file.
+        updateWatermark(openWatermark -> {
+            // Read the file back before recording its checksum, because Ratis only logs a failed write and keeps the
+            // former file.
             byte[] stored = RaftStorageCheck.readOrEmpty(
                     RaftNode.folder(directory, getGroupId()).resolve(RaftNode.CONFIGURATION_FILE));
             if (Arrays.equals(stored, entry.toByteArray())) {

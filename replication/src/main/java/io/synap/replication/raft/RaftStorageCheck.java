@@ -16,8 +16,12 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies the files of Ratis before it opens them. No state. Ratis has no checksum for its vote and its configuration, deletes a segment
- * that looks empty, and does not know where its log must end.
+ * Verifies Ratis' files before Ratis opens them. Ratis itself would miss some data loss: it has no checksum for its
+ * vote and configuration, deletes a segment that looks empty, and does not know where its log must end. Stateless.
+ *
+ * <p>The files are compared with the {@link RaftWatermark}, a separate file with the last index and term that this
+ * member has acknowledged, and checksums of its vote and configuration (0 if none is recorded). If the log has a torn
+ * tail (an incomplete last entry), {@link TornTailGuard#mark} restricts the member's vote until it has caught up.
  */
 final class RaftStorageCheck {
     private static final String VOTE_FILE = RaftNode.CURRENT_DIRECTORY + "/raft-meta";
@@ -42,7 +46,8 @@ final class RaftStorageCheck {
         RaftStorageMetadata vote = verifyVote(folder.resolve(VOTE_FILE), acknowledged);
         byte[] configuration = verifyConfiguration(folder, acknowledged, vote.getTerm());
         if (applied != null && RaftLogSegment.conflicts(folder, applied)) {
-            // These entries were never committed, and an interrupted deletion may have left gaps between them.
+            // The log conflicts with the data of a full sync, so its entries were never committed and the repair
+            // deletes them. Skip the verification, because an interrupted deletion may have left gaps.
             acknowledged = acknowledged.withIndex(applied.index());
             if (RaftLogSegment.hasTornTail(folder)) {
                 TornTailGuard.mark(files, folder);
@@ -105,8 +110,8 @@ final class RaftStorageCheck {
     /** Fails if a log ends before an entry that its member has acknowledged. */
     static void ensureReaches(Path log, long lastTerm, long lastIndex, RaftWatermark.State acknowledged)
             throws CorruptDataException {
-        // An entry of a later term proves that a leader truncated the log while an older Synap version, which keeps no
-        // watermark, used the folder.
+        // A shorter log is valid if it ends in a later term than the watermark. A leader has then truncated it while
+        // the member ran an older Synap version, which does not update the watermark.
         if (lastIndex < acknowledged.index() && lastTerm <= acknowledged.term()) {
             throw new CorruptDataException(
                     log,
@@ -122,6 +127,7 @@ final class RaftStorageCheck {
      */
     private static RaftStorageMetadata verifyVote(Path file, RaftWatermark.State acknowledged) throws IOException {
         RaftStorageMetadata stored = readVote(file);
+        // withVote returns an equal state only if the stored term and vote match the recorded ones.
         boolean hasOtherVote =
                 acknowledged.vote() != 0 && !acknowledged.withVote(stored).equals(acknowledged);
         if (stored.getTerm() < acknowledged.term() || (stored.getTerm() == acknowledged.term() && hasOtherVote)) {
@@ -149,7 +155,7 @@ final class RaftStorageCheck {
      * Verifies and returns the stored configuration. It must have the recorded checksum or equal an entry of the log,
      * because Ratis writes it before the checksum is recorded.
      */
-    private static byte[] verifyConfiguration(Path folder, RaftWatermark.State acknowledged, long term)
+    private static byte[] verifyConfiguration(Path folder, RaftWatermark.State acknowledged, long currentTerm)
             throws IOException {
         Path file = folder.resolve(RaftNode.CONFIGURATION_FILE);
         byte[] content = readOrEmpty(file);
@@ -162,11 +168,12 @@ final class RaftStorageCheck {
         } catch (InvalidProtocolBufferException e) {
             throw new CorruptDataException(file, 0, "the file is invalid: " + e.getMessage());
         }
-        // An older Synap version, which records no checksum, may have used the directory in a later term.
-        boolean isRecorded =
-                acknowledged.configuration() != 0 && (entry.getTerm() <= acknowledged.term() || entry.getTerm() > term);
+        // The recorded checksum does not apply to an entry whose term is after the watermark's term, up to the current
+        // term. An older Synap version, which records no checksum, may have written such an entry.
+        boolean checksumApplies = acknowledged.configuration() != 0
+                && (entry.getTerm() <= acknowledged.term() || entry.getTerm() > currentTerm);
         if (entry.getConfigurationEntry().getPeersCount() == 0
-                || (isRecorded
+                || (checksumApplies
                         && !acknowledged.withConfiguration(content).equals(acknowledged)
                         && !entry.equals(RaftLogSegment.entryAt(folder, entry.getIndex())))) {
             throw new CorruptDataException(file, 0, "the configuration of the cluster is missing or damaged");

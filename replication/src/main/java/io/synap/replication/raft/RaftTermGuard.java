@@ -31,13 +31,16 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the term check of a Raft RPC atomic with its action. Thread-safe. Decision 59 lists the races, and
- * {@code RatisContractTest} pins what this class assumes of Ratis.
+ * Prevents two races in Ratis that could violate Raft's safety. Thread-safe. Decision 59 describes them, and
+ * {@code RatisContractTest} verifies the assumptions about Ratis.
  *
- * <p>Ratis checks the term of an append under its monitor, but adds the entries to the log outside it. This class
- * therefore proxies the Ratis server, and each RPC that can change the term or the log holds one lock until Ratis
- * returns. The entries of an append are in the log by then, though not yet on disk. Ratis itself starts no candidacy
- * during an append.
+ * <p>First, Ratis checks the term of an append under its monitor, but adds the entries to the log outside it, so the
+ * term can change in between. This class proxies the Ratis server, and each RPC that can change the term or the log
+ * holds one lock until Ratis returns. The entries of an append are in the log by then, though not yet on disk. Ratis
+ * itself starts no candidacy during an append.
+ *
+ * <p>Second, after an RPC has turned a candidate into a follower, its election thread can still overwrite the stored
+ * term or declare it the leader. This class detects both cases, and restarts the member.
  */
 final class RaftTermGuard {
     /** Intercepts the RPCs of other members before Ratis handles them, outside the lock. An exception fails the RPC. */
@@ -86,8 +89,8 @@ final class RaftTermGuard {
     /** Fails when the server has closed, and never completes otherwise. */
     private final CompletableFuture<AppendEntriesReplyProto> closed = new CompletableFuture<>();
 
-    /** The term at the start of the running RPC, if that RPC can wait for an election thread. */
-    private volatile long rpcTerm = NO_TERM;
+    /** This member's term when the running {@link #callEndingCandidacy} began; {@link #NO_TERM} if none is running. */
+    private volatile long termAtRpcStart = NO_TERM;
 
     /** The reason why this member must restart before it takes part in Raft again; normally null. */
     private volatile @Nullable RuntimeException restartReason;
@@ -192,6 +195,10 @@ final class RaftTermGuard {
         });
     }
 
+    /**
+     * Whether an append leaves this member's role and term unchanged: it is from a stale leader, or this member already
+     * follows in that term.
+     */
     private static boolean keepsRole(RaftServer.Division member, long leaderTerm) {
         long term = member.getInfo().getCurrentTerm();
         return leaderTerm < term || (leaderTerm == term && member.getInfo().isFollower());
@@ -263,11 +270,11 @@ final class RaftTermGuard {
      */
     private <T> T callEndingCandidacy(
             RaftServer.Division member, long senderTerm, Rpc<T> rpc, Predicate<T> isFollowerAfter) throws IOException {
-        rpcTerm = member.getInfo().getCurrentTerm();
+        termAtRpcStart = member.getInfo().getCurrentTerm();
         try {
             T reply = rpc.call();
             long term = Math.min(senderTerm, member.getInfo().getCurrentTerm());
-            if (isFollowerAfter.test(reply) && isOverwritten(member, term)) {
+            if (isFollowerAfter.test(reply) && isStoredTermBelow(member, term)) {
                 throw requireRestart("an earlier election has overwritten term " + term + " on disk");
             }
             return reply;
@@ -276,18 +283,18 @@ final class RaftTermGuard {
         }
     }
 
-    private static boolean isOverwritten(RaftServer.Division member, long term) throws IOException {
+    private static boolean isStoredTermBelow(RaftServer.Division member, long term) throws IOException {
         if (member.getRaftLog().loadMetadata().getTerm() >= term) {
             return false;
         }
-        // Another thread can be between changing the term and storing it, under this monitor.
+        // Check again under Ratis' monitor, because another thread may have changed the term and not yet stored it.
         synchronized (member) {
             return member.getRaftLog().loadMetadata().getTerm() < term;
         }
     }
 
     private synchronized void endRpc() {
-        rpcTerm = NO_TERM;
+        termAtRpcStart = NO_TERM;
         notifyAll();
         RuntimeException reason = restartReason;
         if (reason != null) {
@@ -296,9 +303,13 @@ final class RaftTermGuard {
     }
 
     /**
-     * Must be called before a leader writes its first entry. Ratis does not check the term again after it has counted the votes. So the
-     * late thread of an earlier election can make this member the leader of a term that another member has won. This waits for such a
-     * thread, which ends within an election timeout unless it is the caller.
+     * Verifies that this member was really elected in its current term. Must be called before a leader writes its first
+     * entry.
+     *
+     * <p>Ratis does not recheck the term after counting votes, so the thread of an earlier election can make this
+     * member the leader of a term that another member has won. The RPC that raised the term returns only when that
+     * thread has ended, so this method waits for the RPC. The thread ends within an election timeout, unless it is the
+     * caller; then the wait times out.
      *
      * @throws IllegalStateException if the member must not lead; it restarts when that thread has ended
      */
@@ -306,15 +317,15 @@ final class RaftTermGuard {
         long term = member.getCurrentTerm();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS_MAX);
         try {
-            while (term > rpcTerm && deadline - System.nanoTime() > 0) {
+            while (term > termAtRpcStart && deadline - System.nanoTime() > 0) {
                 TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        if (term > rpcTerm || term != member.getCurrentTerm() || restartReason != null) {
+        if (term > termAtRpcStart || term != member.getCurrentTerm() || restartReason != null) {
             RuntimeException reason = requireRestart("an earlier election was still running in term " + term);
-            if (rpcTerm == NO_TERM) {
+            if (termAtRpcStart == NO_TERM) {
                 restart.accept(reason);
             }
             throw reason;

@@ -16,12 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records what the files of Ratis must contain, so that {@link RaftStorageCheck} detects data loss that leaves no trace
- * in them. Thread-safe.
+ * A small file with the last log index, term, vote and configuration that this member has made durable. At startup,
+ * {@link RaftStorageCheck} compares Ratis' files with it to detect silent data loss, such as a truncated log.
+ * Thread-safe.
  *
- * <p>An index, vote or configuration is recorded after it has become durable and before it is acknowledged, but this
- * file is synced only once per second. It is therefore exact after a process crash, and a lower bound after a power
- * cut. It is never ahead of Ratis' files (decision 103).
+ * <p>A value is recorded after it has become durable and before it is acknowledged, but this file is fsynced only once
+ * per second. It is therefore exact after a process crash, and a lower bound after a power cut. It is never ahead of
+ * Ratis' files (decision 103).
  */
 final class RaftWatermark implements Closeable {
     /**
@@ -33,7 +34,7 @@ final class RaftWatermark implements Closeable {
      * @param configuration the checksum of the stored configuration entry; 0 if it is not known
      */
     record State(long index, long term, int vote, int configuration) {
-        static final State UNKNOWN = new State(-1, 0, 0, 0);
+        static final State UNKNOWN = new State(/* index= */ -1, /* term= */ 0, /* vote= */ 0, /* configuration= */ 0);
 
         State withIndex(long last) {
             return new State(last, term, vote, configuration);
@@ -165,7 +166,9 @@ final class RaftWatermark implements Closeable {
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // The disk can have a third state that was written between two equal ones.
+    @SuppressWarnings(
+            "ReferenceEquality") // States are compared by identity: after a change from A to B and back to A, the disk
+                                 // may still hold B.
     void sync() throws IOException {
         synchronized (syncLock) {
             State written = state;

@@ -31,7 +31,8 @@ final class RatisProperties {
         properties.set(
                 RaftServerConfigKeys.REMOVED_GROUPS_DIR_KEY,
                 directory.resolve(REMOVED).toString());
-        // Composed appends can acknowledge entries that a member does not have on its disk.
+        // Disable Ratis' merging of concurrent AppendEntries requests, which can acknowledge entries that are not on
+        // disk.
         properties.setBoolean(RaftServerConfigKeys.Log.APPEND_ENTRIES_COMPOSE_ENABLED_KEY, false);
         properties.setBoolean(RaftServerConfigKeys.Log.Appender.INSTALL_SNAPSHOT_ENABLED_KEY, false);
         properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MIN_KEY, "1s");
@@ -50,8 +51,8 @@ final class RatisProperties {
         properties.set(RaftServerConfigKeys.Log.SEGMENT_CACHE_SIZE_MAX_KEY, "8MB");
         properties.set(RaftServerConfigKeys.Log.QUEUE_BYTE_LIMIT_KEY, "8MB");
         properties.set(RaftServerConfigKeys.Log.Appender.BUFFER_BYTE_LIMIT_KEY, READ_BYTES_MAX);
-        // The default policy waits five seconds after some errors. A returning member would consider itself partitioned
-        // meanwhile.
+        // Retry 10 times at 1 ms intervals, then every 200 ms. The default policy waits five seconds after some errors,
+        // and a restarted member would consider itself partitioned meanwhile.
         properties.set(RaftServerConfigKeys.Log.Appender.RETRY_POLICY_KEY, "1ms,10, 200ms,1000000");
         GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, OUTSTANDING_APPENDS_MAX);
         // With log metadata, each entry would be followed by an entry with the commit index, which followers learn from
@@ -61,7 +62,8 @@ final class RatisProperties {
         properties.setInt(RaftServerConfigKeys.Log.PURGE_GAP_KEY, 1);
         properties.setBoolean(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_ENABLED_KEY, true);
         properties.setLong(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_THRESHOLD_KEY, Long.MAX_VALUE);
-        // Ratis keeps each reply on the heap for this time, and no entry is proposed twice.
+        // Keep the retry cache short-lived: it holds each reply on the heap, and is not needed, because no entry is
+        // proposed twice.
         properties.set(RaftServerConfigKeys.RetryCache.EXPIRY_TIME_KEY, "1s");
         // The wait is short, because ReplicatedLog already batches records. With no wait at all, a member whose disk
         // stalls would be flooded with heartbeats.

@@ -34,7 +34,7 @@ public final class ShardGroupRpcConnection implements Closeable {
                     .getMessage()
                     .getContent()
                     .asReadOnlyByteBuffer();
-        } catch (RuntimeException e) { // the transport throws these
+        } catch (RuntimeException e) { // The gRPC transport reports some failures as unchecked exceptions.
             throw new IOException(ClusterMember.name(member) + " does not answer", e);
         }
     }

@@ -32,7 +32,8 @@ final class SpareNodeRegistry {
         heartbeats.values().removeIf(heartbeat -> nanos - heartbeat.nanos > RETENTION_NANOS);
         return heartbeats.values().stream()
                 .map(heartbeat -> nanos - heartbeat.nanos > SILENT_NANOS_MAX
-                        ? new SpareNodeStatus(heartbeat.spare.member(), false, -1, heartbeat.spare.capabilities())
+                        ? new SpareNodeStatus(
+                                heartbeat.spare.member(), /* reachable= */ false, -1, heartbeat.spare.capabilities())
                         : heartbeat.spare)
                 .toList();
     }

@@ -7,7 +7,10 @@ import java.io.IOException;
 import java.util.List;
 import org.apache.ratis.client.RaftClient;
 
-/** The persistent RPC connection of a spare to the presumed leader. Confined to one thread. */
+/**
+ * The persistent RPC connection of a spare (a non-voting standby server) to the presumed leader. Confined to one
+ * thread.
+ */
 public final class SpareToLeaderConnection implements Closeable {
     private final RaftGroupClient group;
     private final ClusterMember leader;
@@ -50,7 +53,7 @@ public final class SpareToLeaderConnection implements Closeable {
     private <T> T call(RaftGroupClient.ClientRpc<T> rpc) throws IOException {
         try {
             return rpc.call(client);
-        } catch (RuntimeException e) { // the transport throws these
+        } catch (RuntimeException e) { // The gRPC transport reports some failures as unchecked exceptions.
             throw new IOException(leader.name() + " does not answer", e);
         }
     }

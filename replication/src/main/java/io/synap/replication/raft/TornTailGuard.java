@@ -85,12 +85,14 @@ final class TornTailGuard implements RaftTermGuard.Listener {
 
     private synchronized void liftIfCaughtUp(RaftLog log, AppendEntriesRequestProto request) throws IOException {
         if (request.getLeaderTerm() > catchUpTarget.getTerm()) {
-            // The leader can still count an earlier acknowledgement for the entries that it has sent.
+            // The target includes all entries sent so far, because the leader may still count acknowledgements that
+            // this member sent before it lost its tail.
             long lastSentIndex = request.getPreviousLog().getIndex() + request.getEntriesCount();
             catchUpTarget =
                     TermIndex.valueOf(request.getLeaderTerm(), Math.max(lastSentIndex, request.getLeaderCommit()));
         }
-        // The commit index of a leader covers the earlier terms only when it is in its own term.
+        // Require a committed entry of the leader's own term. Only then is the commit index known to cover all commits
+        // of earlier terms (Raft, section 5.4.2).
         long commitIndex = log.getLastCommittedIndex();
         TermIndex committed = commitIndex < 0 ? null : log.getTermIndex(commitIndex);
         if (committed != null && committed.compareTo(catchUpTarget) >= 0) {
@@ -100,7 +102,8 @@ final class TornTailGuard implements RaftTermGuard.Listener {
 
     @Override
     public synchronized boolean allowsVote(RequestVoteRequestProto request) throws IOException {
-        // The pre-vote with which EarlyElection opens a connection says nothing about the sender's log.
+        // EarlyElection sends a dummy pre-vote only to open a connection. It carries no last entry, and must not be
+        // mistaken for an empty log.
         boolean isProbe =
                 !request.hasCandidateLastEntry() && request.getServerRequest().getCallId() == 0;
         if (!isRestricted || isProbe) {

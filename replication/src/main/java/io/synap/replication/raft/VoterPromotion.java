@@ -33,8 +33,8 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
     static final int VOTERS_MAX = 5;
 
     /**
-     * The lower bound of {@code replaceSeconds}, because a new leader starts as if all members had been silent for two
-     * seconds.
+     * The lower bound of {@code replaceSeconds}. A newly elected leader initially reports all followers as silent for
+     * two seconds, so a lower value could replace a healthy voter.
      */
     private static final int REPLACE_SECONDS_MIN = 5;
 
@@ -58,12 +58,15 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
         long reachable = status.members().stream()
                 .filter(ClusterStatus.MemberProgress::reachable)
                 .count();
+        // Enlarge the group for a voter that rejoins after losing its data, or for a server that is not configured as a
+        // spare. If a spare has replaced the latter, it is added only to make the number of voters odd.
         if (voters.size() < VOTERS_MAX
                 && (voters.size() == 1 || 2 * reachable > voters.size() + 1)
                 && (MemberStateMachine.isReturning(files, directory)
                         || (!spare && (voters.size() % 2 == 0 || !replacement.wasReplaced())))) {
             return Optional.of(new Vacancy(voters, ""));
         }
+        // Otherwise replace the voter that has been unreachable the longest, provided that a quorum is reachable.
         if (replaceSeconds == 0 || 2 * reachable <= voters.size()) {
             return Optional.empty();
         }

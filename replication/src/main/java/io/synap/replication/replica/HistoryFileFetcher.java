@@ -8,7 +8,8 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Fetches specific history files over a dedicated connection, without becoming a replica. Stateless.
+ * Fetches specific history files (immutable files of older stream events) from another server, over a dedicated
+ * connection and without becoming its replica. Stateless.
  *
  * @param nanos the clock for the response timeout
  */

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests the history files that this server lacks from a {@link HistoryFileSender}, and stores them. Confined to one
- * thread, which may block on the disk. Each file is verified and durable before the next begins, so a later transfer
- * resumes after it.
+ * Requests the history files (immutable files of older stream events) that this server lacks from a
+ * {@link HistoryFileSender}, and stores them. Confined to one thread, which may block on the disk. Each file is
+ * verified and durable before the next begins, so an interrupted transfer resumes after the last complete file.
  */
 final class HistoryFileReceiver implements Closeable {
     /** The disk has no space for what the other server sends. */
@@ -111,9 +111,9 @@ final class HistoryFileReceiver implements Closeable {
             case ReplicationMessage.HistoryFileList list
             when awaitsFileList -> {
                 awaitsFileList = !list.last();
-                fetch(list.runs());
+                fetch(list.fileIds());
             }
-            case ReplicationMessage.HistoryFileBytes chunk when chunk.run().equals(requested.peek()) -> write(chunk);
+            case ReplicationMessage.HistoryFileBytes chunk when chunk.fileId().equals(requested.peek()) -> write(chunk);
             case ReplicationMessage.HistoryFileUnavailable(HistoryFileId fileId)
             when file == null && fileId.equals(requested.peek()) -> unavailable.add(requested.remove());
             case ReplicationMessage.HistoryFileResponse _ ->
@@ -126,7 +126,7 @@ final class HistoryFileReceiver implements Closeable {
         IncomingHistoryFile incoming = file;
         if (incoming == null) {
             target.ensureSpace("a history file", chunk.fileBytes());
-            incoming = target.historyFiles().beginReceiving(chunk.run());
+            incoming = target.historyFiles().beginReceiving(chunk.fileId());
             file = incoming;
         }
         incoming.write(chunk.bytes(), 0, chunk.bytes().length);
@@ -139,7 +139,7 @@ final class HistoryFileReceiver implements Closeable {
             incoming.commit();
         } catch (CorruptDataException e) {
             LOG.warn("{} has sent a damaged history file: {}", channel.link().peer(), e.describe());
-            unavailable.add(chunk.run());
+            unavailable.add(chunk.fileId());
         }
         close();
         requested.remove();

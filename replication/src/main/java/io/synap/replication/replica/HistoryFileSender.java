@@ -13,7 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the requests of a {@link HistoryFileReceiver} in order. Confined to one thread, which may block on the disk.
+ * Lists and sends history files (immutable files of older stream events) for a {@link HistoryFileReceiver}, in the
+ * order of its requests. Confined to one thread, which may block on the disk.
  */
 final class HistoryFileSender implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(HistoryFileSender.class);

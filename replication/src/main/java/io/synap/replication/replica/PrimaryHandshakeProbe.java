@@ -7,7 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
-/** Asks a server whether it would accept this one as its replica. Nothing changes on either side. Stateless. */
+/**
+ * Performs a dry-run handshake to check whether another server would accept this one as its replica. Nothing changes on
+ * either side. A history is one lineage of the data, like a Redis replication ID. Stateless.
+ */
 public final class PrimaryHandshakeProbe {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -48,7 +51,7 @@ public final class PrimaryHandshakeProbe {
         // The replica's timestamps are unknown. The maximum value disables the primary's divergence check.
         ReplicaHandshake handshake = new ReplicaHandshake(
                 () -> new ReplicaHandshake.Position(manifest, snapshotSequences, _ -> Long.MAX_VALUE), options);
-        ReplicationMessage.Welcome welcome = performHandshake(link, handshake, false, nanos);
+        ReplicationMessage.Welcome welcome = performHandshake(link, handshake, /* replaces= */ false, nanos);
         if (!welcome.manifest().continues(manifest.history().id(), snapshotSequences)) {
             throw new IOException("its data does not continue the history of this replica");
         }
@@ -72,7 +75,7 @@ public final class PrimaryHandshakeProbe {
                         LockSupport.parkNanos(link, remainingNanos);
                     }
                     case ReplicationMessage.Challenge challenge ->
-                        channel.send(handshake.respond(challenge, replaces, true));
+                        channel.send(handshake.respond(challenge, replaces, /* isProbe= */ true));
                     case ReplicationMessage.Refusal(boolean isPermanent, String reason) ->
                         throw new IOException(reason);
                     case ReplicationMessage.Welcome accepted -> {

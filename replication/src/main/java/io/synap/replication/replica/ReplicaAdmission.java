@@ -12,7 +12,13 @@ import java.io.IOException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether a replica may follow this server, and how much of its data it can keep. Confined to one thread. */
+/**
+ * Decides whether a replica may follow this server, and how much of its data it can keep. Confined to one thread.
+ *
+ * <p>The decision resembles Redis' PSYNC. A history is one lineage of the data, like a replication ID; a promotion
+ * starts a history that descends from the previous one. Sequences are the per-shard operation counts, like a
+ * replication offset.
+ */
 final class ReplicaAdmission {
     private static final Pattern VALID_NAME = Pattern.compile("[\\p{Graph}&&\\p{ASCII}]{1,100}");
     private static final String REPLACE_HINT = "replace its data with './synap replica follow --replace'";
@@ -48,13 +54,13 @@ final class ReplicaAdmission {
         if (refused != null) {
             return refused;
         }
-        if (hello.asks() && options.level().getAsInt() > hello.levelMax()) {
+        if (hello.isProbe() && options.level().getAsInt() > hello.levelMax()) {
             return new Refused(true, levelTooHighMessage(options));
         }
         if (!VALID_NAME.matcher(hello.name()).matches()) {
             return new Refused(true, "its name must have 1 to 100 printable characters: replication.name");
         }
-        if (replicas.isNameInUse(hello.name()) && !(hello.asks() && replicas.isSameReplica(hello, link))) {
+        if (replicas.isNameInUse(hello.name()) && !(hello.isProbe() && replicas.isSameReplica(hello, link))) {
             return new Refused(
                     false, "another replica has the name " + hello.name() + "; replication.name sets one for each");
         }
@@ -76,7 +82,8 @@ final class ReplicaAdmission {
         if (options.secret().isValidProof(proof, "replica", challenge, nonce)) {
             return null;
         }
-        // A wrong token is a temporary refusal, because a member learns the token within seconds.
+        // Cluster members without a configured secret use a token that they exchange by RPC. A wrong token is a
+        // temporary refusal, because the member learns the current one within seconds.
         return options.secret().isToken()
                 ? new Refused(false, ReplicationSecret.REQUIRED)
                 : new Refused(
@@ -96,13 +103,16 @@ final class ReplicaAdmission {
                                     + " of its own, with nothing in common with the primary's data;"
                                     + " start it with an empty folder, or " + REPLACE_HINT);
         }
+        // By its sequences, the replica's data is a prefix of this server's.
         if (common.equals(hello.sequences())) {
             return hasDiverged(hello) ? decideForRolledBackPrimary(hello, null) : new Accepted(common);
         }
         ReplicationHistoryId history = ownManifest.history().id();
         boolean isSameHistory = history.equals(hello.manifest().history().id());
-        // An explicit follow command may choose this server, even if the replica has followed a later primary.
-        boolean replicaHasLaterHistory = !hello.asks() && hello.manifest().descendsFrom(history);
+        // The replica has operations that this server lacks. That is normal after a failover, unless the replica's
+        // history is the same as this server's or descends from it. A probe is exempt from the latter check, because it
+        // comes from an operator's explicit follow command.
+        boolean replicaHasLaterHistory = !hello.isProbe() && hello.manifest().descendsFrom(history);
         if (!isSameHistory && !replicaHasLaterHistory) {
             return new Accepted(common);
         }

@@ -5,9 +5,15 @@ import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalPosition;
 import java.util.ArrayDeque;
 
-/** One replica's sent and acknowledged positions. Thread-safe. */
+/**
+ * The primary's record of the log batches that one replica was sent and has acknowledged, both as applied in memory and
+ * as synced to disk. Thread-safe.
+ *
+ * <p>Each batch ends at a {@link WalPosition} (segment and file offset), which the replica acknowledges. This class
+ * maps it to a log position: the increasing {@code long} of {@link OperationLog} that clients wait for.
+ */
 final class ReplicaProgress {
-    /** A value below every log position, including the first of the process. */
+    /** Stands for "nothing acknowledged"; it is below every valid log position. */
     static final long NO_POSITION = -1;
 
     /** The maximum number of messages that a replica has not acknowledged. */
@@ -65,6 +71,8 @@ final class ReplicaProgress {
             if (missingOperations == 0) {
                 return ReplicationLag.NONE;
             }
+            // The lag starts at the oldest batch in flight, else at the first unsent operation, else when the replica
+            // was last caught up.
             long lagStartIfIdleMillis = unsentMillis == 0 ? caughtUpMillis : unsentMillis;
             long lagStartMillis = inFlight.isEmpty() ? lagStartIfIdleMillis : inFlight.getFirst().millis;
             return new ReplicationLag(

@@ -29,6 +29,25 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class ReplicationChannel implements Closeable {
+    private static final int FRAME_NUMBER_OFFSET = 4;
+    private static final int TYPE_OFFSET = 8;
+    private static final int CHECKSUM_BYTES = 4;
+    private static final int CHALLENGE_TYPE = 1;
+    private static final int HELLO_TYPE = 2;
+    private static final int WELCOME_TYPE = 3;
+    private static final int REFUSAL_TYPE = 4;
+    private static final int SNAPSHOT_BYTES_TYPE = 5;
+    private static final int SENT_TYPE = 7;
+    private static final int ACKNOWLEDGED_TYPE = 8;
+    private static final int SYNC_REQUEST_TYPE = 9;
+    private static final int FILE_HELLO_TYPE = 10;
+    private static final int FILES_OFFERED_TYPE = 11;
+    private static final int SNAPSHOT_REQUEST_TYPE = 12;
+    private static final int LIST_FILES_TYPE = 13;
+    private static final int FETCH_FILE_TYPE = 14;
+    private static final int FILE_LIST_TYPE = 15;
+    private static final int FILE_BYTES_TYPE = 16;
+    private static final int FILE_UNAVAILABLE_TYPE = 17;
     static final int HEADER_BYTES = 9;
 
     private static final byte LOG_BYTES_TYPE = 6;
@@ -57,13 +76,13 @@ final class ReplicationChannel implements Closeable {
      * {@link #HEADER_BYTES} of free space in the array.
      */
     void sendLog(byte[] frame) {
-        frame[8] = LOG_BYTES_TYPE;
+        frame[TYPE_OFFSET] = LOG_BYTES_TYPE;
         send(ByteBuffer.wrap(frame));
     }
 
     @SuppressWarnings("ByteBufferBackingArray") // Each buffer is one whole frame.
     private void send(ByteBuffer frame) {
-        frame.putInt(4, sentFrames++);
+        frame.putInt(FRAME_NUMBER_OFFSET, sentFrames++);
         frame.putInt(0, checksum(frame.array()));
         link.send(frame.array());
     }
@@ -79,7 +98,7 @@ final class ReplicationChannel implements Closeable {
         if (bytes.length < HEADER_BYTES || frame.getInt(0) != checksum(bytes)) {
             throw new IOException("a frame of " + link.peer() + " is damaged, or not one of a Synap server");
         }
-        if (frame.getInt(4) != receivedFrames++) {
+        if (frame.getInt(FRAME_NUMBER_OFFSET) != receivedFrames++) {
             throw new IOException("a frame of " + link.peer() + " is missing or repeated");
         }
         try {
@@ -91,19 +110,23 @@ final class ReplicationChannel implements Closeable {
 
     private static int checksum(byte[] frame) {
         CRC32C crc = new CRC32C();
-        crc.update(frame, 4, frame.length - 4);
+        crc.update(frame, CHECKSUM_BYTES, frame.length - CHECKSUM_BYTES);
         return (int) crc.getValue();
     }
 
+    /**
+     * Encodes a message as a frame. The number in each size expression is the total of the message's fixed-size fields
+     * and 4-byte length prefixes.
+     */
     private static ByteBuffer encode(ReplicationMessage message) {
         return switch (message) {
             case ReplicationMessage.Challenge(int version, byte[] nonce) ->
-                put(newFrame(1, 8 + nonce.length).putInt(version), nonce);
+                put(newFrame(CHALLENGE_TYPE, 8 + nonce.length).putInt(version), nonce);
             case ReplicationMessage.Hello hello -> {
                 byte[] name = text(hello.name());
                 byte[] manifest = text(ManifestFile.print(hello.manifest()));
                 ByteBuffer frame = newFrame(
-                        2,
+                        HELLO_TYPE,
                         30
                                 + hello.nonce().length
                                 + hello.proof().length
@@ -112,13 +135,13 @@ final class ReplicationChannel implements Closeable {
                                 + 2 * VECTOR_BYTES);
                 put(put(put(put(frame, hello.nonce()), hello.proof()), name), manifest);
                 put(put(frame, hello.sequences()), hello.times()).put(flag(hello.replaces()));
-                yield put(frame, hello.clientPorts()).put(flag(hello.asks())).putInt(hello.levelMax());
+                yield put(frame, hello.clientPorts()).put(flag(hello.isProbe())).putInt(hello.levelMax());
             }
             case ReplicationMessage.Welcome welcome -> {
                 byte[] manifest = text(ManifestFile.print(welcome.manifest()));
                 byte[] path = text(welcome.path());
-                ByteBuffer frame =
-                        newFrame(3, 44 + welcome.proof().length + manifest.length + path.length + 2 * VECTOR_BYTES);
+                ByteBuffer frame = newFrame(
+                        WELCOME_TYPE, 44 + welcome.proof().length + manifest.length + path.length + 2 * VECTOR_BYTES);
                 put(put(frame, welcome.proof()), manifest).putLong(welcome.hashSeed());
                 put(put(frame, welcome.completeAt()), welcome.common());
                 frame.putLong(welcome.stateMillis());
@@ -127,17 +150,17 @@ final class ReplicationChannel implements Closeable {
             }
             case ReplicationMessage.Refusal(boolean isPermanent, String reason) -> {
                 byte[] text = text(reason);
-                yield put(newFrame(4, 5 + text.length).put(flag(isPermanent)), text);
+                yield put(newFrame(REFUSAL_TYPE, 5 + text.length).put(flag(isPermanent)), text);
             }
             case ReplicationMessage.SnapshotBytes(byte[] bytes) ->
-                newFrame(5, bytes.length).put(bytes);
+                newFrame(SNAPSHOT_BYTES_TYPE, bytes.length).put(bytes);
             case ReplicationMessage.LogBytes(byte[] bytes) ->
                 newFrame(LOG_BYTES_TYPE, bytes.length).put(bytes);
             case ReplicationMessage.Sent(WalPosition end, boolean isCaughtUp, OptionalLong offsetMillis) ->
-                put(newFrame(7, 25), end).put(flag(isCaughtUp)).putLong(offsetMillis.orElseThrow());
-            case ReplicationMessage.SyncRequest() -> newFrame(9, 0);
+                put(newFrame(SENT_TYPE, 25), end).put(flag(isCaughtUp)).putLong(offsetMillis.orElseThrow());
+            case ReplicationMessage.SyncRequest() -> newFrame(SYNC_REQUEST_TYPE, 0);
             case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) ->
-                put(put(newFrame(8, 32), applied), synced);
+                put(put(newFrame(ACKNOWLEDGED_TYPE, 32), applied), synced);
             case ReplicationMessage.HistoryFileMessage fileMessage -> encodeHistoryFileMessage(fileMessage);
         };
     }
@@ -145,30 +168,32 @@ final class ReplicationChannel implements Closeable {
     private static ByteBuffer encodeHistoryFileMessage(ReplicationMessage.HistoryFileMessage message) {
         return switch (message) {
             case ReplicationMessage.HistoryFileHello(byte[] nonce, byte[] proof) ->
-                put(put(newFrame(10, 8 + nonce.length + proof.length), nonce), proof);
-            case ReplicationMessage.HistoryFilesOffered(byte[] proof) -> put(newFrame(11, 4 + proof.length), proof);
-            case ReplicationMessage.SnapshotRequest() -> newFrame(12, 0);
-            case ReplicationMessage.ListHistoryFiles() -> newFrame(13, 0);
-            case ReplicationMessage.FetchHistoryFile(HistoryFileId fileId) -> put(newFrame(14, FILE_ID_BYTES), fileId);
+                put(put(newFrame(FILE_HELLO_TYPE, 8 + nonce.length + proof.length), nonce), proof);
+            case ReplicationMessage.HistoryFilesOffered(byte[] proof) ->
+                put(newFrame(FILES_OFFERED_TYPE, 4 + proof.length), proof);
+            case ReplicationMessage.SnapshotRequest() -> newFrame(SNAPSHOT_REQUEST_TYPE, 0);
+            case ReplicationMessage.ListHistoryFiles() -> newFrame(LIST_FILES_TYPE, 0);
+            case ReplicationMessage.FetchHistoryFile(HistoryFileId fileId) ->
+                put(newFrame(FETCH_FILE_TYPE, FILE_ID_BYTES), fileId);
             case ReplicationMessage.HistoryFileList(List<HistoryFileId> fileIds, boolean last) -> {
-                ByteBuffer frame = newFrame(15, fileIds.size() * FILE_ID_BYTES + 1);
+                ByteBuffer frame = newFrame(FILE_LIST_TYPE, fileIds.size() * FILE_ID_BYTES + 1);
                 fileIds.forEach(fileId -> put(frame, fileId));
                 yield frame.put(flag(last));
             }
             case ReplicationMessage.HistoryFileBytes(HistoryFileId fileId, long fileBytes, byte[] bytes) ->
-                put(newFrame(16, FILE_ID_BYTES + 8 + bytes.length), fileId)
+                put(newFrame(FILE_BYTES_TYPE, FILE_ID_BYTES + 8 + bytes.length), fileId)
                         .putLong(fileBytes)
                         .put(bytes);
             case ReplicationMessage.HistoryFileUnavailable(HistoryFileId fileId) ->
-                put(newFrame(17, FILE_ID_BYTES), fileId);
+                put(newFrame(FILE_UNAVAILABLE_TYPE, FILE_ID_BYTES), fileId);
         };
     }
 
     private static ReplicationMessage decode(ByteBuffer frame) {
-        byte type = frame.get(8);
+        byte type = frame.get(TYPE_OFFSET);
         return switch (type) {
-            case 1 -> new ReplicationMessage.Challenge(frame.getInt(), readBytes(frame));
-            case 2 ->
+            case CHALLENGE_TYPE -> new ReplicationMessage.Challenge(frame.getInt(), readBytes(frame));
+            case HELLO_TYPE ->
                 new ReplicationMessage.Hello(
                         readBytes(frame),
                         readBytes(frame),
@@ -180,7 +205,7 @@ final class ReplicationChannel implements Closeable {
                         readPorts(frame),
                         frame.get() != 0,
                         frame.hasRemaining() ? frame.getInt() : ReplicationMessage.Hello.HISTORY_FILES_LEVEL - 1);
-            case 3 ->
+            case WELCOME_TYPE ->
                 new ReplicationMessage.Welcome(
                         readBytes(frame),
                         readManifest(frame),
@@ -191,21 +216,22 @@ final class ReplicationChannel implements Closeable {
                         readText(frame),
                         readPorts(frame),
                         readOptionalLong(frame));
-            case 4 -> new ReplicationMessage.Refusal(frame.get() != 0, readText(frame));
-            case 5 -> new ReplicationMessage.SnapshotBytes(readRemaining(frame));
+            case REFUSAL_TYPE -> new ReplicationMessage.Refusal(frame.get() != 0, readText(frame));
+            case SNAPSHOT_BYTES_TYPE -> new ReplicationMessage.SnapshotBytes(readRemaining(frame));
             case LOG_BYTES_TYPE -> new ReplicationMessage.LogBytes(readRemaining(frame));
-            case 7 -> new ReplicationMessage.Sent(readPosition(frame), frame.get() != 0, readOptionalLong(frame));
-            case 8 -> new ReplicationMessage.Acknowledged(readPosition(frame), readPosition(frame));
-            case 9 -> new ReplicationMessage.SyncRequest();
-            case 10 -> new ReplicationMessage.HistoryFileHello(readBytes(frame), readBytes(frame));
-            case 11 -> new ReplicationMessage.HistoryFilesOffered(readBytes(frame));
-            case 12 -> new ReplicationMessage.SnapshotRequest();
-            case 13 -> new ReplicationMessage.ListHistoryFiles();
-            case 14 -> new ReplicationMessage.FetchHistoryFile(readFileId(frame));
-            case 15 -> new ReplicationMessage.HistoryFileList(readFileIds(frame), frame.get() != 0);
-            case 16 ->
+            case SENT_TYPE ->
+                new ReplicationMessage.Sent(readPosition(frame), frame.get() != 0, readOptionalLong(frame));
+            case ACKNOWLEDGED_TYPE -> new ReplicationMessage.Acknowledged(readPosition(frame), readPosition(frame));
+            case SYNC_REQUEST_TYPE -> new ReplicationMessage.SyncRequest();
+            case FILE_HELLO_TYPE -> new ReplicationMessage.HistoryFileHello(readBytes(frame), readBytes(frame));
+            case FILES_OFFERED_TYPE -> new ReplicationMessage.HistoryFilesOffered(readBytes(frame));
+            case SNAPSHOT_REQUEST_TYPE -> new ReplicationMessage.SnapshotRequest();
+            case LIST_FILES_TYPE -> new ReplicationMessage.ListHistoryFiles();
+            case FETCH_FILE_TYPE -> new ReplicationMessage.FetchHistoryFile(readFileId(frame));
+            case FILE_LIST_TYPE -> new ReplicationMessage.HistoryFileList(readFileIds(frame), frame.get() != 0);
+            case FILE_BYTES_TYPE ->
                 new ReplicationMessage.HistoryFileBytes(readFileId(frame), frame.getLong(), readRemaining(frame));
-            case 17 -> new ReplicationMessage.HistoryFileUnavailable(readFileId(frame));
+            case FILE_UNAVAILABLE_TYPE -> new ReplicationMessage.HistoryFileUnavailable(readFileId(frame));
             default -> throw new IllegalArgumentException("unknown type " + type);
         };
     }
@@ -214,7 +240,9 @@ final class ReplicationChannel implements Closeable {
     private static final int FILE_ID_BYTES = 16;
 
     private static ByteBuffer newFrame(int type, int bytes) {
-        return ByteBuffer.allocate(HEADER_BYTES + bytes).put(8, (byte) type).position(HEADER_BYTES);
+        return ByteBuffer.allocate(HEADER_BYTES + bytes)
+                .put(TYPE_OFFSET, (byte) type)
+                .position(HEADER_BYTES);
     }
 
     private static ByteBuffer put(ByteBuffer frame, byte[] bytes) {

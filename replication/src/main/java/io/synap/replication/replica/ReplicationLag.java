@@ -8,5 +8,5 @@ package io.synap.replication.replica;
  * @param millis the age of the oldest of them by the primary's clock; 0 if there is none
  */
 public record ReplicationLag(long operations, long bytes, long millis) {
-    public static final ReplicationLag NONE = new ReplicationLag(0, 0, 0);
+    public static final ReplicationLag NONE = new ReplicationLag(/* operations= */ 0, /* bytes= */ 0, /* millis= */ 0);
 }

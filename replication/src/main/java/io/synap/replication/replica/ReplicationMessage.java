@@ -32,7 +32,7 @@ sealed interface ReplicationMessage {
             long[] times,
             boolean replaces,
             ClientPorts clientPorts,
-            boolean asks,
+            boolean isProbe,
             int levelMax)
             implements ReplicationMessage {
         /** The feature level from which servers send {@link #levelMax} and the history file messages. */
@@ -62,7 +62,7 @@ sealed interface ReplicationMessage {
             implements ReplicationMessage {}
 
     /** The primary refuses the replica. After a permanent refusal, the replica retries only after a long backoff. */
-    record Refusal(boolean lasting, String reason) implements ReplicationMessage {}
+    record Refusal(boolean isPermanent, String reason) implements ReplicationMessage {}
 
     /** The next bytes of the snapshot. */
     record SnapshotBytes(byte[] bytes) implements ReplicationMessage {}
@@ -76,7 +76,7 @@ sealed interface ReplicationMessage {
      * @param isCaughtUp whether the primary had nothing more to send, so that both have the same state
      * @param offsetMillis see {@link ReplicationClocks}; empty if the frame ends before it
      */
-    record Sent(WalPosition end, boolean current, OptionalLong offsetMillis) implements ReplicationMessage {}
+    record Sent(WalPosition end, boolean isCaughtUp, OptionalLong offsetMillis) implements ReplicationMessage {}
 
     /** Asks the replica to fsync what it has received, because clients are waiting for that. */
     record SyncRequest() implements ReplicationMessage {}
@@ -84,7 +84,7 @@ sealed interface ReplicationMessage {
     /** The replica has applied, and stored durably, everything before these positions of the primary's log. */
     record Acknowledged(WalPosition applied, WalPosition synced) implements ReplicationMessage {}
 
-    /** The messages that transfer history files. */
+    /** The messages that transfer history files, the immutable files of older stream events. */
     sealed interface HistoryFileMessage extends ReplicationMessage {}
 
     /** The handshake of a server that only fetches history files; it replaces {@link Hello}. */
@@ -107,15 +107,15 @@ sealed interface ReplicationMessage {
     /** Requests the list of history files that a full sync needs. */
     record ListHistoryFiles() implements HistoryFileRequest {}
 
-    record FetchHistoryFile(HistoryFileId run) implements HistoryFileRequest {}
+    record FetchHistoryFile(HistoryFileId fileId) implements HistoryFileRequest {}
 
     sealed interface HistoryFileResponse extends HistoryFileMessage {}
 
-    record HistoryFileList(List<HistoryFileId> runs, boolean last) implements HistoryFileResponse {}
+    record HistoryFileList(List<HistoryFileId> fileIds, boolean last) implements HistoryFileResponse {}
 
     /** The next bytes of a file. */
-    record HistoryFileBytes(HistoryFileId run, long fileBytes, byte[] bytes) implements HistoryFileResponse {}
+    record HistoryFileBytes(HistoryFileId fileId, long fileBytes, byte[] bytes) implements HistoryFileResponse {}
 
     /** The file is missing or damaged. */
-    record HistoryFileUnavailable(HistoryFileId run) implements HistoryFileResponse {}
+    record HistoryFileUnavailable(HistoryFileId fileId) implements HistoryFileResponse {}
 }

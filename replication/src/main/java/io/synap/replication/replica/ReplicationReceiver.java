@@ -71,18 +71,28 @@ public final class ReplicationReceiver implements Closeable {
 
     private ReplicaOfState replicaOfState;
     private @Nullable ReplicationChannel channel;
+
+    /** Fetches the immutable files of older stream events during a full sync; otherwise null. */
     private @Nullable HistoryFileReceiver historyFileReceiver;
+
     private @Nullable FullSyncReceiver fullSync;
     private ReplicationMessage.@Nullable Welcome welcome;
-    /** The primary's state time on the local clock, as of the handshake. */
+    /**
+     * The primary's state time (the monotonic time that operations carry) relative to the local clock, as of the
+     * handshake.
+     */
     private PersistedClock time = PersistedClock.NONE;
 
-    /** Whether the record was read, but not applied, because the log or the unwritten history is at its limit. */
+    /**
+     * Whether {@link #record} was read but not applied, because the local log or the buffer of unwritten history files
+     * is full.
+     */
     private boolean blocked;
 
     /** Whether this server has sent its handshake, so that the primary expects heartbeats. */
     private boolean handshakeDone;
 
+    /** Whether the local data is a point-in-time state of the primary, and may be served. */
     private boolean isConsistent;
     /** Whether the data could be served before the current full sync began. */
     private boolean wasConsistentBeforeFullSync;
@@ -257,7 +267,8 @@ public final class ReplicationReceiver implements Closeable {
         switch (message) {
             case ReplicationMessage.Challenge challenge
             when !handshakeDone -> {
-                primaryChannel.send(handshake.respond(challenge, replicaOfState.replacesUnrelatedData(), false));
+                primaryChannel.send(
+                        handshake.respond(challenge, replicaOfState.replacesUnrelatedData(), /* isProbe= */ false));
                 handshakeDone = true;
             }
             case ReplicationMessage.HistoryFilesOffered(byte[] proof)
@@ -325,8 +336,8 @@ public final class ReplicationReceiver implements Closeable {
         }
         adoptHistories(accepted.manifest());
         if (replicaOfState.replacesUnrelatedData()) {
-            // Clear the replace flag: nothing had to be replaced, and the permission must not carry over to a later
-            // primary.
+            // Clear the operator's permission to replace unrelated data (--replace). It was not needed, and must not
+            // carry over to a later primary.
             persistSyncedState(replicaOfState.completeAt());
         }
         if (accepted.hashSeed() != storage.hashSeed()) {
@@ -338,7 +349,9 @@ public final class ReplicationReceiver implements Closeable {
         updateStatus(PrimaryStatus.Stage.STREAMING, "");
     }
 
-    /** Adopts the primary's histories, so that the local data belongs to its current history. */
+    /**
+     * Adopts the primary's replication histories, which identify the lineage of the data like Redis' replication IDs.
+     */
     private void adoptHistories(StorageManifest primaryManifest) throws IOException {
         StorageManifest local = storage.manifest().manifest();
         if (!local.withPrimaryHistories(primaryManifest.histories()).equals(local)) {
@@ -445,7 +458,8 @@ public final class ReplicationReceiver implements Closeable {
             storage.log().requestSync();
         }
         if (!isConsistent && isCaughtUp) {
-            // Do not wait for the sequences announced with the snapshot: the primary may have lost its last operations.
+            // A caught-up replica is consistent even if it has not reached the sequences announced with the snapshot.
+            // It may never reach them, if the primary has lost its last operations in a crash.
             persistSyncedState(storage.sequences());
             isConsistent = true;
             callbacks.onDataConsistent();

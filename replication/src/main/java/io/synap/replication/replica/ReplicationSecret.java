@@ -24,7 +24,7 @@ public final class ReplicationSecret {
 
     /** @param text can be empty, for servers that only programs on the same machine can reach */
     public ReplicationSecret(String text) {
-        this(() -> text, false);
+        this(() -> text, /* isToken= */ false);
     }
 
     private ReplicationSecret(Supplier<String> text, boolean isToken) {
@@ -34,7 +34,7 @@ public final class ReplicationSecret {
 
     /** Returns this secret or, if it is empty, a secret based on the token that cluster members exchange by RPC. */
     public ReplicationSecret orToken(Supplier<String> token) {
-        return text.get().isEmpty() ? new ReplicationSecret(token, true) : this;
+        return text.get().isEmpty() ? new ReplicationSecret(token, /* isToken= */ true) : this;
     }
 
     boolean isToken() {

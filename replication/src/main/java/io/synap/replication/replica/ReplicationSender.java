@@ -39,7 +39,10 @@ import org.slf4j.LoggerFactory;
  * deleted or damaged, the connection ends, and the replica's next connection gets a full sync.
  */
 public final class ReplicationSender implements Closeable {
-    /** A full sync whose snapshot is not chosen yet, so that it holds no log while the replica fetches history files. */
+    /**
+     * A full sync in its first phase, in which the replica fetches history files (immutable files of older stream
+     * events). The snapshot is chosen afterwards, so no log has to be retained meanwhile.
+     */
     private record PendingFullSync(
             ReplicationMessage.Hello hello, ShardSequenceVector common, boolean needsFreshSnapshot) {}
 
@@ -88,13 +91,18 @@ public final class ReplicationSender implements Closeable {
     private long batchStartMillis;
 
     /** The cached readable end of the log. It is refreshed when everything before it was sent. */
-    private WalPosition end = WalPosition.START;
+    private WalPosition readableEnd = WalPosition.START;
 
     private boolean atEnd = true;
-    /** A log position such that everything before it lies before {@link #end}. */
+    /**
+     * The log position that {@link #readableEnd} is known to cover. Clients wait for log positions, which are
+     * increasing counters; replicas acknowledge file positions (segment and offset).
+     */
     private long endLogPosition;
 
-    private WalPosition announced = WalPosition.START;
+    /** The last file position that the replica was sent in a {@code Sent} message. */
+    private WalPosition announcedEnd = WalPosition.START;
+
     private long announcedLogPosition = ReplicaProgress.NO_POSITION;
     /** The log position up to which the replica was asked to sync. */
     private long syncRequestedPosition;
@@ -103,7 +111,7 @@ public final class ReplicationSender implements Closeable {
     private long lastReceivedNanos;
     private boolean snapshotSent;
     private boolean isFinished;
-    /** The current history as announced to the replica. */
+    /** The replication history id (like a Redis replication ID) that was sent to the replica. */
     private @Nullable ReplicationHistoryId history;
 
     /**
@@ -132,7 +140,7 @@ public final class ReplicationSender implements Closeable {
 
     /** Notifies a replica that this server cannot accept replicas at present, and closes the connection. */
     public static void refuse(ReplicationLink link, String reason) {
-        new ReplicationChannel(link).send(new ReplicationMessage.Refusal(false, reason));
+        new ReplicationChannel(link).send(new ReplicationMessage.Refusal(/* isPermanent= */ false, reason));
         link.close();
     }
 
@@ -195,7 +203,7 @@ public final class ReplicationSender implements Closeable {
 
     private long rejectAsTooSlow() {
         reject(
-                true,
+                /* isPermanent= */ true,
                 "the replica is too slow, and the log that it needs was deleted; it receives a copy later. If this"
                         + " happens again, raise replication.log_bytes_max on the primary");
         return 0;
@@ -205,7 +213,7 @@ public final class ReplicationSender implements Closeable {
     private void heartbeat() {
         long now = clocks.nanos().getAsLong();
         if (replica != null && now - announcedNanos >= HEARTBEAT_NANOS) {
-            channel.send(new ReplicationMessage.Sent(announced, false, clockOffset()));
+            channel.send(new ReplicationMessage.Sent(announcedEnd, /* isCaughtUp= */ false, clockOffset()));
             announcedNanos = now;
         }
     }
@@ -244,7 +252,7 @@ public final class ReplicationSender implements Closeable {
     }
 
     private void accept(ReplicationMessage.Hello hello, @Nullable ShardSequenceVector common) throws IOException {
-        if (hello.asks()) {
+        if (hello.isProbe()) {
             sendWelcome(hello, null, ShardSequenceVector.ZERO);
             isFinished = true;
             return;
@@ -253,7 +261,7 @@ public final class ReplicationSender implements Closeable {
         boolean readable = !replicas.takeFullSyncRequest(hello.name());
         WalTailer logTailer = isPrefix && readable ? tryOpenTailer(hello.sequences()) : null;
         if (logTailer == null && options.level().getAsInt() > hello.levelMax()) {
-            reject(true, ReplicaAdmission.levelTooHighMessage(options));
+            reject(/* isPermanent= */ true, ReplicaAdmission.levelTooHighMessage(options));
             return;
         }
         ShardSequenceVector shared = common == null ? ShardSequenceVector.ZERO : common;
@@ -395,7 +403,7 @@ public final class ReplicationSender implements Closeable {
             throw new IOException("another history has started, which the replica learns when it connects again");
         }
         long sentBefore = operationsSent;
-        long writtenBefore = announcedLogPosition;
+        long announcedBeforeStep = announcedLogPosition;
         for (int i = 0; i < FRAMES_PER_STEP; i++) {
             long pause = progress.isSendWindowFull() ? HEARTBEAT_NANOS : sendDelayNanos();
             if (pause > 0) {
@@ -404,7 +412,8 @@ public final class ReplicationSender implements Closeable {
             long sentBeforeFrame = operationsSent;
             byte[] frame = new byte
                     [(int) Math.min(
-                            FRAME_BYTES, ReplicationChannel.HEADER_BYTES + logTailer.bytesLeft(end) - recordBytesSent)];
+                            FRAME_BYTES,
+                            ReplicationChannel.HEADER_BYTES + logTailer.bytesLeft(readableEnd) - recordBytesSent)];
             int filled = fill(frame, logTailer);
             progress.recordRead(logTailer.position(), logTailer.operations(), inRecord ? logTailer.time() : 0);
             replicas.recordSentOperations(operationsSent - sentBeforeFrame);
@@ -412,10 +421,11 @@ public final class ReplicationSender implements Closeable {
                 channel.sendLog(filled == frame.length ? frame : Arrays.copyOf(frame, filled));
                 recordSentBytes(filled);
             }
+            // Announce positions only at record boundaries: the start of the next unsent record, or the end of the log.
             if (!inRecord || recordBytesSent == 0) {
                 sendPosition(
                         progress,
-                        inRecord ? logTailer.recordStart() : end,
+                        inRecord ? logTailer.recordStart() : readableEnd,
                         inRecord ? announcedLogPosition : endLogPosition);
             }
             if (!inRecord) {
@@ -426,7 +436,8 @@ public final class ReplicationSender implements Closeable {
                     return 0;
                 }
                 boolean busy = operationsSent - sentBefore > BUSY_OPERATIONS;
-                return busy && replicas.awaitedPosition() <= writtenBefore ? LINGER_NANOS : HEARTBEAT_NANOS;
+                // Under load, linger to send larger batches, unless a client is waiting for replication.
+                return busy && replicas.awaitedPosition() <= announcedBeforeStep ? LINGER_NANOS : HEARTBEAT_NANOS;
             }
         }
         return 0;
@@ -437,8 +448,9 @@ public final class ReplicationSender implements Closeable {
         long synced = storage.log().synced();
         long written = storage.log().written();
         WalPosition stored = storage.log().storedEnd();
-        end = storage.log().readableEnd();
-        endLogPosition = stored.isAfter(end) ? synced : written;
+        readableEnd = storage.log().readableEnd();
+        // If some written bytes are not readable yet, the readable end covers only the fsynced position.
+        endLogPosition = stored.isAfter(readableEnd) ? synced : written;
         atEnd = false;
     }
 
@@ -456,7 +468,7 @@ public final class ReplicationSender implements Closeable {
      */
     private int fill(byte[] frame, WalTailer logTailer) throws IOException {
         int filled = ReplicationChannel.HEADER_BYTES;
-        while (inRecord || logTailer.nextRecord(end)) {
+        while (inRecord || logTailer.nextRecord(readableEnd)) {
             inRecord = true;
             batchStartMillis = batchStartMillis == 0 ? logTailer.time() : batchStartMillis;
             long remainingBytes = logTailer.recordBytes() - recordBytesSent;
@@ -478,23 +490,24 @@ public final class ReplicationSender implements Closeable {
     }
 
     /** Announces the position up to which everything was sent. The replica acknowledges that position. */
-    private void sendPosition(ReplicaProgress progress, WalPosition until, long written) {
-        if (until.isAfter(announced)) {
+    private void sendPosition(ReplicaProgress progress, WalPosition until, long logPosition) {
+        if (until.isAfter(announcedEnd)) {
             progress.recordSent(
                     until,
-                    written,
+                    logPosition,
                     operationsSent,
                     batchStartMillis == 0 ? clocks.stateMillis().getAsLong() : batchStartMillis);
             batchStartMillis = 0;
             channel.send(new ReplicationMessage.Sent(until, !inRecord, clockOffset()));
-            announced = until;
-            announcedLogPosition = written;
+            announcedEnd = until;
+            announcedLogPosition = logPosition;
             announcedNanos = clocks.nanos().getAsLong();
-        } else if (written > announcedLogPosition) {
-            // The announced end already covers this log position, because the log grew between the reads in an earlier
-            // refreshEnd.
-            announcedLogPosition = written;
-            progress.extendLastBatch(written);
+        } else if (logPosition > announcedLogPosition) {
+            // The file position is unchanged, but covers a higher log position than was recorded for it. This happens
+            // if the log grew between the reads of an earlier refreshEnd. Update the last batch, so that waiting
+            // clients are released.
+            announcedLogPosition = logPosition;
+            progress.extendLastBatch(logPosition);
             replicas.notifyAckListeners();
         }
     }

@@ -26,6 +26,11 @@ import java.nio.file.Path;
  * </pre>
  */
 public record WalSegmentHeader(long number, ReplicationHistoryId history, int salt) {
+    private static final int VERSION_OFFSET = 8;
+    private static final int SALT_OFFSET = 12;
+    private static final int NUMBER_OFFSET = 16;
+    private static final int HISTORY_HIGH_OFFSET = 24;
+    private static final int HISTORY_LOW_OFFSET = 32;
     public static final int BYTES = 1024;
 
     private static final int COPY_BYTES = 512;
@@ -38,11 +43,11 @@ public record WalSegmentHeader(long number, ReplicationHistoryId history, int sa
         try (FileIoBuffer buffer = new FileIoBuffer(BYTES)) {
             long address = buffer.address();
             RawMemory.putLong(address, MAGIC);
-            RawMemory.putInt(address + 8, VERSION);
-            RawMemory.putInt(address + 12, salt);
-            RawMemory.putLong(address + 16, number);
-            RawMemory.putLong(address + 24, history.high());
-            RawMemory.putLong(address + 32, history.low());
+            RawMemory.putInt(address + VERSION_OFFSET, VERSION);
+            RawMemory.putInt(address + SALT_OFFSET, salt);
+            RawMemory.putLong(address + NUMBER_OFFSET, number);
+            RawMemory.putLong(address + HISTORY_HIGH_OFFSET, history.high());
+            RawMemory.putLong(address + HISTORY_LOW_OFFSET, history.low());
             RawMemory.putInt(address + CHECKSUMMED_BYTES, buffer.checksum().of(address, CHECKSUMMED_BYTES));
             RawMemory.copy(address, address + COPY_BYTES, COPY_BYTES);
             file.write(0, address, BYTES);
@@ -66,15 +71,16 @@ public record WalSegmentHeader(long number, ReplicationHistoryId history, int sa
     }
 
     private static WalSegmentHeader read(Path path, long address, long number) throws IOException {
-        int version = RawMemory.getInt(address + 8);
+        int version = RawMemory.getInt(address + VERSION_OFFSET);
         if (version != VERSION) {
             throw new NewerFormatException(path, version, VERSION);
         }
-        if (RawMemory.getLong(address + 16) != number) {
-            throw new CorruptDataException(path, 16, "the segment has the number " + RawMemory.getLong(address + 16));
+        if (RawMemory.getLong(address + NUMBER_OFFSET) != number) {
+            throw new CorruptDataException(
+                    path, NUMBER_OFFSET, "the segment has the number " + RawMemory.getLong(address + NUMBER_OFFSET));
         }
-        ReplicationHistoryId history =
-                new ReplicationHistoryId(RawMemory.getLong(address + 24), RawMemory.getLong(address + 32));
-        return new WalSegmentHeader(number, history, RawMemory.getInt(address + 12));
+        ReplicationHistoryId history = new ReplicationHistoryId(
+                RawMemory.getLong(address + HISTORY_HIGH_OFFSET), RawMemory.getLong(address + HISTORY_LOW_OFFSET));
+        return new WalSegmentHeader(number, history, RawMemory.getInt(address + SALT_OFFSET));
     }
 }

@@ -12,7 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
-/** Creates segment files before they are needed. Thread-safe. */
+/**
+ * Creates the segment files of the write-ahead log, and reserves their disk space, before they are needed. Thread-safe.
+ */
 public final class WalSegmentPreallocator {
     /**
      * The size of each write that zero-fills a segment. It is small, because Linux caches a file in folios of the size
@@ -118,6 +120,7 @@ public final class WalSegmentPreallocator {
 
     /** Reserves space for the segment, less if the disk or the quota does not have enough; returns the size. */
     private long allocate(FileHandle file, long bytesMin) throws IOException {
+        // "& -8" rounds a size down to a multiple of 8 bytes.
         long diskShareBytes = Math.max(SEGMENT_BYTES_MIN, files.freeBytes(directory) / FREE_SPACE_DIVISOR & -8);
         long bytes = Math.min(diskShareBytes, segmentBytes);
         while (true) {

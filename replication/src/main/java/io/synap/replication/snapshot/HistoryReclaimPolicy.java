@@ -5,13 +5,16 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides whether to take a snapshot in order to reclaim disk space. Released history files and log segments are
- * deleted only after two further snapshots. Stateless.
+ * Decides whether to take a snapshot only to reclaim disk space. Stateless.
+ *
+ * <p>History files hold older stream events. A file that no stream refers to any more is "released". Because the
+ * previous snapshot is kept as a fallback, released files and old log segments can be deleted only after two further
+ * snapshots.
  */
 final class HistoryReclaimPolicy {
     private static final long URGENT_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
-    /** Keeps the snapshots of a large state below 50 MB a second on average. */
+    /** The extra pause per byte of the last snapshot. It limits these snapshots to 50 MB per second on average. */
     private static final long PAUSE_NANOS_PER_BYTE = 20;
     /**
      * The maximum retention of released files. It is measured from the snapshot times in the manifest, so restarts do
@@ -37,7 +40,8 @@ final class HistoryReclaimPolicy {
             long pauseNanos,
             long nowMillis) {
         long snapshotBytes = snapshots.isEmpty() ? 0 : snapshots.getFirst().bytes();
-        // The log holds a second copy of the sealed events, and must not use up the disk space that history files need.
+        // Events in history files are also in the log until it is trimmed. Trim the log once it exceeds both a snapshot
+        // and the disk space that is left for history files.
         boolean mustTrimLog = logBytes > Math.max(snapshotBytes, historyFiles.spareDiskBytes())
                 && historyFiles.stats().files() > 0;
         boolean urgent = mustTrimLog || !historyFiles.hasDiskSpace();
@@ -46,6 +50,8 @@ final class HistoryReclaimPolicy {
         if ((reclaimableBytes == 0 && !mustTrimLog) || pauseNanos < pauseNanosMin) {
             return false;
         }
+        // Unless space is short, take a snapshot only if there are fewer than two, the older one is an hour old, or the
+        // reclaimed space is large and exceeds the two snapshots that it costs.
         return urgent
                 || snapshots.size() < 2
                 || Math.abs(nowMillis - snapshots.getLast().takenMillis()) >= AGE_MILLIS_MAX

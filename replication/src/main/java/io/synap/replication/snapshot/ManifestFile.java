@@ -97,6 +97,10 @@ public final class ManifestFile {
         return new StorageManifest(histories, snapshots, segmentAtLeast);
     }
 
+    /**
+     * Parses {@code history ID STARTED_MILLIS founded} or {@code history ID STARTED_MILLIS branched CAUSE PARENT
+     * SEQUENCES}.
+     */
     private static ReplicationHistory parseHistory(String[] words) {
         ReplicationHistory.Origin origin = words[3].equals("founded")
                 ? new ReplicationHistory.Origin.Initial()
@@ -107,6 +111,7 @@ public final class ManifestFile {
         return new ReplicationHistory(ReplicationHistoryId.parse(words[1]), origin, Long.parseLong(words[2]));
     }
 
+    /** Parses {@code snapshot NUMBER HISTORY TAKEN_MILLIS BYTES SEQUENCES}. */
     private static SnapshotInfo parseSnapshot(String[] words) {
         return new SnapshotInfo(
                 Long.parseLong(words[1]),

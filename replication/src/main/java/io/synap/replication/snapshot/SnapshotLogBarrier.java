@@ -50,6 +50,7 @@ final class SnapshotLogBarrier {
 
     /** Waits until the log is durable up to a position, regardless of the fsync policy. */
     private void awaitSynced(long position) throws IOException {
+        // A stepped log, as used in simulations, has no threads, so the caller has to drive the fsync.
         if (log.isStepped()) {
             log.awaitSynced(position);
             return;

@@ -16,6 +16,7 @@ public record SnapshotOptions(long logBytes, long intervalMillis, long bytesPerS
     }
 
     public static SnapshotOptions defaults() {
-        return new SnapshotOptions(512L << 20, 0, 0, 5);
+        return new SnapshotOptions(
+                512L << 20, /* intervalMillis= */ 0, /* bytesPerSecond= */ 0, /* attemptsPerShard= */ 5);
     }
 }

@@ -18,8 +18,20 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads a snapshot file. Thread-safe: different threads may read different shards. */
+/**
+ * Reads and verifies a file in the {@link SnapshotFormat}: a header, the checksummed blocks of each shard, and a footer
+ * with one index entry per shard. Addresses refer to native memory. Thread-safe: different threads may read different
+ * shards.
+ */
 public final class SnapshotReader implements Closeable {
+    private static final int VERSION_OFFSET = 8;
+    private static final int SALT_OFFSET = 12;
+    private static final int NUMBER_OFFSET = 16;
+    private static final int HISTORY_HIGH_OFFSET = 24;
+    private static final int HISTORY_LOW_OFFSET = 32;
+    private static final int TAKEN_MILLIS_OFFSET = 40;
+    private static final int PADDING_OFFSET = 56;
+
     /** Receives verified items of a shard. */
     @FunctionalInterface
     public interface ItemSink {
@@ -41,11 +53,12 @@ public final class SnapshotReader implements Closeable {
         try (FileIoBuffer buffer = new FileIoBuffer(SnapshotFormat.FOOTER_BYTES)) {
             long size = file.size();
             readHeader(buffer, size);
-            this.salt = RawMemory.getInt(buffer.address() + 12);
-            long number = RawMemory.getLong(buffer.address() + 16);
+            this.salt = RawMemory.getInt(buffer.address() + SALT_OFFSET);
+            long number = RawMemory.getLong(buffer.address() + NUMBER_OFFSET);
             ReplicationHistoryId history = new ReplicationHistoryId(
-                    RawMemory.getLong(buffer.address() + 24), RawMemory.getLong(buffer.address() + 32));
-            long takenMillis = RawMemory.getLong(buffer.address() + 40);
+                    RawMemory.getLong(buffer.address() + HISTORY_HIGH_OFFSET),
+                    RawMemory.getLong(buffer.address() + HISTORY_LOW_OFFSET));
+            long takenMillis = RawMemory.getLong(buffer.address() + TAKEN_MILLIS_OFFSET);
             this.entries = readFooter(buffer, size);
             ShardSequenceVector sequences = ShardSequenceVector.of(
                     entries.stream().mapToLong(Entry::sequence).toArray());
@@ -65,11 +78,11 @@ public final class SnapshotReader implements Closeable {
         int checksummedBytes = SnapshotFormat.HEADER_CHECKED_BYTES;
         if (RawMemory.getLong(address) != SnapshotFormat.MAGIC
                 || buffer.checksum().of(address, checksummedBytes) != RawMemory.getInt(address + checksummedBytes)
-                || RawMemory.getLong(address + 56) != 0) {
+                || RawMemory.getLong(address + PADDING_OFFSET) != 0) {
             throw new CorruptDataException(path, 0, "the checksum of the snapshot's header does not match");
         }
-        if (RawMemory.getInt(address + 8) != SnapshotFormat.VERSION) {
-            throw new NewerFormatException(path, RawMemory.getInt(address + 8), SnapshotFormat.VERSION);
+        if (RawMemory.getInt(address + VERSION_OFFSET) != SnapshotFormat.VERSION) {
+            throw new NewerFormatException(path, RawMemory.getInt(address + VERSION_OFFSET), SnapshotFormat.VERSION);
         }
     }
 
@@ -79,6 +92,7 @@ public final class SnapshotReader implements Closeable {
         read(offset, address, SnapshotFormat.FOOTER_BYTES);
         long end = address + SnapshotFormat.ENTRIES_BYTES;
         int crc = buffer.checksum().of(address, SnapshotFormat.ENTRIES_BYTES);
+        // The entries are followed by their salted checksum (u32), a zero (u32) and the end magic (8 bytes).
         if (RawMemory.getLong(end + 8) != SnapshotFormat.END_MAGIC
                 || RawMemory.getInt(end) != crc + salt
                 || RawMemory.getInt(end + 4) != 0) {
@@ -86,6 +100,7 @@ public final class SnapshotReader implements Closeable {
         }
         List<Entry> result = new ArrayList<>();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
+            // An entry is five i64 values: offset, bytes, blocks, sequence, time.
             result.add(new Entry(
                     RawMemory.getLong(address),
                     RawMemory.getLong(address + 8),
@@ -101,7 +116,7 @@ public final class SnapshotReader implements Closeable {
         return info;
     }
 
-    /** The shard's time at its sequence, milliseconds since 1970. */
+    /** The shard's clock when it was copied to the snapshot, in epoch milliseconds. */
     public long time(int shard) {
         return entries.get(shard).time();
     }
@@ -118,7 +133,10 @@ public final class SnapshotReader implements Closeable {
         }
     }
 
-    /** Verifies the unwritten history files that the snapshot embeds, and adds them to a store. */
+    /**
+     * Verifies the embedded history files, and adds them to a store. A snapshot embeds such a file of stream events if
+     * it could not be written separately.
+     */
     public void readHistoryFiles(HistoryFileStore store) throws IOException {
         readHistoryFileBlocks((address, bytes) -> {
             HistoryFileId fileId =
@@ -146,6 +164,7 @@ public final class SnapshotReader implements Closeable {
         long blocks = 0;
         for (long offset = start; offset < end; blocks++) {
             read(offset, buffer.address(), SnapshotFormat.BLOCK_HEADER_BYTES);
+            // A block header is the length (u32) and the checksum (u32).
             int length = RawMemory.getInt(buffer.address());
             int checksum = RawMemory.getInt(buffer.address() + 4);
             long items = offset + SnapshotFormat.BLOCK_HEADER_BYTES;

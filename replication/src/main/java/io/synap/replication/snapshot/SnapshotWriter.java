@@ -14,8 +14,19 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Writes one snapshot file. Confined to one thread. */
+/**
+ * Writes one file in the {@link SnapshotFormat}: call {@link #begin}, {@link #writeShard} for each shard, and
+ * {@link #end}. Addresses refer to native memory. Confined to one thread.
+ */
 final class SnapshotWriter implements AutoCloseable {
+    private static final int VERSION_OFFSET = 8;
+    private static final int SALT_OFFSET = 12;
+    private static final int NUMBER_OFFSET = 16;
+    private static final int HISTORY_HIGH_OFFSET = 24;
+    private static final int HISTORY_LOW_OFFSET = 32;
+    private static final int TAKEN_MILLIS_OFFSET = 40;
+    private static final int RESERVED_OFFSET = 48;
+    private static final int PADDING_OFFSET = 56;
     private static final int BUFFER_BYTES = 1 << 20;
 
     private final FileHandle file;
@@ -37,16 +48,16 @@ final class SnapshotWriter implements AutoCloseable {
     void begin(long number, ReplicationHistoryId history, long takenMillis) throws IOException {
         long cursor = buffer.address();
         RawMemory.putLong(cursor, SnapshotFormat.MAGIC);
-        RawMemory.putInt(cursor + 8, SnapshotFormat.VERSION);
-        RawMemory.putInt(cursor + 12, salt);
-        RawMemory.putLong(cursor + 16, number);
-        RawMemory.putLong(cursor + 24, history.high());
-        RawMemory.putLong(cursor + 32, history.low());
-        RawMemory.putLong(cursor + 40, takenMillis);
-        RawMemory.putInt(cursor + 48, 0);
+        RawMemory.putInt(cursor + VERSION_OFFSET, SnapshotFormat.VERSION);
+        RawMemory.putInt(cursor + SALT_OFFSET, salt);
+        RawMemory.putLong(cursor + NUMBER_OFFSET, number);
+        RawMemory.putLong(cursor + HISTORY_HIGH_OFFSET, history.high());
+        RawMemory.putLong(cursor + HISTORY_LOW_OFFSET, history.low());
+        RawMemory.putLong(cursor + TAKEN_MILLIS_OFFSET, takenMillis);
+        RawMemory.putInt(cursor + RESERVED_OFFSET, 0);
         int checksummedBytes = SnapshotFormat.HEADER_CHECKED_BYTES;
         RawMemory.putInt(cursor + checksummedBytes, buffer.checksum().of(cursor, checksummedBytes));
-        RawMemory.putLong(cursor + 56, 0);
+        RawMemory.putLong(cursor + PADDING_OFFSET, 0);
         file.write(0, cursor, SnapshotFormat.HEADER_BYTES);
     }
 
@@ -57,7 +68,7 @@ final class SnapshotWriter implements AutoCloseable {
         blocks = 0;
         buffered = SnapshotFormat.BLOCK_HEADER_BYTES;
         while (image.next(this::add)) {
-            // The sink does the work.
+            // Each call passes the next items to add().
         }
         flush();
         entries.add(new Entry(start, offset - start, blocks, image.sequence(), image.time()));

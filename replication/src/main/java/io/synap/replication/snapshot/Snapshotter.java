@@ -119,7 +119,8 @@ public final class Snapshotter implements AutoCloseable {
         this.clock = clock;
         this.random = random;
         this.logBytesAtLastAttempt = log.storedBytes() - logBytes;
-        // Measure the interval from the last snapshot, so that restarts do not postpone the next one.
+        // If recovery found operations after the last snapshot, -1 marks the data as changed. The interval is measured
+        // from that snapshot, so that restarts do not postpone the next one.
         this.appendedAtLastAttempt = logBytes > 0 ? -1 : log.appended();
         StorageManifest initialManifest = manifest.manifest();
         long sinceMillis = initialManifest.snapshots().isEmpty()
@@ -143,7 +144,10 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    /** Runs one queued task or a due snapshot. Only for stepped mode, in which the log has no threads. */
+    /**
+     * Runs one queued task or a due snapshot on the calling thread. Only for stepped mode, in which a deterministic
+     * simulation drives all work and no background threads run.
+     */
     public void step() {
         var _ = historyFiles.step();
         Task task;
@@ -287,8 +291,10 @@ public final class Snapshotter implements AutoCloseable {
         List<SnapshotInfo> snapshots = manifest.manifest().snapshots();
         historyFiles.observeDisk(
                 freeDiskBytes, snapshots.isEmpty() ? 0 : snapshots.getFirst().bytes());
+        // The triggers, in order: log growth, low disk space, reclaimable history files, the retry of a failure, and
+        // the periodic interval if anything was written.
         return logGrowthBytes >= options.logBytes()
-                || freesDiskSpace(logGrowthBytes, freeDiskBytes)
+                || isDueForDiskSpace(logGrowthBytes, freeDiskBytes)
                 || (retryNanos == 0
                         && HistoryReclaimPolicy.isDue(
                                 historyFiles,
@@ -307,11 +313,12 @@ public final class Snapshotter implements AutoCloseable {
      * that a snapshot needs before it reaches its normal size. On a full disk, snapshots free space after data was
      * deleted. That takes two snapshots, because the log after the previous snapshot is kept.
      */
-    private boolean freesDiskSpace(long logGrowthBytes, long freeDiskBytes) {
+    private boolean isDueForDiskSpace(long logGrowthBytes, long freeDiskBytes) {
         if (log.capacity() != LogCapacity.ENOUGH) {
-            boolean changed = lastFailure == null || log.appended() != appendedAtLastAttempt;
-            return changed && nanos() - lastAttemptNanos >= DISK_FULL_PAUSE_NANOS;
+            boolean isWorthRetrying = lastFailure == null || log.appended() != appendedAtLastAttempt;
+            return isWorthRetrying && nanos() - lastAttemptNanos >= DISK_FULL_PAUSE_NANOS;
         }
+        // The log has grown by more than half of the remaining space, and a snapshot is still likely to fit.
         return logGrowthBytes >= SMALL_LOG_BYTES
                 && logGrowthBytes > freeDiskBytes / 2
                 && lastSnapshotBytes < freeDiskBytes;
@@ -394,13 +401,14 @@ public final class Snapshotter implements AutoCloseable {
         long takenMillis = clock.millis();
         Path temporary = directory.resolve(number + SnapshotFormat.WRITING_SUFFIX);
         if (historyFiles.reclaimableBytes() > 0) {
-            // Roll the segment: it may contain removed events too, and only a finished segment can be trimmed.
+            // Roll the log segment, because it may contain copies of the deleted stream events, and only a closed
+            // segment can be trimmed.
             log.requestSegmentRoll();
         }
-        long ticket = historyFiles.beginSnapshot();
+        long snapshotSerial = historyFiles.beginSnapshot();
         SnapshotInfo info;
         try {
-            info = writeTemporary(temporary, number, takenMillis, ticket);
+            info = writeTemporary(temporary, number, takenMillis, snapshotSerial);
             files.rename(temporary, info.path(directory));
             files.syncDirectory(directory);
         } catch (IOException | RuntimeException | Error e) {
@@ -408,7 +416,7 @@ public final class Snapshotter implements AutoCloseable {
             throw e;
         }
         StorageManifest updatedManifest = addToManifest(info);
-        historyFiles.snapshotListed(ticket);
+        historyFiles.snapshotListed(snapshotSerial);
         deleteObsoleteFiles(updatedManifest);
         return info;
     }
@@ -418,7 +426,8 @@ public final class Snapshotter implements AutoCloseable {
         try {
             return manifest.change(m -> m.withSnapshot(info).withSegmentAtLeast(segment));
         } catch (IOException e) {
-            // If the new manifest is visible, it is unknown which manifest is durable, so all snapshots are kept.
+            // The write may have failed after the manifest was replaced. A restart could then find either version, so
+            // delete the snapshot only if the manifest on disk does not list it.
             if (!ManifestFile.read(files, directory).snapshots().contains(info)) {
                 deleteQuietly(info.path(directory));
             }
@@ -426,7 +435,8 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    private SnapshotInfo writeTemporary(Path temporary, long number, long takenMillis, long ticket) throws IOException {
+    private SnapshotInfo writeTemporary(Path temporary, long number, long takenMillis, long snapshotSerial)
+            throws IOException {
         if (files.exists(temporary)) {
             files.delete(temporary);
         }
@@ -438,7 +448,7 @@ public final class Snapshotter implements AutoCloseable {
                 writeShard(writer, shard);
             }
             logBarrier.await(writer.sequences());
-            historyFiles.awaitDurable(ticket, this::isStopped, writer::writeHistoryFile);
+            historyFiles.awaitDurable(snapshotSerial, this::isStopped, writer::writeHistoryFile);
             long bytes = writer.end();
             return new SnapshotInfo(number, history, takenMillis, bytes, writer.sequences());
         }

@@ -102,7 +102,8 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
     }
 
     /**
-     * Whether a sequence of a shard belonged to an operation that is missing in the current history.
+     * Whether a shard's sequence number lies in the gap at the start of a history. Each history skips a range of
+     * numbers, so an operation with such a number was lost in a failover, restore or repair.
      *
      * @param currentSequence the current sequence of the shard
      */
@@ -141,7 +142,10 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
                 .findFirst();
     }
 
-    /** Whether this is a copy that no server has used yet. */
+    /**
+     * Whether this manifest belongs to a copied directory, such as a backup, that no server has used yet. Its last
+     * history is then a placeholder with the id {@code NONE}.
+     */
     public boolean isCopy() {
         return history().id().equals(ReplicationHistoryId.NONE);
     }
@@ -191,12 +195,12 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
 
     /** Adds a newer snapshot; only one older one is kept. */
     public StorageManifest withSnapshot(SnapshotInfo snapshot) {
-        List<SnapshotInfo> kept = new ArrayList<>();
-        kept.add(snapshot);
+        List<SnapshotInfo> retained = new ArrayList<>();
+        retained.add(snapshot);
         if (!snapshots.isEmpty()) {
-            kept.add(snapshots.getFirst());
+            retained.add(snapshots.getFirst());
         }
-        return new StorageManifest(histories, kept, segmentAtLeast);
+        return new StorageManifest(histories, retained, segmentAtLeast);
     }
 
     public StorageManifest withSnapshots(List<SnapshotInfo> newSnapshots) {

@@ -55,7 +55,8 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskHistoryFileStore.class);
     /**
-     * The higher limit that applies while writes fail, because a later operation may be the trim that frees the disk.
+     * The higher limit that applies while writes fail. Replay must continue then, because a later operation may trim a
+     * stream and so free disk space.
      */
     private static final long UNWRITABLE_BYTES_MAX = 4 * UNWRITTEN_BYTES_MAX;
 
@@ -102,11 +103,11 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         HistoryFolder folder = new HistoryFolder(files, directory);
         folder.sweep();
         DiskHistoryFileStore store = new DiskHistoryFileStore(folder, options, stepped, clock);
-        List<HistoryFileId> found = folder.list();
-        for (HistoryFileId fileId : found) {
+        List<HistoryFileId> existingIds = folder.list();
+        for (HistoryFileId fileId : existingIds) {
             store.table.addExisting(fileId, files.size(folder.path(fileId)));
         }
-        if (!found.isEmpty()) {
+        if (!existingIds.isEmpty()) {
             store.writer.start();
         }
         return store;
@@ -116,7 +117,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     @Override
     public void add(HistoryFileId fileId, int length, LongConsumer content) {
-        if (table.addIfPresent(fileId)) {
+        if (table.markAddedIfPresent(fileId)) {
             return;
         }
         HistoryFileBufferPool.Buffer buffer = buffers.acquire(length);
@@ -201,7 +202,10 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         writeListeners.add(listener);
     }
 
-    /** The free disk space for history, as measured within about a second; negative if it has used the reserve. */
+    /**
+     * The disk space that history files may still use: the free space minus the configured reserve, two snapshots and
+     * the pending writes. It can be negative, and is up to a second old.
+     */
     public long spareDiskBytes() {
         return writer.freeBytes() - options.diskReserveBytes() - 2 * snapshotBytes - unwrittenBytes();
     }
@@ -378,21 +382,21 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     // --- Snapshots ---
 
-    /** Returns the ticket (serial number) of a new snapshot. Must be called before the snapshot opens a shard image. */
+    /** Returns an increasing serial number for a snapshot. Must be called before the snapshot reads any shard. */
     public long beginSnapshot() {
         return table.beginSnapshot();
     }
 
     /**
-     * Waits until the history files that a written snapshot can refer to are durable. If their disk fails or hangs,
-     * their content is embedded in the snapshot instead.
+     * Waits until the history files that a snapshot can refer to are durable. After the first failed or stalled write,
+     * the remaining files are embedded in the snapshot instead.
      *
-     * @throws IOException if that affects a reseal whose source cannot be read either, or if the caller has stopped
+     * @throws IOException if a file can be neither written nor embedded, or if the caller has stopped
      */
-    public void awaitDurable(long ticket, BooleanSupplier stopped, ContentSink snapshot) throws IOException {
+    public void awaitDurable(long snapshotSerial, BooleanSupplier stopped, ContentSink snapshot) throws IOException {
         table.onImagesWritten();
         boolean waitsForDisk = true;
-        for (HistoryFileState fileState : table.retryWrites(state -> state.isNeededFrom(ticket))) {
+        for (HistoryFileState fileState : table.retryWrites(state -> state.isNeededFrom(snapshotSerial))) {
             try {
                 if (waitsForDisk) {
                     awaitWritten(fileState, stopped);
@@ -441,9 +445,9 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         }
     }
 
-    /** Records that the snapshot with this ticket was added to the manifest. */
-    public void snapshotListed(long ticket) {
-        table.snapshotListed(ticket);
+    /** Records that the snapshot with this serial number was added to the manifest. */
+    public void snapshotListed(long snapshotSerial) {
+        table.snapshotListed(snapshotSerial);
     }
 
     /** The bytes of the files whose deletion waits only for snapshots. */

@@ -15,8 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The background threads that write history files. The first thread also deletes files, retries failed writes, and
- * scans for damage. Thread-safe. The threads start lazily; in stepped mode there are none, and the owner calls
+ * The background threads that write history files (immutable files of older stream events). The first thread also
+ * deletes files, retries failed writes, verifies all files once a day, and rechecks unreadable files once a minute.
+ * Thread-safe.
+ *
+ * <p>The threads start lazily. In stepped mode, used by deterministic simulations, there are none, and the owner calls
  * {@link #step} instead.
  */
 final class HistoryFileFlusher {
@@ -209,6 +212,7 @@ final class HistoryFileFlusher {
         }
         tickDueNanos = now + TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS);
         measureDisk();
+        // Free the pooled buffers if nothing was written since the last tick.
         if (writesAtTick == table.finishedWrites()) {
             buffers.clear();
         }

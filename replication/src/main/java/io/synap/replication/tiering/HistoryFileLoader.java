@@ -32,10 +32,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads blocks of history files into the cache on two threads, which end when idle. Thread-safe. Each thread has at
- * most one file open. In stepped mode, which has no threads, the caller reads.
+ * Loads blocks of history files (immutable files of older stream events) into the block cache, and pins them so that
+ * they are not evicted while the caller reads. Sequential reads trigger read-ahead. If a file is unreadable, the repair
+ * action fetches it from another server, and the load is retried once.
+ *
+ * <p>Thread-safe. Two threads do the reading; each has at most one file open, and ends when idle. In stepped mode, used
+ * by deterministic simulations, the calling thread reads.
  */
 final class HistoryFileLoader {
+    /** One read-ahead fills at most an eighth of the cache. */
+    private static final int READ_AHEAD_CACHE_DIVISOR = 8;
+
     private static final Logger LOG = LoggerFactory.getLogger(HistoryFileLoader.class);
     private static final int THREADS = 2;
     private static final int QUEUED_LOADS_MAX = 16_384;
@@ -242,8 +249,11 @@ final class HistoryFileLoader {
         private void completeAndReadAhead(BlockReader reader, BitSet blocks) {
             int first = blocks.nextSetBit(0);
             boolean followsCachedBlock = cache.contains(new BlockCache.Key(reader.state.id, first - 1));
+            // The read counts as sequential if the preceding block is cached; part of the read-ahead then runs before
+            // the load completes. A read from the start of the file or of more than two blocks counts as sequential
+            // too.
             boolean sequential = followsCachedBlock
-                    ? reader.readAhead(blocks.length(), AWAITED_READ_AHEAD_BYTES, false)
+                    ? reader.readAhead(blocks.length(), AWAITED_READ_AHEAD_BYTES, /* yields= */ false)
                     : first == 0 || blocks.cardinality() > 2;
             // Pin the file again for the read-ahead, because the caller may close this load as soon as it is complete.
             HistoryFileState state = table.pin(reader.state.id);
@@ -339,9 +349,9 @@ final class HistoryFileLoader {
          * @param yields whether to yield after each block; otherwise an event loop on the same core waits for all the
          *     blocks
          */
-        @SuppressWarnings("ThreadPriorityCheck") // Only latency depends on it.
+        @SuppressWarnings("ThreadPriorityCheck") // Thread.yield affects only latency, not correctness.
         boolean readAhead(int from, long bytes, boolean yields) {
-            long count = Math.min(bytes, cache.capacityBytes() / 8) / BLOCK_BYTES;
+            long count = Math.min(bytes, cache.capacityBytes() / READ_AHEAD_CACHE_DIVISOR) / BLOCK_BYTES;
             long end = Math.min(from + count, HistoryFileFormat.blockCount(state.length));
             try {
                 for (int index = from; index < end && readers.getQueue().isEmpty(); index++) {

@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes, installs, verifies and deletes history files, and records the results in the {@link HistoryFileTable}.
- * Thread-safe; all methods block.
+ * Writes, installs, verifies and deletes history files (immutable files of older stream events), and records the
+ * results in the {@link HistoryFileTable}. A reseal erases events by copying a source file to another id, with zeros in
+ * the erased ranges. A pinned file is not deleted or freed. Thread-safe; all methods block.
  */
 final class HistoryFileOperations {
     private static final Logger LOG = LoggerFactory.getLogger(HistoryFileOperations.class);
@@ -43,7 +44,7 @@ final class HistoryFileOperations {
         HistoryFileState source = state.source;
         if (source == null) {
             long content = Objects.requireNonNull(state.content).address();
-            table.markStored(state, write(state, block -> content + (long) block * BLOCK_BYTES), false);
+            table.markStored(state, write(state, block -> content + (long) block * BLOCK_BYTES), /* damaged= */ false);
             return;
         }
         try (HistoryFileReader reader = folder.open(source.id, state.length);
@@ -65,8 +66,8 @@ final class HistoryFileOperations {
             // Verify the source. If it caused the failure, a repair can fetch the resealed file instead.
             try {
                 var _ = verify(source.id);
-            } catch (IOException ofSource) {
-                e.addSuppressed(ofSource);
+            } catch (IOException sourceFailure) {
+                e.addSuppressed(sourceFailure);
             }
             throw e;
         }
@@ -94,7 +95,7 @@ final class HistoryFileOperations {
         try {
             long bytes = folder.verify(temporary, id, state.length);
             rename(temporary, state);
-            table.markStored(state, bytes, false);
+            table.markStored(state, bytes, /* damaged= */ false);
         } catch (IOException | RuntimeException e) {
             discard(temporary, e);
             throw e;
@@ -123,12 +124,13 @@ final class HistoryFileOperations {
         HistoryFileState state = table.pin(id);
         try {
             long bytes = folder.verify(id, state.length);
+            // The file was missing or damaged and has been restored, possibly without an fsync.
             if (!table.test(id, HistoryFileState::isStored)) {
                 try (FileHandle file = files.open(folder.path(id))) {
                     file.sync();
                 }
                 folder.sync();
-                table.markStored(state, bytes, false);
+                table.markStored(state, bytes, /* damaged= */ false);
                 LOG.info("{} is intact", folder.path(id));
             }
             return bytes;
@@ -174,7 +176,8 @@ final class HistoryFileOperations {
             } catch (IOException e) {
                 LOG.warn("{} could not be deleted; the deletion is retried after two snapshots", folder.path(id), e);
                 HistoryFileState state = table.pin(id);
-                table.markStored(state, 0, true);
+                // Register the file again, as damaged and unreferenced, so that its deletion is retried.
+                table.markStored(state, 0, /* damaged= */ true);
                 table.unpin(state);
             }
             return true;
@@ -212,6 +215,7 @@ final class HistoryFileOperations {
                 damaged = true;
             }
             int length = HistoryFileFormat.blockLength(source.length(), block);
+            // Damage does not matter if the whole block is erased.
             if (erase(block * BLOCK_BYTES, length) < length && damaged) {
                 unreadableBlocks++;
                 return UNREADABLE;

@@ -7,8 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one history file. Guarded by the {@link HistoryFileTable}; a pin keeps the content and the source
- * unchanged.
+ * The bookkeeping for one history file, an immutable file of older stream events. A file is "unwritten" until it is
+ * durable; its bytes then come from {@link #content} or, for a reseal, from {@link #source}. A reseal is a copy of
+ * another file with some ranges erased. A file is "released" when no stream or migration needs it.
+ *
+ * <p>Guarded by the {@link HistoryFileTable}. While the file is pinned, its content and source do not change.
  */
 final class HistoryFileState {
     static final int UNKNOWN_LENGTH = -1;
@@ -44,13 +47,19 @@ final class HistoryFileState {
     boolean addedByReplay;
     boolean readByReplay;
 
-    // Counters that prevent deletion: rooms, incoming shard migrations, transfers or reseals, and I/O in flight.
+    // The number of references from stream rooms. This and the following counters prevent deletion.
     int references;
+
+    /** The number of reservations by incoming shard migrations. */
     int reservations;
+
+    /** The number of transfers and reseals that need the file. */
     int holds;
+
+    /** The number of reads and writes in flight. */
     int pins;
-    /** The ticket of the latest snapshot that had begun when the file was last released. */
-    long releaseTicket;
+    /** The serial number of the latest snapshot that had begun when the file was last released. */
+    long releasedAtSnapshot;
 
     HistoryFileState(HistoryFileId id) {
         this.id = id;
@@ -75,8 +84,8 @@ final class HistoryFileState {
         return holds > 0 || pins > 0;
     }
 
-    /** Whether the snapshot with this ticket, or the log after it, can refer to the file. */
-    boolean isNeededFrom(long ticket) {
-        return !isReleased() || releaseTicket >= ticket;
+    /** Whether the snapshot with this serial number, or the log after it, can refer to the file. */
+    boolean isNeededFrom(long snapshotSerial) {
+        return !isReleased() || releasedAtSnapshot >= snapshotSerial;
     }
 }

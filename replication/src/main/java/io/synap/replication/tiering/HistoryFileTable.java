@@ -17,13 +17,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of all history files: which are unwritten, stored or unreadable, and which may be deleted. Thread-safe; its
- * lock is never held during I/O. It signals when the writer threads have work or have made progress.
+ * Tracks all history files (immutable files of older stream events): which are unwritten (queued for writing), stored
+ * or unreadable, and which may be deleted. Thread-safe; its lock is never held during I/O. It signals when the writer
+ * threads have work or have made progress.
  *
- * <p>Each snapshot takes a ticket, an increasing number, when it begins. A file that was released before that is
- * referenced neither by the snapshot nor by the log after it. Recovery can use either of the two snapshots in the
- * manifest, so a file is deleted only if it was released before the older snapshot began. The snapshots found at
- * startup have ticket 0, which keeps all files.
+ * <p>Four counters keep a file alive: references by streams, reservations by incoming shard migrations, holds by
+ * transfers and reseals, and pins by I/O in flight. A file without references and reservations is "released". A reseal
+ * is a copy of a source file with some ranges erased; until it is written, reads use the source.
+ *
+ * <p>Each snapshot gets an increasing serial number when it begins. A file that was released before that is referenced
+ * neither by the snapshot nor by the log after it. Recovery can use either of the two snapshots in the manifest, so a
+ * file is deleted only if it was released before the older snapshot began. The snapshots found at startup have serial
+ * number 0, which keeps all files.
  */
 final class HistoryFileTable {
     private final HistoryFileBufferPool buffers;
@@ -34,9 +39,9 @@ final class HistoryFileTable {
     private final Set<HistoryFileState> released = new LinkedHashSet<>();
     private final Set<HistoryFileState> unreadable = new LinkedHashSet<>();
 
-    private long lastTicket;
-    private long newerSnapshotTicket;
-    private long olderSnapshotTicket;
+    private long lastSnapshotSerial;
+    private long newerSnapshotSerial;
+    private long olderSnapshotSerial;
     private int globalHolds;
 
     private long signals;
@@ -62,10 +67,9 @@ final class HistoryFileTable {
     // --- Adding and reading ---
 
     /**
-     * Records that an operation adds a file that is already stored or queued for writing. Returns false if it is
-     * neither.
+     * If the file is already stored or queued for writing, records that a log replay would create it, and returns true.
      */
-    synchronized boolean addIfPresent(HistoryFileId id) {
+    synchronized boolean markAddedIfPresent(HistoryFileId id) {
         HistoryFileState state = states.get(id);
         if (state == null || !(state.unwritten || state.isStored())) {
             return false;
@@ -75,7 +79,7 @@ final class HistoryFileTable {
     }
 
     synchronized void add(HistoryFileId id, int length, HistoryFileBufferPool.Buffer content) {
-        if (closed || addIfPresent(id) || getOrCreate(id).content != null) {
+        if (closed || markAddedIfPresent(id) || getOrCreate(id).content != null) {
             buffers.release(content);
             return;
         }
@@ -88,7 +92,7 @@ final class HistoryFileTable {
     synchronized void addErased(HistoryFileId id, HistoryFileId source, int length, List<HistoryFileRange> erased) {
         HistoryFileState sourceState = getOrCreate(source);
         sourceState.readByReplay = true;
-        if (!closed && !addIfPresent(id)) {
+        if (!closed && !markAddedIfPresent(id)) {
             HistoryFileState state = getOrCreate(id);
             sourceState.holds++;
             state.source = sourceState;
@@ -102,7 +106,7 @@ final class HistoryFileTable {
         state.length = length;
         state.unwritten = true;
         state.addedByReplay = true;
-        state.releaseTicket = lastTicket;
+        state.releasedAtSnapshot = lastSnapshotSerial;
         if (unwritten.isEmpty()) {
             progressNanos = System.nanoTime();
         }
@@ -112,6 +116,10 @@ final class HistoryFileTable {
         signal();
     }
 
+    /**
+     * Copies a range from memory or the block cache to the native address {@code target}. Returns false on a cache
+     * miss.
+     */
     synchronized boolean read(HistoryFileId id, int position, int length, long target) {
         for (HistoryFileState state = states.get(id); state != null; state = state.source) {
             if (state.content != null) {
@@ -185,14 +193,14 @@ final class HistoryFileTable {
             throw new IllegalStateException("the history file " + id + " is not retained");
         }
         state.references--;
-        state.releaseTicket = lastTicket;
+        state.releasedAtSnapshot = lastSnapshotSerial;
         reclassify(state);
     }
 
     synchronized void reserve(HistoryFileId id, int delta) {
         HistoryFileState state = getOrCreate(id);
         state.reservations += delta;
-        state.releaseTicket = lastTicket;
+        state.releasedAtSnapshot = lastSnapshotSerial;
         reclassify(state);
     }
 
@@ -211,16 +219,16 @@ final class HistoryFileTable {
     /** Records a file that was found at startup. */
     synchronized void addExisting(HistoryFileId id, long bytes) {
         HistoryFileState state = getOrCreate(id);
-        setFile(state, true, bytes);
+        setFile(state, /* exists= */ true, bytes);
         reclassify(state);
     }
 
     /** Records that a pinned file is durable. */
     synchronized void markStored(HistoryFileState state, long bytes, boolean damaged) {
         if (!state.hasFile && !state.unwritten) {
-            state.releaseTicket = lastTicket;
+            state.releasedAtSnapshot = lastSnapshotSerial;
         }
-        setFile(state, true, bytes);
+        setFile(state, /* exists= */ true, bytes);
         state.damaged = damaged;
         dequeue(state);
         reclassify(state);
@@ -231,7 +239,7 @@ final class HistoryFileTable {
         readErrors++;
         boolean wasStored = state.isStored();
         if (failure instanceof MissingHistoryFileException) {
-            setFile(state, false, 0);
+            setFile(state, /* exists= */ false, 0);
         }
         state.damaged = state.hasFile;
         reclassify(state);
@@ -301,8 +309,8 @@ final class HistoryFileTable {
             return null;
         }
         for (HistoryFileState state : released) {
-            if (!state.isHeld() && !state.isNeededFrom(olderSnapshotTicket)) {
-                setFile(state, false, 0);
+            if (!state.isHeld() && !state.isNeededFrom(olderSnapshotSerial)) {
+                setFile(state, /* exists= */ false, 0);
                 dequeue(state);
                 reclassify(state);
                 return state.id;
@@ -321,12 +329,12 @@ final class HistoryFileTable {
     // --- Snapshots ---
 
     synchronized long beginSnapshot() {
-        return ++lastTicket;
+        return ++lastSnapshotSerial;
     }
 
     /**
-     * Records that a snapshot has read all shards. Recovery can then no longer be relied on to replay the earlier
-     * operations.
+     * Records that a snapshot has read all shards. A recovery from it skips the earlier operations, so it neither
+     * recreates nor reads their files.
      */
     synchronized void onImagesWritten() {
         for (HistoryFileState state : states.values()) {
@@ -335,15 +343,19 @@ final class HistoryFileTable {
         }
     }
 
-    /** See {@link RequiredHistoryFileList}. */
+    /**
+     * Returns the files that recovery needs and cannot recreate by replaying the log; see
+     * {@link RequiredHistoryFileList}.
+     */
     synchronized List<HistoryFileId> required() {
         return select(
                 state -> (state.references > 0 || state.readByReplay) && !state.addedByReplay && !state.unwritten);
     }
 
-    synchronized void snapshotListed(long ticket) {
-        olderSnapshotTicket = newerSnapshotTicket;
-        newerSnapshotTicket = ticket;
+    /** Records that a snapshot was added to the manifest, which keeps the last two. */
+    synchronized void snapshotListed(long snapshotSerial) {
+        olderSnapshotSerial = newerSnapshotSerial;
+        newerSnapshotSerial = snapshotSerial;
         signal();
     }
 
@@ -375,7 +387,7 @@ final class HistoryFileTable {
     synchronized long reclaimableBytes() {
         long bytes = 0;
         for (HistoryFileState state : released) {
-            if (globalHolds == 0 && state.holds == 0 && state.isNeededFrom(olderSnapshotTicket)) {
+            if (globalHolds == 0 && state.holds == 0 && state.isNeededFrom(olderSnapshotSerial)) {
                 bytes += Math.max(1, state.hasFile ? state.fileBytes : state.length);
             }
         }
@@ -390,7 +402,7 @@ final class HistoryFileTable {
 
     synchronized List<HistoryFileId> sinceNewestSnapshot() {
         return select(state ->
-                state.isNeededFrom(newerSnapshotTicket) && (state.hasFile || state.unwritten || state.references > 0));
+                state.isNeededFrom(newerSnapshotSerial) && (state.hasFile || state.unwritten || state.references > 0));
     }
 
     synchronized boolean test(HistoryFileId id, Predicate<HistoryFileState> condition) {

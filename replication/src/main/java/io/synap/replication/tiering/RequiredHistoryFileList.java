@@ -10,8 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Lists the history files that the data needs and that replay cannot write again, as of the last start, snapshot or shutdown. With it,
- * doctor and backup find a missing file without loading the data. The server never reads it. Thread-safe if only one thread writes.
+ * A text file that lists the history files (immutable files of older stream events) that the data needs and that a log
+ * replay cannot recreate, as of the last start, snapshot or shutdown. The commands {@code synap doctor} and
+ * {@code synap backup} use it to detect a missing file without loading the data. The server never reads it. Thread-safe
+ * if only one thread writes.
  */
 public final class RequiredHistoryFileList {
     public static final String NAME = "HISTORY_FILES";

@@ -36,7 +36,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void smallEntryWaitsForInFlightEntryUntilSlowThreshold() {
+    void smallProposalIsDelayedWhilePreviousEntryIsUncommittedButOnlyUpToATimeLimit() {
         pace.onProposed(0);
 
         assertThat(pace.delayNanos(100, MILLI)).isPositive();
@@ -50,7 +50,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void aReadBarrierDoesNotWaitForMoreReaders() {
+    void noOpEntryForLinearizableReadIsProposedWithoutBatchingDelay() {
         pace.onProposed(0);
         pace.onCommitted(MILLI);
 
@@ -58,7 +58,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void entryLingersUntilClientsOfPreviousEntryWriteAgain() {
+    void proposalIsDelayedToBatchNextWritesOfClientsWhoseEntryJustCommitted() {
         commitBesideOtherClients(MILLI);
 
         write(2);
@@ -84,7 +84,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void inactiveClientsDelayOnlyOneProposal() {
+    void batchingStopsWaitingForIdleClientsAfterOneDelayedProposal() {
         commitBesideOtherClients(MILLI);
         pace.onProposed(2 * MILLI);
         pace.onCommitted(3 * MILLI);

@@ -203,7 +203,7 @@ final class ReplicatedLogTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 3})
-    void entryWithNonConsecutiveSequencesIsIgnoredEntirely(long wrong) throws Exception {
+    void raftEntryWithOutOfSequenceWriteIsNotAppliedAndLeaderStepsDown(long wrong) throws Exception {
         agreeUntil(leader.write(1, "a", 10));
         long safe = leader.log.synced();
         byte[] entry = joined(misnumbered(2, 1), misnumbered(1, wrong));
@@ -267,13 +267,13 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void becomingLeaderAgainWithoutStateReloadThrows() {
+    void leaderCannotLeadANewTermWithoutFirstReloadingItsState() {
         assertThatThrownBy(() -> leader.log.becomeLeader(TERM + 1, proposed::add))
                 .isInstanceOf(IllegalStateException.class);
     }
 
     @Test
-    void anEntryOfAnEarlierTermIsIgnored() throws InterruptedException {
+    void writeExecutedInOneTermButAppendedToRaftLogInALaterTermIsNotApplied() throws InterruptedException {
         leader.write(1, "a", 10);
         byte[] entry = next();
         assertThat(follower.agree(TERM + 1, entry)).isTrue();
@@ -284,7 +284,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void readWaitsForBarrierProposedAfterTheRead() throws InterruptedException {
+    void linearizableReadWithoutLeaseWaitsForCommitOfAnEntryProposedAfterItArrived() throws InterruptedException {
         long asked = leader.log.readBarrier();
         assertThat(asked).isPositive();
         byte[] proof = next();
@@ -315,7 +315,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void readBarrierFromBeforeTransferIsNotReusedInLaterTerm() throws Exception {
+    void readAfterReelectionNeedsFreshQuorumConfirmationOfLeadership() throws Exception {
         try (Member member = new Member(3, true)) {
             member.log.becomeLeader(TERM, proposed::add);
             FutureTask<Boolean> resigning = new FutureTask<>(() -> member.log.prepareTransfer(20_000));

@@ -21,7 +21,7 @@ final class RequestedSyncTest {
     /** These policies have no timer, so nothing else would sync the operation. */
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
-    void requestedSyncWaitsForConcurrentUnpublishedAppend(FsyncPolicy policy) throws IOException {
+    void fsyncRequestIsNotLostWhileAnEarlierConcurrentAppendIsStillInProgress(FsyncPolicy policy) throws IOException {
         WalOptions options = new WalOptions(policy, 16 << 10, 1 << 10, 4, 32 << 10, 8 << 10, 3_600_000);
         try (FileIoBuffer operation = new FileIoBuffer(1 << 10);
                 OperationLog log = WalFiles.open(

@@ -141,7 +141,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void recoveryWithoutRaftConfigurationRequiresAssumeDown() throws IOException {
+    void recoveryWithLostMemberListRequiresOperatorToNameTheDownMembers() throws IOException {
         Path survivor = survivor("a");
         Files.write(RaftNode.folder(survivor, id(survivor)).resolve(RaftNode.CONFIGURATION_FILE), new byte[0]);
 
@@ -179,7 +179,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void planReportsMissingEntriesWithoutModifyingSurvivor() throws IOException {
+    void recoveryDryRunReportsMissingRaftEntriesWithoutModifyingSurvivingMember() throws IOException {
         Path survivor = survivor("a");
         MatchIndexes matchIndexes = new MatchIndexes();
         matchIndexes.acknowledge("b", 11);
@@ -235,7 +235,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void aClusterIsRecoveredOnlyOnce() throws IOException {
+    void secondForcedRecoveryOfTheSameClusterIsRejected() throws IOException {
         Path first = survivor("a");
         Path second = survivor("b");
         recover(files, first);
@@ -249,7 +249,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void onlyLaterGenerationOfSameClusterSupersedesGroupId() {
+    void clusterIdIsSupersededOnlyByIdFromALaterRecoveryOfTheSameCluster() {
         Random random = new Random(1);
         RaftGroupId first = RaftGroupId.randomId();
         RaftGroupId second = FormerMemberFence.nextClusterId(first, random);
@@ -266,7 +266,7 @@ final class ClusterQuorumRecoveryTest {
 
     @Test
     @Tag("ci")
-    void aFormerMajorityThatStillRunsIsFenced() throws IOException {
+    void oldMembersStillRunningAfterForcedQuorumRecoveryAreFencedAndStop() throws IOException {
         List<ClusterMember> listed = InProcessRaftMember.threeOnFreePorts();
         List<InProcessRaftMember> running = new ArrayList<>();
         try {

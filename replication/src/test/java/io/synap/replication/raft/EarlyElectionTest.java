@@ -86,7 +86,7 @@ final class EarlyElectionTest {
 
     /** Behind a firewall that rejects the members, the leader still serves reads. */
     @Test
-    void refusedConnectionsTriggerElectionAndWinnerWaitsOutOldLease() throws Exception {
+    void leaderRefusingConnectionsTriggersElectionAndNewLeaderWaitsForOldLeaseToExpire() throws Exception {
         AtomicInteger checks = new AtomicInteger();
         first.election.enableWhen(() -> checks.incrementAndGet() < 0);
         breakStream(last);
@@ -127,7 +127,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void brokenLinkAndPausedFollowerTriggerNoElection() throws Exception {
+    void noElectionStartsWhenOneFollowerLosesLeaderConnectionAndTheOtherWasPaused() throws Exception {
         last.nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
         breakStream(first);
         awaitTrue(() -> first.election.suspicion().getSuspects());
@@ -159,7 +159,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void followersKeepTheirConnectionsAliveUnderAHealthyLeader() throws Exception {
+    void followersSendKeepAliveRpcsToEachOtherWhileLeaderIsHealthy() throws Exception {
         var member = first.ratis.getDivision(first.id);
 
         awaitTrue(() -> {
@@ -170,7 +170,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void leaseWaitIsSkippedOnlyInTermAfterLeadershipTransfer() throws Exception {
+    void newLeaderSkipsWaitingForOldLeaderLeaseOnlyInTermWonByLeadershipTransfer() throws Exception {
         last.guarded.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(last.header(LEADER))
                 .setLeaderLastEntry(FIRST.toProto())

@@ -48,7 +48,7 @@ final class ElectionRulesTest {
     }
 
     @Test
-    void closedStreamOrStaleConnectionRefusalDoesNotMakeLeaderSuspect() {
+    void leaderIsNotSuspectedForClosedGrpcStreamOrConnectFailureOlderThanLastHeartbeat() {
         detector.onStreamClosed();
         assertThat(detector.suspectsLeader()).isFalse();
         long before = detector.appendCount();

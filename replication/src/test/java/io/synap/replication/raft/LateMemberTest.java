@@ -68,7 +68,7 @@ final class LateMemberTest extends NoOpRoleListener {
     }
 
     @Test
-    void aRolledBackMemberNeitherVotesNorAcknowledges() throws IOException {
+    void memberThatLostAcknowledgedLogEntriesRejectsVoteAndAppendRequests() throws IOException {
         late.matchIndexes.acknowledge("a", 1);
 
         assertThatThrownBy(() -> member.guarded.appendEntriesAsync(member.append(LEADER, 1, FIRST)))
@@ -83,7 +83,7 @@ final class LateMemberTest extends NoOpRoleListener {
     }
 
     @Test
-    void aRolledBackCandidateGetsNoVote() throws IOException {
+    void candidateMissingEntriesItOnceAcknowledgedIsDeniedTheVote() throws IOException {
         late.matchIndexes.acknowledge("c", 1);
 
         assertThat(member.guarded
@@ -99,7 +99,7 @@ final class LateMemberTest extends NoOpRoleListener {
     }
 
     @Test
-    void retriesShareOneRollbackCheck() throws Exception {
+    void concurrentAppendEntriesRetriesQueryLeaderOnlyOnceToCheckForLostLogEntries() throws Exception {
         List<Thread> retries = new ArrayList<>();
         Queue<Throwable> refusals = new ConcurrentLinkedQueue<>();
         try (ServerSocket silent = new ServerSocket(group.member("b").port(), 10, InetAddress.getLoopbackAddress())) {

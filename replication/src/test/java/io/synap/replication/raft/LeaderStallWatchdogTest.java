@@ -24,7 +24,7 @@ final class LeaderStallWatchdogTest {
     }
 
     @Test
-    void stallCountsOnlyIfAFollowerIsAhead() {
+    void leaderDiskCountsAsStalledOnlyIfAFollowerHasPersistedMoreEntries() {
         assertThat(LeaderStallWatchdog.isAnyAhead(List.of(7L, 7L), 7)).isFalse();
         assertThat(LeaderStallWatchdog.isAnyAhead(List.of(2L, 8L), 7))
                 .as("while the other follower catches up")
@@ -38,7 +38,7 @@ final class LeaderStallWatchdogTest {
     }
 
     @Test
-    void unreadyLeaderStepsDownTenSecondsAfterElection() {
+    void leaderStepsDownIfNotReadyToServeTenSecondsAfterElection() {
         assertThat(first(second -> readiness.tick(false, second, true))).isEqualTo(10);
     }
 

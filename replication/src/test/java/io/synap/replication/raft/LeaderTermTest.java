@@ -142,7 +142,7 @@ final class LeaderTermTest {
     }
 
     @Test
-    void aLeaderThatDoesNotBecomeReadyStepsDown() throws Exception {
+    void newLeaderStuckApplyingEarlierEntriesStepsDown() throws Exception {
         InProcessRaftMember first = awaitLeader(0);
         long term = first.term;
         first.log.becomeLeader(term, first.consensus);

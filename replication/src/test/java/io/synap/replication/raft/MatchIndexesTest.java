@@ -14,7 +14,7 @@ final class MatchIndexesTest {
     private final MatchIndexes matchIndexes = new MatchIndexes();
 
     @Test
-    void mergeKeepsHigherIndexAndIgnoresUnknownLines() {
+    void mergingPeerReportKeepsHigherMatchIndexPerMemberAndIgnoresUnknownLines() {
         matchIndexes.acknowledge("a", 5);
         matchIndexes.acknowledge("b", 5);
         matchIndexes.merge("roll\nconfirmed a 7\nconfirmed b 3\nsomething of a later version\n");
@@ -24,7 +24,7 @@ final class MatchIndexesTest {
     }
 
     @Test
-    void replacedFlagClearsWhenMemberAcknowledgesLaterEntry() {
+    void memberStopsCountingAsReplacedOnceItAcknowledgesAnEntryNewerThanItsReplacement() {
         matchIndexes.acknowledge("leader", 9);
         matchIndexes.acknowledge("lost", 5);
         assertThat(matchIndexes.isReplaced("lost")).isFalse();
@@ -60,7 +60,7 @@ final class MatchIndexesTest {
     }
 
     @Test
-    void removingMemberClearsItsReplacedFlag() {
+    void memberRemovedFromClusterNoLongerCountsAsReplaced() {
         matchIndexes.acknowledge("leader", 9);
         matchIndexes.markReplaced("lost");
         MatchIndexes other = new MatchIndexes();

@@ -52,7 +52,7 @@ final class MemberDiskLatenciesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {5, SLOW, HUNG})
-    void idleLeaderWithOnlySlowDiskTransfersLeadership(int flushTicks) {
+    void lightlyLoadedLeaderTransfersLeadershipWhenOnlyItsOwnDiskIsSlow(int flushTicks) {
         ticksPerEntry = 9;
         assertThat(run(100, FAST, FAST, FAST)).isFalse();
 
@@ -93,7 +93,7 @@ final class MemberDiskLatenciesTest {
     }
 
     @Test
-    void singleFastFollowerCausesNoLeadershipTransfer() {
+    void leaderWithSlowDiskKeepsLeadershipIfOnlyOneOfTwoFollowersHasAFastDisk() {
         assertThat(run(200, SLOW, FAST, HUNG)).isFalse();
 
         assertThat(latencies.isFast("b")).isTrue();

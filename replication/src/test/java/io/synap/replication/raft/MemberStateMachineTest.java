@@ -35,8 +35,8 @@ final class MemberStateMachineTest {
         REJECTED    | REJECTED     | REMOVED | REMOVED | REJECTED
         REMOVED     |              |         |         | REMOVED
         """)
-    void onlyTheListedTransitionsAreLegal(State from, State catchingUp, State promoted, State resumed, State removed)
-            throws IOException {
+    void membershipEventsMakeLegalStateTransitionsAndThrowOnIllegalTransitions(
+            State from, State catchingUp, State promoted, State resumed, State removed) throws IOException {
         check(from, member -> member.startCatchUp(() -> {}), catchingUp);
         check(from, MemberStateMachine::promote, promoted);
         check(from, MemberStateMachine::resume, resumed);
@@ -44,7 +44,7 @@ final class MemberStateMachineTest {
     }
 
     @Test
-    void aRestartedServerVotesOnlyAfterItsPromotion() throws IOException {
+    void memberRestartedWhileJoiningStaysNonVotingUntilPromoted() throws IOException {
         MemberStateMachine member = in(State.SYNCED);
         member.startCatchUp(() -> assertThat(start(true, APPLIED).state()).isEqualTo(State.CATCHING_UP));
         assertThat(start(false, APPLIED).state()).isEqualTo(State.SYNCED);
@@ -53,7 +53,7 @@ final class MemberStateMachineTest {
     }
 
     @Test
-    void fullSyncMarkerIsValidOnlyForSameClusterUntilPromotion() throws IOException {
+    void joiningMemberReusesCompletedFullSyncOnlyForSameClusterAndUntilPromotedToVoter() throws IOException {
         MemberStateMachine member = in(State.SYNCED);
         assertThat(member.needsFullSync("own")).isTrue();
         MemberStateMachine.markSynced(new DiskFileStore(), folder, "own");
@@ -66,7 +66,7 @@ final class MemberStateMachineTest {
     }
 
     @Test
-    void aDamagedMarkerRepeatsTheFullSync() throws IOException {
+    void corruptFullSyncCompletionFileForcesAnotherFullSync() throws IOException {
         Files.createFile(folder.resolve("SYNCED"));
 
         assertThat(in(State.SYNCED).needsFullSync("own")).isTrue();
@@ -83,7 +83,7 @@ final class MemberStateMachineTest {
     }
 
     @Test
-    void removalDuringJoinLeavesMemberRejected() throws IOException {
+    void memberRemovedFromClusterWhileJoiningEndsInRejectedState() throws IOException {
         MemberStateMachine member = in(State.SYNCED);
         member.startCatchUp(member::onRemoved);
         assertThat(member.state()).isEqualTo(State.REJECTED);

@@ -42,7 +42,7 @@ final class MemberStatusTest {
     }
 
     @Test
-    void anAppliedIndexOfAnEarlierVersionHasNoSequences() {
+    void oldFormatAppliedIndexWithoutShardSequenceNumbersIsParsed() {
         assertThat(AppliedIndex.parse("term 7\nindex 8\nexecuted 9\nnumber 10\n"))
                 .isEqualTo(new AppliedIndex(7, 8, 9, 10, null));
     }
@@ -58,7 +58,7 @@ final class MemberStatusTest {
     }
 
     @Test
-    void anEarlierVersionCannotJoin() {
+    void serverTooOldForTheClusterFeatureLevelCannotJoin() {
         assertThatCode(() -> capabilities.ensureCompatible(new MemberCapabilities("2", 5, 4, Map.of())))
                 .doesNotThrowAnyException();
         assertThatThrownBy(() -> capabilities.ensureCompatible(new MemberCapabilities("2", 5, 5, Map.of())))

@@ -88,7 +88,7 @@ final class MembershipRpcCodecTest {
 
     @ParameterizedTest
     @MethodSource({"rpcs", "statusRpcs"})
-    void currentMembersExchangeOnlyProtobuf(Rpc rpc) throws IOException {
+    void membersOfCurrentVersionUseProtobufWithoutTextFallback(Rpc rpc) throws IOException {
         MembershipRpcCodec.RpcChannel member = request -> {
             assertThat(request.byteAt(0)).isZero();
             return serve(rpc, request);
@@ -123,7 +123,7 @@ final class MembershipRpcCodecTest {
     }
 
     @Test
-    void firstReleaseResponseDecodesWithoutTokenFlagOrTransferResult() throws IOException {
+    void responseFromOldestReleaseDecodesWithDefaultsForFieldsAddedLater() throws IOException {
         MembershipRpcCodec.RpcChannel member = _ -> ByteString.copyFromUtf8(FIRST_STATUS);
         assertThat(MembershipRpcCodec.call(member, MembershipRpcCodec.STATUS_REQUEST))
                 .isEqualTo(status(false, null));

@@ -61,7 +61,7 @@ final class RaftLogRetentionTest {
     }
 
     @Test
-    void entriesAreKeptForAJoinerThatLoadsItsFullSync() throws IOException {
+    void raftLogIsRetainedForAGracePeriodAfterServingFullSyncToAJoiningMember() throws IOException {
         try (TestNode leader = new TestNode(new SimulatedFileStore(), FsyncPolicy.OS, 1)) {
             WalRetentionHolds holds = leader.log().holds();
             assertThat(holds.wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE)).isFalse();

@@ -210,7 +210,7 @@ final class RaftLogSegmentTest {
 
     @ParameterizedTest
     @CsvSource({"6, 3", "6, 5", "6, 7", "6, 8", "2, 4", "4, 4"})
-    void aLogThatConflictsWithAFullSyncIsDeleted(long term, long index) throws IOException {
+    void raftLogConflictingWithInstalledSnapshotIsDeletedButVoteFileIsKept(long term, long index) throws IOException {
         writeTerms(1, 3, 5);
         Path vote = Files.createFile(file.resolveSibling("raft-meta"));
 
@@ -223,7 +223,7 @@ final class RaftLogSegmentTest {
     /** The first case is the bootstrap index, which has no term. */
     @ParameterizedTest
     @CsvSource({"0, 0", "1, 2", "3, 3", "3, 5", "5, 8"})
-    void aLogWithTheAppliedEntryIsKept(long term, long index) throws IOException {
+    void repairKeepsRaftLogThatContainsTheLastAppliedEntry(long term, long index) throws IOException {
         writeTerms(1, 3, 5);
         assertThat(repairAt(new DiskFileStore(), term, index)).isEqualTo(8);
         assertThat(RaftLogSegment.segmentsAfter(folder, -1)).hasSize(3);
@@ -231,7 +231,7 @@ final class RaftLogSegmentTest {
 
     @ParameterizedTest
     @ValueSource(longs = {2, 4, 5})
-    void entriesThatAnEarlierVersionAppendedAfterAConflictAreKept(long term) throws IOException {
+    void repairDropsSegmentsConflictingWithSnapshotButKeepsEntriesAppendedAfterIt(long term) throws IOException {
         writeTerms(1, 3, 5);
         for (int start = 0; start < 2; start++) {
             assertThat(repairAt(new DiskFileStore(), term, 5)).isEqualTo(8);
@@ -241,7 +241,7 @@ final class RaftLogSegmentTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1, false", "1, 2, true", "3, 4, true", "4, 4, false"})
-    void logContinuesFromEntryOnlyWithoutGapOrTermConflict(long term, long index, boolean continues)
+    void logCountsAsContiguousWithAppliedIndexOnlyWithoutGapOrTermConflict(long term, long index, boolean continues)
             throws IOException {
         writeTerms(1, 3, 5);
         Files.delete(file.resolveSibling("log_0-2"));

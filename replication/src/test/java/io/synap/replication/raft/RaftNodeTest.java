@@ -47,7 +47,7 @@ final class RaftNodeTest {
 
     /** Ratis hands the leadership to a member with a higher priority by itself, while the lease of the leader still lasts. */
     @Test
-    void allMembersHaveTheSamePriority() {
+    void allMembersHaveTheSameLeaderElectionPriority() {
         List<ClusterMember> members =
                 List.of(new ClusterMember("a", "127.0.0.1:1"), new ClusterMember("b", "127.0.0.1:2"));
 
@@ -58,7 +58,7 @@ final class RaftNodeTest {
 
     /** Otherwise the close deadlocks if the eviction thread waits for that lock. */
     @Test
-    void cacheEvictionEndsBeforeTheCloseTakesTheWriteLock(@TempDir Path folder) throws Exception {
+    void closeStopsRatisCacheEvictionThreadBeforeLockingRaftLogToAvoidDeadlock(@TempDir Path folder) throws Exception {
         List<ClusterMember> alone = InProcessRaftMember.threeOnFreePorts().subList(0, 1);
         try (InProcessRaftMember member = new InProcessRaftMember(alone, "a", folder)) {
             awaitTrue(() -> member.term > 0);

@@ -116,7 +116,7 @@ final class RaftStateMachineTest {
     }
 
     @Test
-    void checkpointIndexStopsBeforePartiallyAppliedRecord() throws Exception {
+    void checkpointDoesNotAdvanceIntoAPartlyAppliedWriteSpanningSeveralRaftEntries() throws Exception {
         assertThat(state.checkpoint()).isNegative();
         write(1, 10);
         apply();

@@ -88,7 +88,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void singleMemberRecoversFromTornWriteWithoutVoteRestriction() throws IOException {
+    void singleNodeClusterCanStillElectItselfAfterATornRaftLogWrite() throws IOException {
         assertThat(check()).isEqualTo(LAST);
         assertThat(folder.resolve(TornTailGuard.NAME)).doesNotExist();
     }
@@ -134,7 +134,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void staleCorruptOrMissingWatermarkDoesNotFailCheck() throws IOException {
+    void startupCheckToleratesStaleCorruptOrMissingFileOfLastAcknowledgedIndex() throws IOException {
         RaftWatermark.store(folder, new RaftWatermark.State(1, 2, 0, 1));
         assertThat(check()).isEqualTo(LAST);
         Files.write(folder.resolve(RaftWatermark.NAME), TORN_ENTRY);
@@ -144,7 +144,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void entriesTruncatedDuringDowngradeAreNotReportedMissing() throws IOException {
+    void entriesTruncatedWhileRunningAnOlderReleaseAreNotReportedAsLost() throws IOException {
         RaftWatermark.store(folder, new RaftWatermark.State(LAST + 3, 1, 0, 0));
         for (int start = 0; start < 2; start++) {
             assertThat(check()).isEqualTo(LAST);
@@ -189,7 +189,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void lateReplyToFormerLeaderDoesNotAdvanceWatermarkPastTruncation() throws IOException {
+    void lateAckToFormerLeaderDoesNotMakeStartupReportTruncatedEntriesAsLost() throws IOException {
         try (RaftWatermark watermark = new RaftWatermark(folder)) {
             watermark.truncate(3, 3);
             watermark.advance(2, LAST);

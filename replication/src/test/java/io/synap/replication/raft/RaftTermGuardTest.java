@@ -61,7 +61,7 @@ final class RaftTermGuardTest {
     }
 
     @Test
-    void lateElectionCannotWinTermAdoptedFromInconsistentAppend() throws Exception {
+    void leftoverElectionThreadCannotMakeMemberLeaderOfATermLearnedFromAnotherLeader() throws Exception {
         var _ = receive(() -> guarded.appendEntriesAsync(member.append(RIVAL, 2, UNKNOWN_ENTRY))
                 .get());
 
@@ -73,7 +73,7 @@ final class RaftTermGuardTest {
     }
 
     @Test
-    void memberMayLeadOnceLateElectionThreadHasEnded() throws Exception {
+    void memberMayBecomeLeaderOnceElectionThreadOfEarlierTermHasEnded() throws Exception {
         Future<?> vote = receive(() -> guarded.requestVote(member.vote(2, UNKNOWN_ENTRY)));
 
         // The RPC cannot end before the check waits for it.
@@ -87,7 +87,7 @@ final class RaftTermGuardTest {
     }
 
     @Test
-    void voteOverwrittenByLateElectionFailsAndRestartsMember() throws Exception {
+    void voteRequestFailsAndMemberRestartsIfOldElectionThreadOverwritesPersistedTerm() throws Exception {
         Future<?> vote = receive(() -> guarded.requestVote(member.vote(2, UNKNOWN_ENTRY)));
 
         member.log().persistMetadata(RaftStorageMetadata.valueOf(1, member.ratis.getId()));
@@ -100,7 +100,7 @@ final class RaftTermGuardTest {
     }
 
     @Test
-    void aWaitingAppendFailsWhenTheServerHasClosed() {
+    void pendingAppendEntriesRpcFailsWhenRaftServerCloses() {
         Future<?> append = receive(() -> guarded.appendEntriesAsync(member.append(RIVAL, 2, UNKNOWN_ENTRY))
                 .get());
 

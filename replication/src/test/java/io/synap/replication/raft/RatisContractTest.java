@@ -78,7 +78,7 @@ final class RatisContractTest {
     }
 
     @Test
-    void unguardedRatisAcksEntryAfterVotingForCandidateThatLacksIt() throws Exception {
+    void plainRatisUnsafelyAcksAnEntryAfterConcurrentlyVotingForACandidateThatLacksIt() throws Exception {
         Future<AppendEntriesReplyProto> append;
         try (var _ = member.log().readLock()) {
             append = heldAppend(member.ratis);
@@ -94,7 +94,7 @@ final class RatisContractTest {
 
     @Test
     @Tag("ci")
-    void guardBlocksTermAndRoleChangesBetweenTermCheckAndAppend() throws Exception {
+    void rpcsThatWouldChangeTermOrRoleAreRejectedWhileAnAppendEntriesIsInProgress() throws Exception {
         RaftServer guarded = member.guarded;
         List<Callable<?>> rpcs = List.of(
                 () -> guarded.requestVote(member.vote(2, FIRST)),
@@ -179,7 +179,7 @@ final class RatisContractTest {
 
     @Test
     @Tag("ci")
-    void aFollowerGrantsNoPreVoteWithinALease() throws Exception {
+    void followerGrantsNoPreVoteUntilTheLeaderLeaseHasExpired() throws Exception {
         RequestVoteRequestProto preVote =
                 member.vote(1, FIRST).toBuilder().setPreVote(true).build();
         long begin = System.nanoTime();
@@ -194,7 +194,7 @@ final class RatisContractTest {
     }
 
     @Test
-    void aForcedElectionRaisesTheTermAtOnceAndOnlyOnce() throws Exception {
+    void leadershipTransferRpcIncrementsTermImmediatelyAndItsDuplicateIsRejected() throws Exception {
         StartLeaderElectionRequestProto request = StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(member.header(LEADER))
                 .setLeaderLastEntry(FIRST.toProto())

@@ -46,7 +46,7 @@ final class VoterPromotionTest {
     }
 
     @Test
-    void spareFillsVacancyOnlyWhenReturningAsFormerVoter() throws IOException {
+    void standbyNodeIsPromotedWithoutReplacingAVoterOnlyIfItWasAVoterBefore() throws IOException {
         VoterPromotion promotion = promotion(true, TEN_MINUTES);
         assertThat(lost(promotion, voters(0, 0))).isEmpty();
         MemberStateMachine membership = new MemberStateMachine(promotion.files(), folder, false, null);

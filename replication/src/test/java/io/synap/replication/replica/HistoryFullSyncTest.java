@@ -112,7 +112,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void aRunThatThePrimaryCannotWriteArrivesInItsSnapshot() {
+    void streamSegmentThatPrimaryCannotWriteToDiskReachesReplicaInsideTheSnapshot() {
         HistoryFileId fileId = HistoryFileId.random(pair.random);
         pair.primaryFiles.fillUpFor(file -> file.toString().contains(fileId.toString()));
         source().add(fileId, RUN_BYTES, address -> RawMemory.fill(address, RUN_BYTES, (byte) 7));
@@ -126,7 +126,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void fullSyncSucceedsIfWalIsTrimmedDuringHistoryTransfer() {
+    void fullSyncSucceedsIfWalIsTrimmedWhileStreamSegmentFilesAreTransferred() {
         List<HistoryFileId> runs = seal(8);
         pair.primary.log().holds().setBytesMax(1);
         pair.rate = 1 << 20;
@@ -144,7 +144,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void filesSealedDuringTransferAreSentBeforeSnapshot() {
+    void streamSegmentsCreatedDuringFullSyncAreSentBeforeTheSnapshot() {
         List<HistoryFileId> runs = seal(6);
         pair.rate = 1 << 20;
         pair.runUntil(() -> !received().isEmpty());
@@ -196,7 +196,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void replicaDeletesStaleHistoryFilesAfterFullSync() {
+    void replicaDeletesItsOldStreamSegmentsOnlyAfterFullSyncHasCaughtUp() {
         HistoryFileId earlier = add(target());
         pair.runUntil(() -> pair.replica.state().sequence(1) > 0);
         reclaim(pair.replica);
@@ -272,7 +272,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void replicaPausesReplayAtUnwrittenHistoryBytesLimit() {
+    void replicaPausesReplicationWhileTooManyStreamSegmentBytesAwaitDiskWrite() {
         awaitCopyWith(List.of());
         int bytes = (int) DiskHistoryFileStore.UNWRITTEN_BYTES_MAX;
         target().add(HistoryFileId.random(pair.random), bytes, address -> RawMemory.fill(address, bytes, (byte) 0));
@@ -288,7 +288,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void olderReplicaIsDeniedFullSyncAtHistoryFeatureLevel() throws IOException {
+    void replicaTooOldForTieredStorageIsDeniedFullSyncOncePrimaryEnablesThatFeature() throws IOException {
         pair.replicaLevelMax = 6;
         pair.level = 7;
         pair.reopenReplica();
@@ -314,7 +314,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void aServerWithoutTheSecretCannotOfferFiles() {
+    void replicaRejectsSegmentFilesFromServerThatLacksTheReplicationSecret() {
         pair.greetsWith(
                 new ReplicationMessage.Challenge(ReplicationSender.VERSION, new byte[32]),
                 new ReplicationMessage.HistoryFilesOffered(new byte[32]));

@@ -173,7 +173,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aFullSyncIsCountedOnce() throws IOException {
+    void successfulFullSyncIncrementsFullSyncMetricOnce() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(8)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -323,7 +323,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aDamagedSnapshotIsSentOnlyOnce() throws IOException {
+    void fullSyncWithCorruptSnapshotSucceedsOnSecondAttemptWithFreshSnapshot() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(17)) {
             pair.primary.set(1, "first", new byte[5_000]);
             Path snapshot =
@@ -396,7 +396,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void theLogIsKeptForAFullSyncUpToALimit() throws IOException {
+    void primaryRetainsWalForSlowFullSyncOnlyUpToConfiguredByteLimit() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(19)) {
             for (int i = 0; i < 60; i++) {
                 pair.primary.set(1, "large" + i, new byte[5_000]);

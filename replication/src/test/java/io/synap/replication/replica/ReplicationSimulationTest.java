@@ -36,7 +36,7 @@ class ReplicationSimulationTest {
     }
 
     @Test
-    void everyReplicaHasHistoryFilesForItsSealedEvents() {
+    void everyReplicaHasSegmentFilesOfAllStreamEventsOffloadedToDisk() {
         SeededTestRunner.run(SEEDS_WITH_HISTORY, seed -> run(seed, PlantedBug.NONE, true));
     }
 

@@ -76,7 +76,7 @@ final class SnapshotTriggerTest {
     }
 
     @Test
-    void snapshotCompletesOnlyAfterLateCommitsAreSynced() throws IOException {
+    void snapshotCompletesOnlyAfterWritesCommittedDuringItAreFsyncedToWal() throws IOException {
         try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             AtomicLong agreed = new AtomicLong();

@@ -70,7 +70,7 @@ class FileRunStoreTest {
     }
 
     @Test
-    void pinnedRangeStaysReadableAcrossRunFlushAndRewrite() throws IOException {
+    void pinnedByteRangeStaysReadableWhileItsSegmentFileIsFlushedOrRewritten() throws IOException {
         try (DiskHistoryFileStore store = stepped(new SimulatedFileStore(), 0)) {
             add(store, RUN);
             try (HistoryFileStore.Pin _ = pin(store, RUN, 0, 100)) {
@@ -100,14 +100,14 @@ class FileRunStoreTest {
     }
 
     @Test
-    void loadAbovePinLimitFailsNamingCacheBytesSetting() throws IOException {
+    void readTooLargeToPinInCacheFailsWithErrorNamingCacheBytesSetting() throws IOException {
         try (DiskHistoryFileStore store = stepped(new SimulatedFileStore(), 0)) {
             assertThatThrownBy(() -> pin(store, RUN, 0, 300 << 20)).hasMessageContaining("cache_bytes");
         }
     }
 
     @Test
-    void replayBackpressureIsLiftedWhenDiskIsFull() throws IOException {
+    void walReplayStopsWaitingForSegmentFileWritesWhenDiskIsFull() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         try (DiskHistoryFileStore store = stepped(files, 0)) {
             int length = (int) DiskHistoryFileStore.UNWRITTEN_BYTES_MAX;
@@ -149,7 +149,7 @@ class FileRunStoreTest {
     }
 
     @Test
-    void loadsShareOneRepairAndOnlyAnIntactFileIsAccepted() throws IOException {
+    void concurrentReadsOfUnavailableFileTriggerOneRefetchAndCorruptCopyIsRejected() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         try (DiskHistoryFileStore sender = stepped(new SimulatedFileStore(), 0);
                 DiskHistoryFileStore store = stepped(files, 0)) {

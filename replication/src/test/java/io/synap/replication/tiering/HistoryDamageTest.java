@@ -120,7 +120,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void rewriteOfMissingFileIsUnavailableAndDoesNotBlockSnapshots() throws IOException {
+    void rewritingAMissingSegmentFileMarksResultUnavailableAndSnapshotsStillSucceed() throws IOException {
         files.delete(folder.path(storeTwoRuns().getFirst()));
         try (HistoryNode node = new HistoryNode(files, 2)) {
             node.remove(20);
@@ -133,7 +133,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void aRewriteWhoseSourceHasAReadErrorIsFetchedFromAnotherServer() throws IOException {
+    void segmentRewriteThatHitsAReadErrorIsRepairedWithCopyFromAnotherServer() throws IOException {
         Path source = folder.path(storeTwoRuns().getFirst());
         FileStore badSector = (FileStore) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {FileStore.class}, (_, method, arguments) -> {
@@ -202,7 +202,7 @@ class HistoryDamageTest {
 
     @ParameterizedTest
     @EnumSource
-    void aBackupThatLacksAFileIsRestoredOnlyOnRequest(Damage damage) throws IOException {
+    void backupWithMissingOrCorruptSegmentFileIsRestoredOnlyWithAllowIncomplete(Damage damage) throws IOException {
         List<HistoryFileId> runs = storeTwoRuns();
         assertThat(BackupCreator.create(DIRECTORY, files, BACKUP).describe()).endsWith("verified");
         HistoryFolder copied = new HistoryFolder(files, BACKUP);
@@ -231,7 +231,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void quarantinedDataKeepsItsFiles() throws IOException {
+    void repairOfCorruptSnapshotPreservesStreamSegmentFilesInQuarantineDirectory() throws IOException {
         List<HistoryFileId> runs = storeTwoRuns();
         files.flip(DIRECTORY.resolve("snapshot-0000000000000001.snapshot"), 8 * 100);
         Clock clock = Clock.fixed(Instant.ofEpochMilli(5), ZoneOffset.UTC);

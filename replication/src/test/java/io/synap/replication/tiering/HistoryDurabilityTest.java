@@ -35,7 +35,7 @@ class HistoryDurabilityTest {
     private final HistoryFolder folder = new HistoryFolder(files, DIRECTORY);
 
     @Test
-    void serverWithoutHistoryCreatesNoHistoryDirectoryOrRunList() throws IOException {
+    void serverWithoutOffloadedStreamEventsCreatesNoTieredStorageFiles() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.create();
             node.append(1);
@@ -84,7 +84,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void trimLostInCrashDeletesNoHistoryFiles() throws IOException {
+    void offloadedEventsStayReadableWhenTheirTrimIsLostInACrash() throws IOException {
         HistoryNode node = new HistoryNode(files, 1);
         node.appendRun();
         node.snapshot();
@@ -101,7 +101,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void historyFilesAreRetainedForFallbackSnapshot() throws IOException {
+    void segmentFilesOfOlderSnapshotAreKeptForRecoveryFromCorruptNewestSnapshot() throws IOException {
         Path newest;
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.appendRun();
@@ -128,7 +128,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void aReleasedFileIsDeletedAfterTwoSnapshotsUnlessItIsHeld() throws IOException {
+    void segmentFileOfTrimmedEventsIsDeletedAfterTwoSnapshotsUnlessPinned() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             HistoryFileId free = node.appendRun();
             HistoryFileId held = node.appendRun();
@@ -214,7 +214,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void fullHistoryDiskLosesNoEvents() throws IOException {
+    void fullTieredStorageDiskLosesNoStreamEvents() throws IOException {
         files.fillUpFor(file -> file.startsWith(folder.path()));
         try (HistoryNode node = new HistoryNode(files, 1)) {
             HistoryFileId fileId = node.appendRun();
@@ -238,7 +238,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void snapshotsAndBackupsContainTheRunsThatCannotBeWritten() throws IOException {
+    void snapshotsAndBackupsEmbedStreamSegmentsThatDoNotFitOnTieredStorageDisk() throws IOException {
         Path backup = Path.of("/backup");
         files.fillUpFor(file -> file.startsWith(folder.path()));
         HistoryNode node = new HistoryNode(files, 1);
@@ -262,7 +262,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void corruptRunInsideSnapshotIsDetected() throws IOException {
+    void corruptStreamSegmentEmbeddedInSnapshotFailsStartupUntilRepaired() throws IOException {
         files.fillUpFor(file -> file.startsWith(folder.path()));
         SnapshotInfo snapshot;
         try (HistoryNode node = new HistoryNode(files, 1)) {
@@ -280,7 +280,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void aTrimFreesAFullHistoryDisk() throws IOException {
+    void trimmingAStreamFreesSpaceOnFullTieredStorageDisk() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.appendRun();
             node.settle();
@@ -296,7 +296,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void snapshotEmbedsUnwritableResealedRunsWithoutErasedEvents() throws IOException {
+    void segmentsEmbeddedInSnapshotBecauseOfFullDiskOmitDeletedEvents() throws IOException {
         HistoryNode node = new HistoryNode(files, 1);
         node.appendRun();
         node.settle();
@@ -329,7 +329,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void aResealThatCanNeitherBeWrittenNorReadPreventsSnapshots() throws IOException {
+    void snapshotFailsWhenPendingSegmentRewriteHasCorruptSourceAndDiskIsFull() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             HistoryFileId source = node.appendRun();
             node.settle();
@@ -344,7 +344,7 @@ class HistoryDurabilityTest {
 
     @Test
     @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
-    void aBackupFailsIfTheHistoryDiskHangsAndCanBeRepeated() throws IOException {
+    void backupTimesOutOnHungTieredStorageDiskAndSucceedsOnRetry() throws IOException {
         Path backup = Path.of("/backup");
         CountDownLatch resumed = new CountDownLatch(1);
         try (HistoryNode node = new HistoryNode(hangingDisk("link", new CountDownLatch(1), resumed), 1)) {
@@ -369,7 +369,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void aTrimmedRunThatCannotBeWrittenDoesNotPreventSnapshots() throws IOException {
+    void snapshotsSucceedAfterTrimmingAStreamSegmentThatCouldNotBeWrittenToFullDisk() throws IOException {
         files.fillUpFor(file -> file.startsWith(folder.path()));
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.appendRun();
@@ -384,7 +384,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void aHangingHistoryDiskStopsNeitherTheLogNorTheShutdown() throws IOException {
+    void hungTieredStorageDiskBlocksNeitherWalWritesNorShutdown() throws IOException {
         CountDownLatch hanging = new CountDownLatch(1);
         CountDownLatch resumed = new CountDownLatch(1);
         FileStore disk = hangingDisk("create", hanging, resumed);
@@ -410,7 +410,7 @@ class HistoryDurabilityTest {
     /** A disk counts as hung after 30 seconds. */
     @Test
     @Tag("nightly")
-    void snapshotsTrimTheLogWhileTheHistoryDiskHangs() throws IOException {
+    void snapshotsStillTrimTheWalWhileTieredStorageDiskHangs() throws IOException {
         CountDownLatch resumed = new CountDownLatch(1);
         try {
             try (HistoryNode node =

@@ -72,8 +72,9 @@ final class BackupCommand implements Callable<Integer> {
         Optional<String> explicitServer = server.or(this::serverFromEnvironment);
         boolean hasData = explicitServer.isEmpty() && DataDirectoryChecks.hasData(folder);
         boolean isInUse = hasData && DataDirectoryChecks.isInUse(folder);
-        // An unrelated server may listen on the port, so its folder is checked against the one that the user intends. A
-        // default folder that is not in use shows no intent: it may be a leftover in the working directory.
+        // Decide whether the user means this specific data folder. If so, the server on the port must be using it,
+        // because an unrelated server could be listening there. An unlocked default folder does not count: it may be a
+        // leftover in the working directory.
         boolean isFolderIntended =
                 options.specifiesDataFolder() || isInUse || (hasData && !usesDefaultDataFolder(config));
         if (explicitServer.isEmpty() && isFolderIntended && !isInUse) {
@@ -206,6 +207,7 @@ final class BackupCommand implements Callable<Integer> {
                     + ", which cannot be read here; copy it on that machine");
         }
         try {
+            // The server writes its backups two levels below its data folder.
             Path serverDataFolder = backup.resolve("../..").normalize();
             if (expectedDataFolder.isPresent()
                     && !(Files.exists(expectedDataFolder.get())

@@ -49,6 +49,7 @@ final class DoctorCommand implements Callable<Integer> {
         if (repair && report.isRepairable()) {
             System.out.println(report.lacksHistory() ? "repaired, except for the LOSS." : "repaired.");
         }
+        // Missing history files, and gaps in an otherwise intact directory, count as damage even after a repair.
         boolean lacksData = report.lacksHistory() || (!report.gaps().isEmpty() && !report.isDamaged());
         return lacksData || (report.isRepairable() && !repair) ? ServerExitCodes.DAMAGED : ServerExitCodes.OK;
     }

@@ -21,7 +21,10 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Confined to one thread. Chooses the ports and settings of the members of a {@link LocalClusterSupervisor}. */
+/**
+ * Chooses the ports and settings of the members of a {@link LocalClusterSupervisor}, which are named n1, n2 and so on.
+ * The grid is the discovery layer through which added nodes find the cluster. Confined to one thread.
+ */
 final class LocalClusterPlanner {
     static final int MEMBERS = 3;
     private static final int PORT_MAX = 65_535;

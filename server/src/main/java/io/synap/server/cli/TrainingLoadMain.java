@@ -199,6 +199,7 @@ public final class TrainingLoadMain {
     }
 
     private static void readFrame(DataInputStream in) throws IOException {
+        // The low 7 bits of a WebSocket frame's second byte are its length; 126 means that a 16-bit length follows.
         int length = in.readUnsignedShort() & 0x7f;
         String text = new String(in.readNBytes(length < 126 ? length : in.readUnsignedShort()), ISO_8859_1);
         require(text.contains("\"success\":true"), text);

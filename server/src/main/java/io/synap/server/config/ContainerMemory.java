@@ -44,12 +44,12 @@ public final class ContainerMemory {
      * @throws ConfigException if the process itself needs all memory
      */
     static long budgetBytes() {
-        return budgetBytes(totalBytes(), false);
+        return budgetBytes(totalBytes(), /* isClusterMember= */ false);
     }
 
     /** As {@link #budgetBytes()}, for a member of a cluster. */
     static long memberBudgetBytes(boolean hasGrid) {
-        return budgetBytes(totalBytes() - (hasGrid ? GRID_BYTES : 0), true);
+        return budgetBytes(totalBytes() - (hasGrid ? GRID_BYTES : 0), /* isClusterMember= */ true);
     }
 
     /** Returns the total memory, within the limits of cgroups v1 and v2. */

@@ -4,7 +4,9 @@ import io.netty.util.internal.PlatformDependent;
 import java.util.List;
 
 /**
- * Divides the JVM's direct memory between the log, the event loops and the buffer budgets of the transports. Immutable.
+ * Divides the JVM's direct memory between the write-ahead log's ring buffer, the event loops and the transports' buffer
+ * budgets. The budgets are independent caps on the memory that remains for connections: at most 3/4 for RESP, by
+ * default 1/2 for WebSockets, and 1/4 for server-sent events. Immutable.
  *
  * @param bytes the value of {@code -XX:MaxDirectMemorySize}
  */
@@ -12,7 +14,7 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
     /** The largest record that is copied into the log's ring. */
     public static final int INLINE_RECORD_BYTES_MAX = 64 * 1024;
 
-    /** The minimum budget that {@code resp.buffers_bytes_max: 0} requests. */
+    /** The lower bound of the default RESP budget, which applies if {@code resp.buffers_bytes_max} is 0. */
     static final long RESP_BYTES = 128L << 20;
 
     private static final long WEBSOCKET_BYTES = 64L << 20;
@@ -24,7 +26,7 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
     /** The overhead of an event loop: scratch buffers and chunks of the allocator. */
     private static final long LOOP_OVERHEAD_BYTES = 2L << 20;
 
-    /** The write buffers of Ratis. A member also has a second ring. */
+    /** The size of Ratis' write buffers on a cluster member. A member also needs a second ring buffer. */
     private static final long MEMBER_BYTES = 9L << 20;
 
     /** Threads other than the event loops that append to the log. */
@@ -54,6 +56,7 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
 
     /** The size of the log's ring, a power of two. */
     public int ringBytes() {
+        // The headroom for appenders may take at most half of the ring.
         long minimumBytes = Math.max(config.persistence().ringBytes(), 2L * appenders() * INLINE_RECORD_BYTES_MAX);
         return Math.toIntExact(Long.highestOneBit(minimumBytes - 1) << 1);
     }
@@ -115,6 +118,7 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
         return Math.min(bytes, containerBytes / 16);
     }
 
+    /** Returns the configured budget, or the derived one if it is 0, capped at 3/4 of the memory for connections. */
     private long cappedBudget(long configured, long derived) {
         return Math.min(configured == 0 ? derived : configured, connectionBytes() / 4 * 3);
     }

@@ -76,11 +76,15 @@ public record HttpConfig(
 
         @Setting(value = "0", range = "0..65535", about = "Port for OTLP over gRPC, usually 4317; 0: none.")
         int grpcPort) {
-    /** The form that browsers send: lower case, without a path and without the default port. */
+    /**
+     * Matches {@code loopback}, or an origin as browsers send it: lower case, without a path and without the default
+     * port. The host may start with a wildcard.
+     */
     static final String ORIGIN = "loopback"
             + "|(?!http:.*:80$|https:.*:443$)[a-z][a-z0-9+.-]*://"
             + "([a-z0-9._-]+|\\*(\\.[a-z0-9_-]+){2,}|\\[[0-9a-f:.]+])(:[0-9]{1,5})?";
 
+    /** Matches an IPv4 or IPv6 address with an optional CIDR prefix length. */
     static final String NETWORK = "((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])(\\.(?!/|$)|(?=/|$))){4}(/(3[0-2]|[12]?[0-9]))?"
             + "|[0-9a-fA-F]*:[0-9a-fA-F:.]*(/(12[0-8]|1[01][0-9]|[0-9]?[0-9]))?";
 

@@ -103,7 +103,7 @@ public final class LiveSettings {
                 .map(setting -> new SettingDescription(
                         setting.path(),
                         setting.type().write(Objects.requireNonNull(values.get(setting.path()))),
-                        snapshot.places().getOrDefault(setting.path(), ORIGIN_DEFAULT),
+                        snapshot.origins().getOrDefault(setting.path(), ORIGIN_DEFAULT),
                         setting.live(),
                         setting.defaultText(),
                         setting.type().allowed(),
@@ -119,8 +119,8 @@ public final class LiveSettings {
      */
     public synchronized void change(Map<String, String> changes) {
         validate(changes);
-        local = withChanges(local, filterByReplicated(changes, false), ORIGIN_CONFIG_SET);
-        pending.putAll(withTimestamps(filterByReplicated(changes, true)));
+        local = withChanges(local, filterByReplicated(changes, /* replicated= */ false), ORIGIN_CONFIG_SET);
+        pending.putAll(withTimestamps(filterByReplicated(changes, /* replicated= */ true)));
         publish();
     }
 
@@ -130,20 +130,21 @@ public final class LiveSettings {
      */
     public CompletionStage<Void> commit(Map<String, String> changes) {
         validate(changes);
-        Map<String, String> replicated = filterByReplicated(changes, true);
+        Map<String, String> replicated = filterByReplicated(changes, /* replicated= */ true);
         if (replicated.isEmpty()) {
             change(changes);
             return CompletableFuture.completedFuture(null);
         }
         return replicator
                 .commit(replicated)
-                .thenAccept(isCommitted -> change(isCommitted ? filterByReplicated(changes, false) : changes));
+                .thenAccept(isCommitted ->
+                        change(isCommitted ? filterByReplicated(changes, /* replicated= */ false) : changes));
     }
 
     private void validate(Map<String, String> changes) {
         var _ = withChanges(
-                withChanges(current, filterByReplicated(changes, false), ORIGIN_CONFIG_SET),
-                withoutResets(filterByReplicated(changes, true)),
+                withChanges(current, filterByReplicated(changes, /* replicated= */ false), ORIGIN_CONFIG_SET),
+                withoutResets(filterByReplicated(changes, /* replicated= */ true)),
                 ORIGIN_CONFIG_SET);
     }
 
@@ -205,7 +206,7 @@ public final class LiveSettings {
         if (!pending.isEmpty() || !values.equals(committed)) {
             pending.entrySet()
                     .removeIf(entry -> !entry.getValue().isAfter(values.getOrDefault(entry.getKey(), TimedValue.NONE)));
-            committed = filterByReplicated(values, true);
+            committed = filterByReplicated(values, /* replicated= */ true);
             publish();
         }
     }
@@ -269,7 +270,7 @@ public final class LiveSettings {
             // Update the origin of an unchanged value too, because it may have moved to another line.
             if (same || setting.live()) {
                 applied.put(path, value);
-                origins.put(path, reloaded.places().getOrDefault(path, ORIGIN_DEFAULT));
+                origins.put(path, reloaded.origins().getOrDefault(path, ORIGIN_DEFAULT));
             }
         });
         local = merged(local, applied, origins, new ArrayList<>());
@@ -283,7 +284,7 @@ public final class LiveSettings {
         Map<String, Object> allValues = new HashMap<>(SettingCatalogue.INSTANCE.valuesOf(local.config()));
         allValues.putAll(values);
         return new LoadedConfig(
-                SettingCatalogue.INSTANCE.build(allValues, SynapConfig.class), local.places(), source, pending);
+                SettingCatalogue.INSTANCE.build(allValues, SynapConfig.class), local.origins(), source, pending);
     }
 
     private static LoadedConfig withChanges(LoadedConfig base, Map<String, String> changes, String origin) {
@@ -321,7 +322,7 @@ public final class LiveSettings {
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        Map<String, String> allOrigins = new HashMap<>(base.places());
+        Map<String, String> allOrigins = new HashMap<>(base.origins());
         allOrigins.putAll(origins);
         return new LoadedConfig(changed, allOrigins, base.source());
     }

@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record LoadedConfig(
         SynapConfig config,
-        Map<String, String> places,
+        Map<String, String> origins,
         @Nullable ConfigSource source,
         Map<String, TimedValue> pending) {
     public LoadedConfig {
-        places = Map.copyOf(places);
+        origins = Map.copyOf(origins);
         pending = Map.copyOf(pending);
     }
 

@@ -91,7 +91,7 @@ record MapSettingType(Pattern name, SettingType value, String allowed) implement
         return Optional.of(entries);
     }
 
-    @SuppressWarnings("unchecked") // LABELS reads texts by name.
+    @SuppressWarnings("unchecked") // A provider's fields are parsed by LABELS, which yields a map of strings.
     private Optional<Object> readValue(Node node) {
         if (hasSecrets()) {
             return value.read(node).map(fields -> new AiProvider((Map<String, String>) fields));
@@ -102,6 +102,10 @@ record MapSettingType(Pattern name, SettingType value, String allowed) implement
         return node instanceof ScalarNode text ? value.read(text.getValue()) : Optional.empty();
     }
 
+    /**
+     * Whether this is the map of AI providers, whose {@link AiProvider} values contain API keys and redact them when
+     * printed.
+     */
     @Override
     public boolean hasSecrets() {
         return equals(PROVIDERS);

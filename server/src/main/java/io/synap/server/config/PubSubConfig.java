@@ -57,6 +57,7 @@ public record PubSubConfig(
         if (messageBytesMax != 0) {
             return messageBytesMax;
         }
+        // 1 MiB is the default of limits.message_bytes_max; any other value was configured and takes precedence.
         return limits.messageBytesMax() != 1 << 20
                 ? limits.messageBytesMax()
                 : Math.clamp(heapBytes / 48, 1 << 20, 8 << 20);

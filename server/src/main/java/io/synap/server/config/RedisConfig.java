@@ -106,7 +106,7 @@ public final class RedisConfig {
             case RedisConfigParameter.Live changeable -> {
                 Optional<String> translated = changeable.toSettingText(value);
                 translated.ifPresent(text -> changes.put(changeable.path(), text));
-                yield isUnchanged || translated.isPresent() ? null : changeable.complaint();
+                yield isUnchanged || translated.isPresent() ? null : changeable.errorMessage();
             }
         };
     }

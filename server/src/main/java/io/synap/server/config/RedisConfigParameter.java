@@ -32,7 +32,8 @@ sealed interface RedisConfigParameter {
      * A parameter that can be changed at runtime.
      *
      * @param path the path of the setting
-     * @param writer converts a value from Redis's format to the setting's format
+     * @param writer converts a value from Redis's format to the setting's format; for an invalid value it may
+     *     return an empty string, which the setting then rejects
      * @param errorMessage the error for an invalid value
      */
     record Live(
@@ -40,7 +41,7 @@ sealed interface RedisConfigParameter {
             String path,
             Function<SynapConfig, String> reader,
             UnaryOperator<String> writer,
-            String complaint)
+            String errorMessage)
             implements RedisConfigParameter {
         @Override
         public String value(SynapConfig config) {
@@ -59,10 +60,10 @@ sealed interface RedisConfigParameter {
     }
 
     /** A parameter for a Redis feature that Synap does not have. Setting it succeeds, but has no effect. */
-    record Ignored(String name, String usual) implements RedisConfigParameter {
+    record Ignored(String name, String constantValue) implements RedisConfigParameter {
         @Override
         public String value(SynapConfig config) {
-            return usual;
+            return constantValue;
         }
     }
 
@@ -187,6 +188,8 @@ sealed interface RedisConfigParameter {
     }
 
     private static Live keyspaceEvents() {
+        // Redis disables notifications with "", the setting with "off". Redis rejects "off", so it maps to the invalid
+        // "".
         return new Live(
                 "notify-keyspace-events",
                 "pubsub.notify_keyspace_events",
@@ -251,6 +254,7 @@ sealed interface RedisConfigParameter {
             return "auto";
         }
         if (!text.matches("[0-9]{1,9}[kmg]")) {
+            // Redis does not accept "auto", so it maps to the invalid "".
             return text.equals("auto") ? "" : text;
         }
         long bytes = Long.parseLong(text.substring(0, text.length() - 1));

@@ -242,7 +242,8 @@ final class SettingCatalogue {
         for (int i = 0; i < arguments.length; i++) {
             String path = layout.paths().get(i);
             SettingDefinition setting = settings.get(path);
-            arguments[i] = setting == null ? build(values, path + ".") : values.getOrDefault(path, setting.byDefault());
+            arguments[i] =
+                    setting == null ? build(values, path + ".") : values.getOrDefault(path, setting.defaultValue());
         }
         try {
             return layout.constructor().newInstance(arguments);

@@ -5,7 +5,7 @@ import java.util.Locale;
 
 /** A setting, as declared by a record component. */
 record SettingDefinition(
-        String path, SettingType type, Object byDefault, boolean live, boolean replicated, String about) {
+        String path, SettingType type, Object defaultValue, boolean live, boolean replicated, String about) {
     /** The environment variable of the setting: {@code http.port} is {@code SYNAP_HTTP_PORT}. */
     String environmentName() {
         return ReservedEnvironmentVariables.PREFIX + path.replace('.', '_').toUpperCase(Locale.ROOT);
@@ -16,7 +16,7 @@ record SettingDefinition(
     }
 
     String defaultText() {
-        return type.write(byDefault);
+        return type.write(defaultValue);
     }
 
     /** Returns the error message for an invalid value, including the allowed values. */

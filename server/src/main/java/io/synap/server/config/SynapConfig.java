@@ -87,7 +87,10 @@ public record SynapConfig(
                 .config();
     }
 
-    /** Whether this node joins the grid. Only members of a cluster do. */
+    /**
+     * Whether this node joins the grid, the layer that discovers nodes and connects shard groups. Only members of a
+     * Raft cluster do.
+     */
     public boolean hasGrid() {
         return grid.enabled() && cluster.enabled();
     }

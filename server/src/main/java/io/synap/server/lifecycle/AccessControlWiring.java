@@ -45,13 +45,17 @@ final class AccessControlWiring implements AutoCloseable {
         if (config.rateLimit().enabled()) {
             rules.add(new RateLimitCheck(limiters(settings(config.rateLimit()))));
         }
-        AccessControl.Rule pendingGroup = grid.pendingGroup(node);
+        // This rule refuses clients until the node's shard group has been added to the cluster.
+        AccessControl.Rule pendingGroup = grid.createPendingGroupRule(node);
         if (pendingGroup != null) {
             rules.addFirst(pendingGroup);
         }
         return new AccessControl(config.auth().enabled() ? accounts : Authenticator.OPEN, rules);
     }
 
+    /**
+     * Creates the rate limiters. With a grid (the Hazelcast message bus between nodes), the nodes share their quotas.
+     */
     private RateLimiterRegistry limiters(RateLimitSettings settings) throws IOException {
         if (!grid.grid().isEnabled()) {
             return new RateLimiterRegistry(settings);
@@ -71,6 +75,10 @@ final class AccessControlWiring implements AutoCloseable {
         }
     }
 
+    /**
+     * Converts the configuration. The arguments of a {@link Rate} are the request count, the period in seconds and the
+     * burst size.
+     */
     private static RateLimitSettings settings(RateLimitConfig config) {
         return switch (config.preset()) {
             case NONE ->

@@ -111,7 +111,8 @@ final class AccountWiring {
             return SecretFile.read(FilePaths.of(file.get()), JwtCodec.SECRET_CHARS_MIN);
         }
         if (config.cluster().enabled() && ReplicationWiring.hasSecret(config.replication())) {
-            // Each member accepts the tokens of the others.
+            // Derive the token secret from the replication secret, so that each member accepts the tokens of the
+            // others.
             ReplicationSecret shared = ReplicationWiring.secret(config.replication());
             return HexFormat.of().formatHex(shared.proof("tokens", new byte[0], new byte[0]));
         }

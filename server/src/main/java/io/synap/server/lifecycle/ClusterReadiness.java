@@ -8,11 +8,14 @@ import java.util.Objects;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether a member or a spare can serve clients (decision 104). Thread-safe; it waits for neither a disk nor a quorum. */
+/**
+ * Computes the readiness probe of a cluster node. The node is either a Raft member or a spare, which copies the data
+ * but has no Raft log. Thread-safe; it waits for neither a disk nor a quorum.
+ */
 final class ClusterReadiness {
     /**
-     * The interval at which {@link #problem} must be called, even without readiness probes, to keep the grace periods
-     * up to date.
+     * The interval at which {@link #notReadyReason} must be called, even without readiness probes, to keep the grace
+     * periods up to date.
      */
     static final long CHECK_MILLIS = 1_000;
 
@@ -38,17 +41,18 @@ final class ClusterReadiness {
 
     /** Returns the reason why this node is not ready, or null if it is ready. */
     @Nullable
-    String problem() {
+    String notReadyReason() {
         ShardGroupTopology groups = node.groups();
-        boolean hasShards =
+        boolean reachesShards =
                 groups.servesAny() || groups.others().stream().anyMatch(group -> groups.leader(group) != null);
-        // A spare polls no other group, and forwards to its leader.
-        boolean hadShards = shardsGrace.observe(hasShards || log == null);
-        boolean hadLeader = leaderGrace.observe(!node.isNonLeaderMember() || leadership.otherLeader() != null);
+        // A spare (no log) always passes this check, because it does not track other shard groups and forwards requests
+        // to its leader.
+        boolean recentlyReachedShards = shardsGrace.observe(reachesShards || log == null);
+        boolean recentlyHadLeader = leaderGrace.observe(!node.isNonLeaderMember() || leadership.otherLeader() != null);
         if (leadership.links().isReloading()) {
             return "loading";
         }
-        if (!hadLeader) {
+        if (!recentlyHadLeader) {
             return "the cluster has no leader, or this member does not reach it" + RUNBOOK;
         }
         if (leadership.links().isCutOff()) {
@@ -58,13 +62,16 @@ final class ClusterReadiness {
         if (log != null && log.commitWaitNanos(clock.getAsLong()) >= ReadinessGracePeriod.NANOS) {
             return "this leader cannot commit; check the disks of the members";
         }
+        // The node runs on a copy of another shard group's data, such as a restored backup.
         if (groups.recognition().isCopy() && !groups.servesAny()) {
             return groups.describeCopy();
         }
         int unlisted = groups.unlistedGroup();
-        if (!hasShards && unlisted != 0) {
+        if (!reachesShards && unlisted != 0) {
             return "group " + unlisted + " does not belong to the cluster; if it was removed, stop this node";
         }
-        return hadShards ? null : "group " + groups.ownGroup() + " serves no shard, and no other group answers it";
+        return recentlyReachedShards
+                ? null
+                : "group " + groups.ownGroup() + " serves no shard, and no other group answers it";
     }
 }

@@ -1,6 +1,9 @@
 package io.synap.server.lifecycle;
 
-/** How a server joins its Raft group and its grid. A restart within the process keeps it. */
+/**
+ * Defines how a server joins its Raft group and its grid (the Hazelcast directory and message bus). An in-process
+ * restart reuses the same strategy.
+ */
 record ClusterStrategy(ClusterWiring.JoinStrategy joinStrategy, GridWiring.TransportFactory transports) {
     static final ClusterStrategy DEFAULT = joining(ClusterWiring::join);
 

@@ -102,8 +102,8 @@ public final class ClusterWiring {
     }
 
     /**
-     * Starts the cluster components: the Raft member, or a full sync if the node has no replicated log. Closing the
-     * returned handle stops them.
+     * Starts the cluster components. A node with a replicated log becomes a Raft member. A node without one is a spare,
+     * which copies the data from a member by full sync. Closing the returned handle stops the components.
      */
     static AutoCloseable join(
             SynapConfig config,
@@ -183,17 +183,20 @@ public final class ClusterWiring {
     static boolean leave(@Nullable AutoCloseable membership) {
         try (AutoCloseable _ = membership) {
             return true;
-        } catch (Exception e) { // AutoCloseable allows any
+        } catch (Exception e) { // AutoCloseable.close() declares Exception.
             LOG.error("failed to stop the cluster member", e);
             return false;
         }
     }
 
-    /** Returns whether a member whose start has failed can start again, see {@link MemberDataQuarantine#repair}. */
-    static boolean repair(SynapConfig config, Throwable failure, Clock clock) throws IOException {
+    /**
+     * After a failed start, moves a member's damaged data aside if the cluster can replace it; see
+     * {@link MemberDataQuarantine}. Returns whether the start should be retried.
+     */
+    static boolean quarantineDamagedData(SynapConfig config, Throwable failure, Clock clock) throws IOException {
         RaftGroupClient group = group(config);
         return group != null
-                && MemberDataQuarantine.repair(
+                && MemberDataQuarantine.quarantineForRejoin(
                         group, config.cluster().node(), config.persistence().dir(), failure, clock);
     }
 

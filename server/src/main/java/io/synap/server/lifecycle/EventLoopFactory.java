@@ -19,7 +19,10 @@ import org.slf4j.event.Level;
 final class EventLoopFactory {
     private static final Logger LOG = LoggerFactory.getLogger(EventLoopFactory.class);
 
-    /** The bytes that the log may write between two fsyncs. Full segments stay open until the next fsync. */
+    /**
+     * The bytes that the write-ahead log may write between two fsyncs. Full segments stay open until the next fsync, so
+     * this determines how many file descriptors the log needs.
+     */
     private static final long UNSYNCED_BYTES_MAX = 256L << 20;
 
     private static final long SEGMENTS_MAX = 64;

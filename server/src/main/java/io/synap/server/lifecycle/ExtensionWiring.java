@@ -39,6 +39,10 @@ import org.jspecify.annotations.Nullable;
  * neither count in the command metrics nor delay other in-process clients.
  */
 public final class ExtensionWiring implements AutoCloseable {
+    /** How often a cluster member checks whether it should maintain the search index as a follower. */
+    private static final int STANDBY_CHECK_MILLIS = 1000;
+
+    /** The subscription limit of the extensions' client: one for each live tail, plus headroom for other uses. */
     private static final int SUBSCRIPTIONS_MAX = LiveTailService.TAILS_MAX + 1024;
 
     private final List<ExtensionMetrics> metrics = ExtensionRegistry.newMetrics();
@@ -73,6 +77,7 @@ public final class ExtensionWiring implements AutoCloseable {
         ExtensionContext dependencies = new ExtensionContext(metrics);
         sourceSockets = config.enabled() ? new LogSourceSockets(node, new ProxyEnvironment(System.getenv())) : null;
         if (sourceSockets != null) {
+            // Extensions look up these services by type, so each lambda is cast to its interface.
             List.of(
                             node.clock(),
                             sourceSockets,
@@ -107,16 +112,16 @@ public final class ExtensionWiring implements AutoCloseable {
         }
         host.open(audit);
         if (isMember) {
-            var _ = vertx.setPeriodic(1000, timer -> host.standBy());
+            var _ = vertx.setPeriodic(STANDBY_CHECK_MILLIS, timer -> host.standBy());
         }
     }
 
     private synchronized HandlerDependencies handlerDependencies() {
-        HandlerDependencies all = handlerDependencies;
-        if (all == null) {
+        HandlerDependencies current = handlerDependencies;
+        if (current == null) {
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
-        return all;
+        return current;
     }
 
     private synchronized SynapClient client() {

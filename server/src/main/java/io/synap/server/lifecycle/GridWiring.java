@@ -27,8 +27,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts the server's grid (the Hazelcast directory and message bus) and the discovery of its shard group, if they are
- * configured. Thread-safe.
+ * Starts the server's grid (the Hazelcast directory and message bus), if it is configured, and determines the members
+ * of this node's shard group (its Raft group). Thread-safe.
+ *
+ * <p>The members are either configured in {@code cluster.nodes}, or discovered through the grid and then stored in the
+ * data folder. A founder is a node that may bootstrap its group. A named group is any group other than the cluster's
+ * first. It is pending, and refuses clients, until it has been added to the cluster.
  */
 final class GridWiring implements AutoCloseable {
     /** Creates the transport of a node's grid. */
@@ -104,6 +108,7 @@ final class GridWiring implements AutoCloseable {
         }
         NodeStorage storage = NodeStorage.open(config, clock);
         if (grid != null) {
+            // A node that runs on a copy of another group's data, such as a restored backup, stays out of the grid.
             grid.suspendWhile(storage.node().groups().recognition()::isCopy);
         }
         try {
@@ -191,7 +196,7 @@ final class GridWiring implements AutoCloseable {
      * be pending. Called once, before clients connect.
      */
     @Nullable
-    PendingGroupRule pendingGroup(DataNode node) throws IOException {
+    PendingGroupRule createPendingGroupRule(DataNode node) throws IOException {
         if (hasNamedGroup() && (config.isDiscovered() || isConfiguredFounder(node))) {
             pendingGroup = new PendingGroupRule(node);
         }
@@ -199,8 +204,9 @@ final class GridWiring implements AutoCloseable {
     }
 
     /**
-     * Returns whether this node founds a group that can still be added to a cluster. False if the node existed before
-     * its group got a name, and permanently false once it has started with data.
+     * Whether this node bootstraps a group that can still be added to a cluster. That requires the bootstrap flag,
+     * which is stored when the node starts empty in a named group. Once the group can no longer be added, this method
+     * clears the flag for good.
      */
     private boolean isConfiguredFounder(DataNode node) throws IOException {
         DiscoveredMembers stored = DiscoveredMembers.read(config.persistence().dir());

@@ -17,7 +17,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 
-/** Gives each HTTP event loop a namespace authorizer and a hook client. Stateless. */
+/**
+ * Gives each HTTP event loop a client for hooks, which are HTTP callbacks to the application that authorize
+ * connections, subscriptions and publishes. Namespaces configure which rooms use them. Stateless.
+ */
 final class HookWiring {
     private HookWiring() {}
 

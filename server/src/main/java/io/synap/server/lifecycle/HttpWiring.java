@@ -206,6 +206,10 @@ final class HttpWiring implements ServerAdmin {
                 _ -> openApi);
     }
 
+    /**
+     * Returns the longer of the SSE and WebSocket timeouts for clients that stop reading; 0 (no timeout) if either is
+     * 0.
+     */
     private long stallMillis() {
         int sseSeconds = config.sse().stallSeconds();
         int webSocketSeconds = config.websocket().stallSeconds();
@@ -269,11 +273,13 @@ final class HttpWiring implements ServerAdmin {
         return ManagementFactory.getRuntimeMXBean().getUptime();
     }
 
-    /** Observes the readiness of a cluster node until the event loops stop. */
+    /**
+     * Evaluates a cluster node's readiness periodically, which keeps its grace periods up to date even without probes.
+     */
     void watchReadiness(Vertx vertx) {
         ClusterReadiness watched = clusterReadiness;
         if (watched != null) {
-            vertx.setPeriodic(ClusterReadiness.CHECK_MILLIS, _ -> watched.problem());
+            vertx.setPeriodic(ClusterReadiness.CHECK_MILLIS, _ -> watched.notReadyReason());
         }
     }
 
@@ -283,10 +289,11 @@ final class HttpWiring implements ServerAdmin {
         if (failure != null) {
             return new Readiness(false, "the operation log has failed");
         }
-        String problem = clusterReadiness == null ? null : clusterReadiness.problem();
+        String problem = clusterReadiness == null ? null : clusterReadiness.notReadyReason();
         // A leader also has the role LOADING during a leadership transfer, while its requests wait for the next leader.
-        boolean mayTransfer = clusterReadiness != null && storage.replicatedLog() != null && problem == null;
-        if (storage.node().role() == ReplicationRole.LOADING && !mayTransfer) {
+        boolean mayBeTransferringLeadership =
+                clusterReadiness != null && storage.replicatedLog() != null && problem == null;
+        if (storage.node().role() == ReplicationRole.LOADING && !mayBeTransferringLeadership) {
             return new Readiness(false, "loading");
         }
         if (problem != null) {
@@ -296,6 +303,7 @@ final class HttpWiring implements ServerAdmin {
             return new Readiness(false, PendingGroupRule.REASON);
         }
         ShardGroupTopology groups = storage.node().groups();
+        // The node runs on a copy of another shard group's data, such as a restored backup.
         if (groups.recognition().isCopy()) {
             return new Readiness(groups.servesAny(), groups.describeCopy());
         }

@@ -118,10 +118,10 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         String primary = config.replication().follow().orElse("");
         ReplicaOfState replicaOf = persistenceConfig.enabled()
                 ? ReplicaOfState.load(new DiskFileStore(), persistenceConfig.dir(), primary)
-                : new ReplicaOfState("", primary, false, ShardSequenceVector.ZERO);
+                : new ReplicaOfState("", primary, /* replacesUnrelatedData= */ false, ShardSequenceVector.ZERO);
         long hashSeed = hashSeed(config, random);
         StorageEngine engine = new StorageEngine(
-                new EngineOptions(hashSeed, tracking(config.memory().policy()), config.valueLimitBytes()));
+                new EngineOptions(hashSeed, accessTrackingMode(config.memory().policy()), config.valueLimitBytes()));
         try {
             NodePersistence persistence = persistenceConfig.enabled()
                     ? NodePersistence.open(
@@ -145,12 +145,20 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             node.become(replicatedLog == null ? initialRole(replicaOf, engine) : ReplicationRole.REPLICA);
             watchFeatureLevel(node, persistence);
             if (persistence == null) {
-                return new NodeStorage(engine, null, node, null, replicaOf, null, null);
+                return new NodeStorage(
+                        engine,
+                        /* persistence= */ null,
+                        node,
+                        /* storage= */ null,
+                        replicaOf,
+                        /* replicatedLog= */ null,
+                        /* replicas= */ null);
             }
             HashSeed.write(new DiskFileStore(), persistenceConfig.dir(), hashSeed);
             persistence.log().holds().setBytesMax(config.replication().logBytesMax());
             ReplicationStorage storage = persistence.replicationStorage(hashSeed);
             if (replicatedLog != null) {
+                // A snapshot may contain only writes that Raft has committed.
                 persistence
                         .snapshots()
                         .setCommitCheck(snapshotSequences -> snapshotSequences.isWithin(replicatedLog.sequences()));
@@ -194,8 +202,9 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     }
 
     /**
-     * Returns whether the node bootstraps a cluster from data that may lack acknowledged writes. It must then skip
-     * sequence numbers, which a member otherwise never does at startup.
+     * Whether the node bootstraps a cluster from existing data that may lack acknowledged writes, such as after an
+     * unclean shutdown. It must then skip ahead in its sequence numbers, so that those of the lost writes are not
+     * reused.
      */
     private static boolean bootstrapsAfterDataLoss(SynapConfig config, NodePersistence persistence) {
         RecoveryReport recovery = persistence.recovery();
@@ -221,7 +230,10 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, new DiskFileStore(), persistenceConfig.dir());
     }
 
-    /** Persists each change of the feature level, and faults the node if this release does not support the level. */
+    /**
+     * Persists each change of the feature level (the version of the data format), and faults the node if this release
+     * does not support the level.
+     */
     private static void watchFeatureLevel(DataNode node, @Nullable NodePersistence persistence) throws IOException {
         node.featureLevel().watch(level -> {
             try {
@@ -298,10 +310,11 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             throws IOException {
         DiskFileStore files = new DiskFileStore();
         Path folder = persistence.directory();
-        boolean complete = replicaOf.completeAt().isWithin(ShardSequenceVector.of(engine::sequence));
+        // A replica's copy is consistent once it has applied the sequence numbers in completeAt().
+        boolean hasConsistentCopy = replicaOf.completeAt().isWithin(ShardSequenceVector.of(engine::sequence));
         boolean wasReplica = ReplicaOfState.wasReplica(files, folder);
         if (replicaOf.isPrimary() && wasReplica) {
-            if (!complete) {
+            if (!hasConsistentCopy) {
                 persistence.close();
                 throw new IOException(
                         folder + " has an incomplete copy of another server's data. Let it follow that server"
@@ -317,7 +330,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         if (!config.cluster().enabled()) {
             replicaOf.updateMarker(files, folder);
         }
-        if (complete) {
+        if (hasConsistentCopy) {
             FullSyncReceiver.deleteReplaced(files, folder);
         }
     }
@@ -355,15 +368,19 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         });
     }
 
-    /** LRU unless the policy needs LFU, because OBJECT IDLETIME needs it too and it costs very little. */
-    static LruLfuMode tracking(EvictionPolicy policy) {
+    /**
+     * Returns LFU if the eviction policy needs it, and otherwise LRU. LRU is tracked even without eviction, because
+     * OBJECT IDLETIME needs it and it is cheap.
+     */
+    static LruLfuMode accessTrackingMode(EvictionPolicy policy) {
         return policy.countsFrequency() ? LruLfuMode.LFU : LruLfuMode.LRU;
     }
 
     private static PersistenceOptions options(SynapConfig config, ReplicaOfState replicaOf) {
         PersistenceConfig settings = config.persistence();
         DirectMemory direct = DirectMemory.of(config);
-        // A voter's writes are durable in the Raft log before they reach the local log. A spare has no Raft log.
+        // A Raft member has already synced each write to the Raft log, so its local log needs only a periodic fsync. A
+        // spare, which follows a member without a Raft log, keeps the configured policy.
         boolean wouldSyncTwice =
                 config.cluster().enabled() && replicaOf.isPrimary() && settings.fsync() == FsyncPolicy.ALWAYS;
         WalOptions log = new WalOptions(
@@ -381,7 +398,10 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 !replicaOf.isPrimary() || config.cluster().enabled());
     }
 
-    /** The data folder must exist. */
+    /**
+     * Returns the options for the files of old stream events. The data folder must exist, because the size of its disk
+     * is read.
+     */
     private static HistoryFileStoreOptions historyOptions(SynapConfig config) {
         HistoryConfig history = config.persistence().history();
         return new HistoryFileStoreOptions(
@@ -400,8 +420,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     /** Applies the settings that can change while the server runs. */
     void applySettings(SynapConfig config) {
         EvictionPolicy policy = config.memory().policy();
-        if (tracking(policy) != tracking(node.budget().policy())) {
-            engine.trackAccess(tracking(policy));
+        if (accessTrackingMode(policy) != accessTrackingMode(node.budget().policy())) {
+            engine.trackAccess(accessTrackingMode(policy));
         }
         node.notifications().enable(config.pubsub().keyspaceEventFlags());
         node.budget().change(config.memoryLimitBytes(), policy);
@@ -480,7 +500,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         }
     }
 
-    /** Stops sealing, which writes to the log. */
+    /** Stops the thread that seals old stream events (moves them to disk), which also writes to the log. */
     void stopSealing() {
         if (sealing != null) {
             sealing.close();

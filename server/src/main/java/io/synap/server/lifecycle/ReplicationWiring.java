@@ -40,7 +40,7 @@ final class ReplicationWiring {
             throws IOException {
         // Read the secret before starting the event loop, which would leak if this failed.
         ReplicationSecret secret = secret(config.replication());
-        boolean unprotected = config.auth().enabled() && !hasSecret(config.replication());
+        boolean hasAuthButNoSecret = config.auth().enabled() && !hasSecret(config.replication());
         return new ReplicationService(new ReplicationService.Dependencies(
                 EventLoopFactory.startForReplicas(config.server()),
                 storage.node(),
@@ -48,14 +48,14 @@ final class ReplicationWiring {
                 storage,
                 () -> live.config().replication(),
                 secret,
-                () -> unprotected && accounts.hasAccounts(),
+                () -> hasAuthButNoSecret && accounts.hasAccounts(),
                 tls,
                 ports,
                 restart));
     }
 
     /** Quarantines the damaged data of a standalone replica after a failed start. Returns whether it can start. */
-    static boolean repair(SynapConfig config, Throwable failure, Clock clock) throws IOException {
+    static boolean quarantineDamagedData(SynapConfig config, Throwable failure, Clock clock) throws IOException {
         if (config.cluster().enabled()
                 || !(failure instanceof UnusableDataDirectoryException unusable && unusable.isDamage())) {
             return false;
@@ -71,7 +71,7 @@ final class ReplicationWiring {
         Vertx vertx = EventLoopFactory.startForReplicas(config.server());
         try {
             return new ReplicaDataQuarantine(vertx, tls.peers(), secret(config.replication()), clock)
-                    .repair(directory, replicaOf, failure);
+                    .quarantineIfPrimaryHasCopy(directory, replicaOf, failure);
         } finally {
             tls.close();
             var _ = vertx.close();

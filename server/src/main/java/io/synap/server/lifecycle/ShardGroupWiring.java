@@ -70,7 +70,10 @@ record ShardGroupWiring(
         }
     }
 
-    /** Keeps the token secret, the replicated settings and the function libraries in sync. A spare needs only this. */
+    /**
+     * Keeps the token secret, the replicated settings and the function libraries in sync across shard groups. A spare
+     * (a node outside the Raft group) calls only this method, and not {@link #connect}.
+     */
     void shareState(ShardGroupRpcClient rpcClient) {
         GlobalStateSync sync = new GlobalStateSync(rpcClient);
         TokenSecretSync.connect(accounts, AccountWiring.generatedSecret(config), sync);

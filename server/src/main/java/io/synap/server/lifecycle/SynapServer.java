@@ -176,8 +176,8 @@ public final class SynapServer {
         try {
             return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), strategy);
         } catch (IOException | CompletionException e) {
-            if (!ClusterWiring.repair(loaded.config(), e, clock)
-                    && !ReplicationWiring.repair(loaded.config(), e, clock)) {
+            if (!ClusterWiring.quarantineDamagedData(loaded.config(), e, clock)
+                    && !ReplicationWiring.quarantineDamagedData(loaded.config(), e, clock)) {
                 throw e;
             }
         }
@@ -263,7 +263,7 @@ public final class SynapServer {
         registerMetrics();
         PerformanceMonitor monitor = performance.start(config, storage.node(), telemetry, vertx);
         ReplicationService replicationService = ReplicationWiring.create(
-                config, liveSettings, storage, authenticator, tls.peers(), this::clientPorts, this::restart);
+                config, liveSettings, storage, authenticator, tls.peers(), this::clientPorts, this::requestRestart);
         replication = replicationService;
         telemetry.add(new ReplicationMetrics(replicationService));
         RespCommandServices respServices = new RespWiring(
@@ -340,7 +340,7 @@ public final class SynapServer {
                         replicationService,
                         telemetry,
                         this::clientPorts,
-                        this::restart,
+                        this::requestRestart,
                         shardGroupWiring);
     }
 
@@ -372,7 +372,7 @@ public final class SynapServer {
         return new ClientPorts(httpServer == null ? 0 : httpServer.port(), respPort);
     }
 
-    private void restart() {
+    private void requestRestart() {
         restartRequested = true;
         stopRequested.countDown();
     }
@@ -531,6 +531,7 @@ public final class SynapServer {
         stopped &= TransportLifecycle.stop("replication", replication == null ? null : replication.stop());
         clean &= stopped;
         try {
+            // Free native memory only if all transports have stopped, because a running thread could still read it.
             if (stopped) {
                 storage.close();
             } else {

@@ -83,7 +83,7 @@ class LogQlAlertConditionTest {
     }
 
     @Test
-    void failingQueryShowsItsErrorAndKeepsItsAlerts() {
+    void ruleWhoseQueryFailsReportsTheErrorAndKeepsFiring() {
         String query = "count_over_time(" + ALL + " | json [1h])";
         Map<String, Object> rule =
                 Map.of("id", "r", "type", "query", "query", query, "threshold", 0, "delay_ms", 0, "interval_ms", 1000);

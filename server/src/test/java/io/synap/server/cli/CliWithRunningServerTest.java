@@ -143,7 +143,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void genericCommandForwardsArgumentsToServerCommands() {
+    void commandSubcommandRunsServerCommandByNameWithKeyValueOrJsonArguments() {
         CommandLineDriver synap = new CommandLineDriver(Integer.parseInt(ports.get(0)));
 
         assertThat(synap.printed("command info section=keyspace", "")).isEqualTo(synap.printed("info keyspace", ""));
@@ -175,7 +175,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void wrongAddressesAndFilesAreReportedAtOnce() {
+    void wrongServerAddressOrMissingCertOrKeyFileGivesSpecificError() {
         CommandLineDriver synap = new CommandLineDriver(Integer.parseInt(ports.get(0)));
 
         assertThat(synap.printed("health --server 127.0.0.1:" + ports.get(1), ""))

@@ -114,7 +114,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void limitTakeExitsWithOneWhenDenied() {
+    void rateLimitCommandExitsWithCode1WhenRequestIsDenied() {
         expect("""
             $ limit take login --rate 1 --period 1h -o json
             {"allowed":true,"limit":1,"remaining":0,"retry_after_ms":0,"reset_after_ms":3600000}

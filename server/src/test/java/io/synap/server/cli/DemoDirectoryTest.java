@@ -19,7 +19,7 @@ final class DemoDirectoryTest {
     }
 
     @Test
-    void aFolderThatTheUserHasRenamedIsKept() throws IOException {
+    void cleanupOfLeftoverDemoDirectoriesSkipsDirectoryRenamedByUser() throws IOException {
         Path killed = killedDemo();
         Path kept = Files.move(killed, parent.resolve(killed.getFileName() + ".bak"));
 

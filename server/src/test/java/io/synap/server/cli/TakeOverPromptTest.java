@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 /** {@code cluster take-over} can lose data. A standalone server rejects it, which proves that the request was sent. */
 final class TakeOverPromptTest {
     @Test
-    void takeOverPromptsForConfirmationOnlyOnTerminal() throws Exception {
+    void forcedShardTakeOverAsksForConfirmationOnlyOnATerminal() throws Exception {
         TestServer server = TestServer.start("persistence.enabled=false");
         try {
             CommandLineDriver cli = new CommandLineDriver(server.httpPort());

@@ -208,7 +208,7 @@ final class ChannelClientTest {
     }
 
     @Test
-    void changesAreReadAndFollowedFromACursor() {
+    void keyChangeFeedCanBePolledAndSubscribedToFromACursor() {
         var changes = client.changes().blocking();
         ChangeOptions users = ChangeOptions.all().families("kv").matching("user:*");
         String now = changes.read(users, 10).cursor();

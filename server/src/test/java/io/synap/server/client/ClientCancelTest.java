@@ -77,7 +77,7 @@ final class ClientCancelTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"embedded", "websocket"})
-    void anInterruptedReceiveTakesNoLaterMessage(String transport) {
+    void interruptedBlockingReceiveDoesNotConsumeAMessagePublishedLater(String transport) {
         try (SynapClient client = client(transport)) {
             BlockingQueues<String> queues = client.queues().blocking();
             queues.create(transport);
@@ -93,7 +93,7 @@ final class ClientCancelTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"embedded", "websocket"})
-    void noItemIsLostWhenAPushAndACancelRace(String transport) {
+    void noListItemIsLostWhenPushRacesWithCancellationOfBlockingPop(String transport) {
         String key = "race-" + transport;
         try (SynapClient client = client(transport);
                 SynapClient producer = client(transport)) {
@@ -118,7 +118,7 @@ final class ClientCancelTest {
     }
 
     @Test
-    void cancelBypassesInFlightLimit() {
+    void blockingPopsCanBeCancelledEvenAtTheInFlightRequestLimit() {
         try (SynapClient client = client("websocket", new ClientOptions().inFlightMax(16))) {
             Lists<String> lists = client.lists(Codec.text());
             assertThat(Caller.await(lists.size("full"))).isZero();
@@ -152,7 +152,7 @@ final class ClientCancelTest {
     }
 
     @Test
-    void closingClientRestoresItemsOfCancelledPop() {
+    void itemsOfCancelledPopReturnToTheListEvenIfClientClosesImmediately() {
         try (SynapClient other = client("embedded")) {
             Lists<String> lists = other.lists(Codec.text());
             Caller.await(lists.addLast("closing", List.of("a", "b", "c")));
@@ -196,7 +196,7 @@ final class ClientCancelTest {
     /** The codec drops the unknown member of the first item, and cannot decode the second. */
     @ParameterizedTest
     @ValueSource(strings = {"{\"name\":\"paint\",\"color\":\"red\"}", "no JSON"})
-    void cancelledPopRestoresOriginalBytes(String item) {
+    void popCancelledAfterExecutionPushesBackOriginalBytesWithoutReencoding(String item) {
         try (SynapClient client = client("websocket")) {
             String list = "list " + item;
             Lists<String> lists = client.lists(Codec.text());

@@ -75,7 +75,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void sharedGroupIsCreatedReconfiguredListedAndDeleted() {
+    void streamConsumerGroupIsCreatedReconfiguredListedAndDeleted() {
         BlockingSharedGroup<String> group = group("made", 1);
         assertThat(group.info().settings().maxDeliveries()).contains(3);
         SharedGroupInfo changed =
@@ -245,7 +245,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void exclusiveGroupAcceptsCommitsAndRejectsStaleMembers() {
+    void partitionedConsumerGroupAcceptsOffsetCommitsAndRejectsStaleMembers() {
         BlockingGroups groups = client.groups().blocking();
         client.topics().blocking().create("t1", 4);
         groups.create("readers", GroupSettings.ofTopic("t1").sessionTimeout(Duration.ofMinutes(1)));

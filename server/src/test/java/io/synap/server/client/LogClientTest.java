@@ -115,7 +115,7 @@ final class LogClientTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void liveTailFiltersRecordsAndResumes(boolean embedded) {
+    void liveTailFiltersLogRecordsAndResumesFromCursorOrTimestamp(boolean embedded) {
         BlockingLogs logs = logs(embedded);
         String project = server.newProject();
         TailItem.Logged first;

@@ -264,7 +264,7 @@ final class OrderedWorkerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void restartBeforeFirstEventKeepsStartOffset(boolean atNext) {
+    void workerRestartedBeforeHandlingAnyEventResumesAtItsOriginalStartOffset(boolean atNext) {
         String group = "restarted-" + atNext;
         String room = group + "/0";
         From start = atNext ? From.next() : From.last();
@@ -341,7 +341,7 @@ final class OrderedWorkerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void theCommitOfARevokedPartitionDoesNotOverwriteAReset(boolean seesRevocationFirst) throws Exception {
+    void finalCommitOfRevokedPartitionDoesNotOverwriteAnOffsetReset(boolean seesRevocationFirst) throws Exception {
         String group = "reset-revoked-" + seesRevocationFirst;
         topic(group, 2, 5);
         CountDownLatch running = new CountDownLatch(2);
@@ -458,7 +458,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void eventsThatWereRemovedBeforeTheyWereProcessedAreLogged() {
+    void workerLogsThatEventsWereTrimmedBeforeItConsumedThem() {
         topic("trimmed", 1, 5);
         client.groups().blocking().reset("trimmed", Map.of(0, 1L));
         client.rooms().blocking().trim("trimmed/0", new Trim.KeepEvents(1));

@@ -191,7 +191,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void messagesArePublishedAndSettledInBatches() {
+    void messagesArePublishedAckedAndNackedInBatches() {
         queues.create("batch");
         assertThat(queues.publishAll("batch", List.of("a", "b", "c")))
                 .extracting(Published::messageId)

@@ -216,7 +216,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void theFailureOfAHandlerThatHasLostItsLeaseDoesNotFailTheNextDelivery() {
+    void handlerFailingAfterItLostItsLeaseDoesNotNackTheRedeliveredMessage() {
         queues.create("late", IMPATIENT.maxDeliveries(2));
         queues.publish("late", "x");
         Queue<Integer> deliveries = new ConcurrentLinkedQueue<>();
@@ -306,7 +306,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void batchFailureListingForeignDeliveryFailsWholeBatch() {
+    void batchFailureExceptionNamingMessageOfAnotherBatchRetriesTheWholeBatch() {
         queues.create("foreign", IMPATIENT);
         queues.publishAll("foreign", List.of("a", "b"));
         Queue<Delivery<String>> seen = new ConcurrentLinkedQueue<>();
@@ -322,7 +322,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void asyncHandlerSettlesMessageWhenItsStageCompletes() {
+    void asyncHandlerAcksOrNacksMessageWhenItsFutureCompletes() {
         queues.create("async", IMPATIENT);
         queues.publishAll("async", List.of("a", "b"));
         Queue<CompletableFuture<String>> started = new ConcurrentLinkedQueue<>();
@@ -459,7 +459,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void staleHandlerDoesNotAckDifferentMessageWithReusedId() throws Exception {
+    void handlerStartedBeforeReconnectDoesNotAckAnotherMessageWithTheSameId() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
         Queue<String> seen = new ConcurrentLinkedQueue<>();
         try (TestServer empty = TestServer.inMemory();

@@ -336,7 +336,7 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
-    void embeddedClientWriteIsIndeterminateWithoutReplicaAcks() throws Exception {
+    void embeddedClientThrowsIndeterminateExceptionWhenReplicaAcksTimeOut() throws Exception {
         TestServer alone = TestServer.start(SynapConfig.load(
                 null,
                 Map.of(),

@@ -133,7 +133,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void decodeErrorNamesEventId() {
+    void payloadDecodingErrorMessageContainsTheEventId() {
         rooms.getOrCreate("numbers");
         rooms.publish("numbers", "seven");
         Codec<Integer> numbers = new Codec<>() {
@@ -198,7 +198,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void correlationAndCausationQueriesSpanRooms() {
+    void queriesByCorrelationIdAndCausationIdFindEventsAcrossRooms() {
         rooms.getOrCreate("causes");
         rooms.getOrCreate("effects");
         rooms.publish("causes", NewEvent.of("paid").correlationId("chain-1"));
@@ -379,7 +379,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void aGenericSubscriptionThatStartsAtACursorResumes() throws Exception {
+    void untypedSubscriptionStartedAtCursorResumesAfterReconnectWithoutDuplicates() throws Exception {
         BlockingRooms<String> direct = client.rooms().blocking();
         direct.create("generic");
         direct.publish("generic", "a");

@@ -123,7 +123,7 @@ class ConfigReloadTest {
     }
 
     @Test
-    void pendingChangeSurvivesARestartWithinTheProcess() {
+    void settingChangeNotYetReplicatedSurvivesInProcessRestart() {
         LiveSettings member = new LiveSettings(SynapConfig.load(
                 null, Map.of(), List.of("cluster.enabled=true", "cluster.nodes=[n1@127.0.0.1:15701]")));
         member.change(Map.of("resp.idle_timeout_seconds", "700"));

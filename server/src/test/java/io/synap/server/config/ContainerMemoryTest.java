@@ -56,7 +56,7 @@ class ContainerMemoryTest {
     }
 
     @Test
-    void defaultValueBytesMaxIsExposedAsNumber() {
+    void maxValueSizeDefaultsTo16Mb() {
         long bytes = SynapConfig.defaults().limits().valueBytesMax();
 
         assertThat(bytes).isEqualTo(16 << 20);

@@ -146,7 +146,7 @@ class RedisConfigTest {
     }
 
     @Test
-    void exactlyTheLiveSettingsCanBeSet() {
+    void configSetSupportsExactlyTheRuntimeChangeableSettings() {
         List<String> live = SettingCatalogue.INSTANCE.settings().stream()
                 .filter(SettingDefinition::live)
                 .map(SettingDefinition::path)

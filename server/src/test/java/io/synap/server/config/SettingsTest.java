@@ -289,7 +289,7 @@ class SettingsTest {
     void settingValueRoundTripsThroughCanonicalText(SettingDefinition setting) {
         Object value = setting.type().read(other(setting)).orElseThrow();
         assertThat(setting.type().read(setting.type().write(value))).contains(value);
-        assertThat(setting.type().read(setting.defaultText())).contains(setting.byDefault());
+        assertThat(setting.type().read(setting.defaultText())).contains(setting.defaultValue());
     }
 
     @Test
@@ -356,7 +356,7 @@ class SettingsTest {
     private static void assertChanged(SettingDefinition setting, SynapConfig config) {
         Map<String, Object> expected = new LinkedHashMap<>(DEFAULT_VALUES);
         Object value = setting.type().read(other(setting)).orElseThrow();
-        assertThat(value).isNotEqualTo(setting.byDefault());
+        assertThat(value).isNotEqualTo(setting.defaultValue());
         expected.put(setting.path(), value);
         assertThat(SettingCatalogue.INSTANCE.valuesOf(config)).isEqualTo(expected);
     }

@@ -24,7 +24,7 @@ final class DisabledExtensionsTest {
 
     @Test
     @Tag("ci")
-    void serverLoadsOnlyDeclarationClassesOfDisabledExtensions(@TempDir Path folder)
+    void serverLoadsNoImplementationClassesOfDisabledExtensions(@TempDir Path folder)
             throws IOException, InterruptedException {
         Path log = folder.resolve("classes.log");
         List<String> command = new ArrayList<>(List.of(

@@ -159,7 +159,7 @@ public class LogsBudgetTest {
     }
 
     @Test
-    void resultsOfDirectlyPublishedJobsDoNotExhaustTheJobBudget() {
+    void storedResultsOfJobsEnqueuedViaQueueApiStayWithinStorageBudget() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
             JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
             for (int job = 1; job <= 300; job++) {
@@ -216,7 +216,7 @@ public class LogsBudgetTest {
 
     @Test
     @Tag("ci")
-    void stalledExportReleasesItsThreadToAWaitingProject() throws IOException {
+    void exportsToClientsThatStopReadingDoNotStarveExportOfAnotherProject() throws IOException {
         List<Socket> unread = new ArrayList<>();
         try (LogServerFixture server =
                 LogServerFixture.start("logs.heap_bytes_max=8mb", "http.idle_timeout_seconds=3600")) {
@@ -272,7 +272,7 @@ public class LogsBudgetTest {
     }
 
     @Test
-    void twoLargeProjectsShareTheHeapAndStayLoaded() {
+    void patternStateOfTwoLargeLogProjectsStaysInMemoryWithinSharedHeapBudget() {
         try (LogServerFixture server = LogServerFixture.start("logs.memory_bytes_max=1mb")) {
             Random fixed = new Random(1);
             String distinct = Stream.generate(() -> word(fixed, 7) + " " + word(fixed, 7) + " " + word(fixed, 7) + "\n")

@@ -254,7 +254,7 @@ class StreamedReplyTest {
     }
 
     @Test
-    void failureBeforeTheFirstChunkReturnsAnErrorAndHeadSkipsTheWriter() {
+    void failureBeforeFirstChunkReturnsHttpErrorAndHeadRequestDoesNotGenerateBody() {
         writes(server, out -> {
             out.write('a');
             throw ExtensionRequest.invalid("no such column");

@@ -218,7 +218,7 @@ class GrafanaDashboardsTest {
 
     /** A dashboard must work without the rules, so it cannot take the list from a recording rule. */
     @Test
-    void panelsAndAlertsLeaveOutTheSameRoutes() throws IOException {
+    void dashboardPanelsAndAlertRulesExcludeTheSameHttpPaths() throws IOException {
         Pattern leftOut = Pattern.compile("path!~\"[^\"]*\"");
         assertThat(Stream.concat(dashboards().stream(), rules().stream())
                         .flatMap(node -> node.findValuesAsText("expr").stream())
@@ -271,7 +271,7 @@ class GrafanaDashboardsTest {
     }
 
     @Test
-    void perRequestRoomsAreReportedUnderTheLabelOther() throws Exception {
+    void metricsOfPerRequestStreamsShareOneLabelValueToBoundCardinality() throws Exception {
         assertThat(client.ask(server, "PUT /api/v1/streams/request_17 {}")
                         .path("http_status")
                         .asInt())
@@ -339,7 +339,7 @@ class GrafanaDashboardsTest {
     }
 
     @Test
-    void everyAlertFiresInATest() throws IOException {
+    void everyAlertRuleHasAPromtoolTestInWhichItFires() throws IOException {
         Set<String> firing = new TreeSet<>();
         new YAMLMapper()
                 .readTree(GRAFANA.resolve("prometheus/tests/synap.yml").toFile()).findParents("alertname").stream()

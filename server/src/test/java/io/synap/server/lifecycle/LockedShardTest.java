@@ -149,7 +149,7 @@ class LockedShardTest {
 
     /** A command that starts again after each long script would never end. */
     @Test
-    void stagedCollectionWriteKeepsProgressWhileDestinationShardIsLocked() {
+    void largeResultSetIsBuiltWhileItsDestinationShardIsLockedAndStoredAfterUnlock() {
         int count = CollectionReplacement.STAGED_ITEMS_MIN;
         ShardAccessor access = node.newAccess();
         access.coalesceWakeUpsOn(Runnable::run);
@@ -197,7 +197,7 @@ class LockedShardTest {
     }
 
     @Test
-    void requestsFailWithBusyAfterTheBusyThreshold() {
+    void requestsGetBusyErrorOnceAShardIsLockedLongerThanTheBusyThreshold() {
         try (Hold _ = new Hold(50)) {
             assertThat(server.redis("INCR", "{held}n")).asString().contains("BUSY Redis is busy running a script");
             assertThat(server.redis("KEYS", "*")).asString().contains("BUSY");
@@ -213,7 +213,7 @@ class LockedShardTest {
 
     @Test
     @Tag("nightly")
-    void idleAnalysisSubscriptionSurvivesTheBusyThreshold() throws Exception {
+    void analysisEventSubscriptionStaysOpenWhileALongTransactionLocksItsShard() throws Exception {
         server.ask("POST /api/v1/projects {\"id\":\"p\"}");
         URI live = URI.create("http://" + server.httpAddress() + "/api/v1/analyses/stream");
         try (TestHttpClient http = new TestHttpClient();
@@ -230,7 +230,7 @@ class LockedShardTest {
     }
 
     @Test
-    void blockedClientsAndSubscriptionsSurviveTheBusyThreshold() throws Exception {
+    void blockedXreadAndSseSubscriptionKeepWaitingWhileALongTransactionLocksTheirShard() throws Exception {
         server.redis("XADD", "{held}room", "1-1", "data", "before");
         URI live = URI.create("http://" + server.httpAddress() + "/api/v1/streams/" + HELD + "room/events/live");
         try (TestHttpClient http = new TestHttpClient();

@@ -175,7 +175,7 @@ final class ServerRoleTest {
 
     /** Some commands write only with certain subcommands or arguments. */
     @Test
-    void aReplicaRefusesEveryFormOfACommandThatWrites() throws Exception {
+    void replicaRejectsCommandsWhoseSubcommandOrArgumentsMakeThemWrites() throws Exception {
         TestServer server = startReplica();
         try (Closeable _ = server::close;
                 RespClient client = new RespClient(server.respPort());

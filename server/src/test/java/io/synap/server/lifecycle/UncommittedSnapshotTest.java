@@ -102,7 +102,7 @@ final class UncommittedSnapshotTest {
     }
 
     @Test
-    void closeFailsASystemRecordThatCanNoLongerBeCommitted() throws Exception {
+    void shutdownFailsAnUncommittedMetadataWriteWithShuttingDownError() throws Exception {
         CompletableFuture<Long> written;
         try (Member leader = new Member(folder)) {
             var _ = leader.increment(1, 1);

@@ -91,7 +91,10 @@ final class TestClassReporter implements TestExecutionListener {
         return test.getUniqueIdObject().getSegments().size() == 2;
     }
 
-    /** The results of one class. As a timer task, it names a class that may hang. */
+    /**
+     * The results of one test class. It is also the timer task that periodically reports the class as still running, to
+     * identify a hang.
+     */
     private final class ClassRun extends TimerTask {
         private final String name;
         private final Path file;

@@ -40,7 +40,7 @@ final class ConsoleIT {
 
     @Test
     @Tag("ci")
-    void sourcesAreFormattedAndTyped() throws Exception {
+    void webConsoleSourcesPassFormatAndTypeChecks() throws Exception {
         CheckoutProcessRunner.withNode("console").run("npm", "run", "check");
     }
 

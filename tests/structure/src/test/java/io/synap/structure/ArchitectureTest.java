@@ -251,7 +251,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void dataPackagesUseOnlyHttpAndTheRespHandlerApi() {
+    void dataTypePackagesImportNoTransportCodeExceptHttpAndTheRespHandlerApi() {
         noClasses()
                 .that()
                 .resideInAPackage("io.synap.server.data..")
@@ -280,7 +280,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void theEngineIsDeterministic() {
+    void storageEngineUsesNoClockRandomnessOrThreads() {
         noClasses()
                 .that()
                 .resideInAPackage("io.synap.engine..")

@@ -25,7 +25,7 @@ final class TiersTest {
     }
 
     @Test
-    void everyJavaTestBelongsToATier() throws IOException {
+    void everyJavaTestIsRunByTheDefaultCiOrNightlyBuild() throws IOException {
         List<String> findings = new ArrayList<>();
         for (Path source : PROJECT.sources()) {
             String place = PROJECT.place(source);

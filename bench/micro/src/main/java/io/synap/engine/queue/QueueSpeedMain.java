@@ -24,14 +24,16 @@ public final class QueueSpeedMain {
     private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 1 << 20));
     private final OperationWriter writer = new OperationWriter();
     private final OperationOutcome outcome = new OperationOutcome();
-    private final long name;
+    private final long nameAddress;
     private final int nameLength;
-    private final long payload;
+    private final long payloadAddress;
     private final Shard shard;
     private final long[] ids = new long[BATCH];
     private final int[] deliveries = new int[BATCH];
     private int received;
-    private long now = 1_000_000;
+    private long nowMillis = 1_000_000;
+
+    /** Records the id and delivery number of each received message, which the ack needs. */
     private final OperationResultSink sink = message -> {
         ids[received] = QueueMessageBlock.id(message);
         deliveries[received++] = QueueMessageBlock.deliveryNumber(message);
@@ -40,11 +42,11 @@ public final class QueueSpeedMain {
     private QueueSpeedMain(Arena arena) {
         byte[] bytes = "jobs".getBytes(StandardCharsets.UTF_8);
         nameLength = bytes.length;
-        name = arena.allocate(nameLength).address();
-        RawMemory.copy(bytes, 0, name, nameLength);
-        payload = arena.allocate(PAYLOAD_BYTES).address();
-        shard = engine.shard(HashSlots.shardOf(name, nameLength));
-        writer.begin(OperationType.QUEUE_CONFIGURE, name, nameLength).putByte(0);
+        nameAddress = arena.allocate(nameLength).address();
+        RawMemory.copy(bytes, 0, nameAddress, nameLength);
+        payloadAddress = arena.allocate(PAYLOAD_BYTES).address();
+        shard = engine.shard(HashSlots.shardOf(nameAddress, nameLength));
+        writer.begin(OperationType.QUEUE_CONFIGURE, nameAddress, nameLength).putByte(0);
         apply();
     }
 
@@ -75,7 +77,7 @@ public final class QueueSpeedMain {
                 publish();
                 receive();
                 ack();
-                now++;
+                nowMillis++;
             }
             long nanos = System.nanoTime() - begin;
             System.out.printf(
@@ -94,25 +96,25 @@ public final class QueueSpeedMain {
     }
 
     private void publish() {
-        writer.begin(OperationType.QUEUE_PUBLISH, name, nameLength);
+        writer.begin(OperationType.QUEUE_PUBLISH, nameAddress, nameLength);
         for (int i = 0; i < BATCH; i++) {
-            writer.putByte(0).putBytes(payload, PAYLOAD_BYTES);
+            writer.putByte(0).putBytes(payloadAddress, PAYLOAD_BYTES);
         }
         apply();
     }
 
     private void receive() {
         received = 0;
-        writer.begin(OperationType.QUEUE_RECEIVE, name, nameLength)
+        writer.begin(OperationType.QUEUE_RECEIVE, nameAddress, nameLength)
                 .putByte(0)
                 .putInt(BATCH)
                 .putLong(0)
-                .putBytes(name, nameLength);
+                .putBytes(nameAddress, nameLength);
         apply();
     }
 
     private void ack() {
-        writer.begin(OperationType.QUEUE_ACK, name, nameLength);
+        writer.begin(OperationType.QUEUE_ACK, nameAddress, nameLength);
         for (int i = 0; i < received; i++) {
             writer.putLong(ids[i]).putInt(deliveries[i]);
         }
@@ -122,7 +124,7 @@ public final class QueueSpeedMain {
     private void apply() {
         shard.lock();
         try {
-            shard.apply(writer.end(), now, outcome, sink);
+            shard.apply(writer.end(), nowMillis, outcome, sink);
         } finally {
             shard.unlock();
         }

@@ -93,7 +93,8 @@ final class EmbeddedCostMain {
         NativeByteString[] keys = keys();
         return i -> {
             access.tick();
-            var _ = kvService.set(keys[i], value, 0, 0, 0, ShardAccessor.noSink());
+            var _ = kvService.set(
+                    keys[i], value, /* flags= */ 0, /* deadline= */ 0, /* version= */ 0, ShardAccessor.noSink());
             access.endBatch();
         };
     }

@@ -96,7 +96,7 @@ final class SharedCacheTest {
     }
 
     @Test
-    void valuesExpire() {
+    void cachedValueIsReloadedAfterItsTtl() {
         try (SharedCache<String> ours = cache(here, Duration.ofMillis(100))) {
             assertThat(ours.get("a")).isEqualTo("a 1");
             await().until(() -> ours.get("a").equals("a 2"));

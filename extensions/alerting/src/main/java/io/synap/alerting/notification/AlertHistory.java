@@ -49,7 +49,7 @@ final class AlertHistory {
             .text("notification", Row::notification)
             .attributes((row, name) -> row.labels().getOrDefault(name, ""))
             .searching("rule", "summary", "example")
-            .orderedBy("time_ms", true);
+            .orderedBy("time_ms", /* descending= */ true);
 
     private AlertHistory() {}
 

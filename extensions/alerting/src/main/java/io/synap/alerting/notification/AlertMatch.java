@@ -14,6 +14,9 @@ import java.util.TreeMap;
  * @param example a sample such as a log line; empty if there is none
  */
 public record AlertMatch(SortedMap<String, String> labels, double value, String summary, String example) {
+    /** Four quotes, a colon and a comma. */
+    private static final int JSON_BYTES_PER_LABEL = 6;
+
     private static final int VALUE_BYTES_MAX = 100;
     private static final int LABELS_BYTES_MAX = 300;
 
@@ -32,7 +35,7 @@ public record AlertMatch(SortedMap<String, String> labels, double value, String 
         for (Map.Entry<String, String> label : labels.entrySet()) {
             String name = TextTruncation.line(label.getKey(), VALUE_BYTES_MAX);
             String value = TextTruncation.line(label.getValue(), VALUE_BYTES_MAX);
-            bytes += 6
+            bytes += JSON_BYTES_PER_LABEL
                     + (name + value)
                             .codePoints()
                             .map(TextTruncation::bytesInJson)

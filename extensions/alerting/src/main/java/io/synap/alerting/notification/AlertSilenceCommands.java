@@ -35,7 +35,7 @@ final class AlertSilenceCommands {
             .time("starts_ms", row -> row.silence().startsMs())
             .time("ends_ms", row -> row.silence().endsMs())
             .searching("comment")
-            .orderedBy("ends_ms", true);
+            .orderedBy("ends_ms", /* descending= */ true);
 
     private final LogProjectStore store;
     private final ProjectMetadataStore metadata;

@@ -54,6 +54,7 @@ final class ChatTemplates {
     }
 
     private static Map<String, Object> slackBlock(String type, String escaped, int charsMax) {
+        // Drop an HTML entity that the truncation has cut in half.
         String text = TextTruncation.abridge(escaped, charsMax - 1).replaceFirst("&[a-z]*…$", "…");
         return Map.of("type", type, "text", Map.of("type", "plain_text", "text", text, "emoji", false));
     }

@@ -40,6 +40,8 @@ import java.util.regex.Pattern;
 
 /** Creates, lists, changes and deletes the channels of a project. Thread-safe. */
 final class NotificationChannelCommands {
+    private static final int DEFAULT_ATTEMPTS_MAX = 12;
+    private static final int DEFAULT_BACKOFF_MILLIS = 5_000;
     private static final int CHANNELS_MAX = 20;
     private static final int ALL_CHANNELS_MAX = 1000;
     private static final int RECIPIENTS_MAX = 20;
@@ -47,7 +49,10 @@ final class NotificationChannelCommands {
 
     private static final int HEADERS_MAX = 16;
     private static final int HEADER_CHARS_MAX = 8192;
+
+    /** Matches a header's name and value, joined by a newline. */
     private static final Pattern HEADER = Pattern.compile("[\\w-]{1,64}\n[ -~]*");
+
     private static final Pattern RESERVED_HEADER =
             Pattern.compile("host|connection|content-length|transfer-encoding|te|upgrade|expect|(proxy|webhook)-.*");
     private static final String REDACTED = "***";
@@ -128,7 +133,17 @@ final class NotificationChannelCommands {
         long now = store.nowMillis();
         ObjectNode json = toJson(save(
                 new NotificationChannel(
-                        request.project(), id, type, "", url, secret, List.of(), 12, 5_000, now, Map.of()),
+                        request.project(),
+                        id,
+                        type,
+                        "",
+                        url,
+                        secret,
+                        List.of(),
+                        DEFAULT_ATTEMPTS_MAX,
+                        DEFAULT_BACKOFF_MILLIS,
+                        now,
+                        Map.of()),
                 request));
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }
@@ -167,6 +182,7 @@ final class NotificationChannelCommands {
         dispatcher.check(channel);
         if (!channel.headers().isEmpty()
                 || !(channel.url().isEmpty() || channel.type().equals(NotificationChannel.WEBHOOK))) {
+            // Custom headers, and HTTP channel types other than plain webhooks, are unknown to older server versions.
             features.use(TEMPLATES_LEVEL);
         }
         if (request.has(ROOM)) {
@@ -261,7 +277,7 @@ final class NotificationChannelCommands {
         channel.headers()
                 .keySet()
                 .forEach(name -> json.withObjectProperty("headers").put(name, REDACTED));
-        dispatcher.restoreQueue(channel.project(), channel.id());
+        dispatcher.ensureQueue(channel.project(), channel.id());
         QueueStats queue = store.client().queues().blocking().stats(channel.queueName());
         json.put("attempts_max", channel.attemptsMax())
                 .put("backoff_ms", channel.backoffMs())

@@ -56,7 +56,7 @@ final class NotificationDeliveryCommands {
             .text("error", DeadLetterRow::error)
             .time("died_ms", DeadLetterRow::diedMs)
             .searching("error")
-            .orderedBy("died_ms", true);
+            .orderedBy("died_ms", /* descending= */ true);
 
     private final LogProjectStore store;
     private final NotificationDispatcher dispatcher;
@@ -80,7 +80,7 @@ final class NotificationDeliveryCommands {
 
     private NotificationChannel findChannel(ExtensionRequest request) {
         NotificationChannel channel = dispatcher.find(request.project(), request.text(ID));
-        dispatcher.restoreQueue(channel.project(), channel.id());
+        dispatcher.ensureQueue(channel.project(), channel.id());
         return channel;
     }
 

@@ -25,9 +25,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
-/** The channels of all projects with their queues. It delivers while this server may write. Thread-safe. */
+/**
+ * Routes alert notifications to the channels of all projects. Each channel has a persistent queue, which a
+ * {@link NotificationWorker} delivers while this server accepts writes. Thread-safe.
+ */
 public final class NotificationDispatcher {
-    /** Of one queue, and also of its dead letters. */
+    /** The maximum depth of a channel's queue, and also the maximum number of its dead letters. */
     static final int MESSAGES_MAX = 1000;
 
     private final AlertCounters counters;
@@ -37,11 +40,11 @@ public final class NotificationDispatcher {
     private final BiFunction<String, String, List<AlertTransitionBatch>> firingAlerts;
     private final BlockingQueues<byte[]> queues;
 
-    // Guarded by this.
+    // The workers by queue name. Guarded by this.
     private final Map<String, NotificationWorker> deliveryWorkers = new HashMap<>();
     private boolean started;
 
-    /** @param firingAlerts gives the alerts that fire at present, for a project and one of its channels */
+    /** Creates a dispatcher. @param firingAlerts returns the currently firing alerts for a project and a channel id */
     public NotificationDispatcher(
             LogProjectStore store,
             AlertCounters counters,
@@ -79,14 +82,18 @@ public final class NotificationDispatcher {
         synchronized (this) {
             started = true;
         }
-        // Restoring a queue needs memory, and log analysis must also start without it.
+        // Unlike wakeAll, this does not re-create missing queues: that needs memory, and the service must also start at
+        // the memory limit.
         tickWorkers();
     }
 
-    /** Should be called regularly: Alertmanager expires alerts, a queue can have been unavailable, or its project restored. */
+    /**
+     * Wakes all workers and re-creates missing queues. Call it periodically, to resend alerts before Alertmanager
+     * expires them, and to resume delivery after a queue was unavailable or a project was restored.
+     */
     public void wakeAll() {
         tickWorkers();
-        metadata.list(NotificationChannel.KIND).forEach(channel -> restoreQueue(channel.project(), channel.id()));
+        metadata.list(NotificationChannel.KIND).forEach(channel -> ensureQueue(channel.project(), channel.id()));
     }
 
     private void tickWorkers() {
@@ -109,20 +116,20 @@ public final class NotificationDispatcher {
                 .toList();
     }
 
-    /** @throws SynapException CHANNEL_NOT_FOUND */
-    public void require(String project, String id) {
+    /** Checks that a channel exists. @throws SynapException CHANNEL_NOT_FOUND */
+    public void requireChannel(String project, String id) {
         var _ = find(project, id);
     }
 
     /**
-     * Writes a report to the history and to the queues of its channels. It can be repeated: a queue drops a notification that it
-     * has had in the last hour, and the history shows each change once.
+     * Enqueues a batch of alert transitions for its channels, and appends it to the alert history. A retry is safe: the
+     * queues deduplicate notification ids for an hour, and the history lists each transition once.
      */
     public void publish(AlertTransitionBatch batch) {
         AlertNotificationPolicy policy = batch.origin();
         batch.notification().ifPresent(notification -> {
             for (String id : policy.channels()) {
-                restoreQueue(policy.project(), id);
+                ensureQueue(policy.project(), id);
                 metadata.find(NotificationChannel.KIND, policy.project(), id)
                         .ifPresent(channel ->
                                 enqueue(channel, channel.tracksAlerts() ? batch.pages() : List.of(notification)));
@@ -133,7 +140,8 @@ public final class NotificationDispatcher {
 
     private void enqueue(NotificationChannel channel, List<AlertNotification> notifications) {
         for (AlertNotification notification : notifications) {
-            // A key keeps a resolved alert behind its firing, also during retries.
+            // With the rule as ordering key, a "resolved" notification cannot overtake the "firing" one, even during
+            // retries.
             PublishOptions options = PublishOptions.none()
                     .dedupId(notification.id())
                     .orderingKey(notification.data().rule());
@@ -155,7 +163,11 @@ public final class NotificationDispatcher {
         return metadata.get(NotificationChannel.KIND, project, id, ErrorCode.CHANNEL_NOT_FOUND);
     }
 
-    /** @throws SynapException CHANNEL_REFUSED, INVALID_ARGUMENT */
+    /**
+     * Checks that the server's settings allow the channel's destination.
+     *
+     * @throws SynapException CHANNEL_REFUSED, INVALID_ARGUMENT
+     */
     void check(NotificationChannel channel) {
         sender.check(channel);
     }
@@ -177,7 +189,7 @@ public final class NotificationDispatcher {
     }
 
     /** Creates the queue of a channel again if a client has deleted it. */
-    void restoreQueue(String project, String id) {
+    void ensureQueue(String project, String id) {
         if (!StorageCalls.runIgnoring(
                 ErrorCode.QUEUE_NOT_FOUND, () -> queues.length(NotificationChannel.queueName(project, id)))) {
             metadata.runExclusively(
@@ -189,14 +201,17 @@ public final class NotificationDispatcher {
         synchronized (this) {
             Optional.ofNullable(deliveryWorkers.remove(channel.queueName())).ifPresent(NotificationWorker::close);
         }
-        // Between the two steps, restoreQueue would create a queue that nothing deletes.
+        // Hold the lock across both steps. Otherwise ensureQueue could re-create the queue in between, and it would
+        // leak.
         metadata.runExclusively(() -> {
             StorageCalls.runIgnoring(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(channel.queueName()));
             metadata.remove(NotificationChannel.KIND, channel.project(), channel.id());
         });
     }
 
-    /** A closed one if this server does not deliver. */
+    /**
+     * Returns the channel's worker. While the dispatcher is stopped, it returns a closed worker, which does nothing.
+     */
     synchronized NotificationWorker deliveryWorker(String project, String id) {
         if (!started) {
             NotificationWorker closedWorker =

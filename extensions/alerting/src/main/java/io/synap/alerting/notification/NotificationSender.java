@@ -26,13 +26,15 @@ import java.util.stream.Stream;
 
 /** Makes one attempt to deliver a notification, if the settings allow its destination. Thread-safe. */
 final class NotificationSender {
-    /** For a name, and again for the answer. */
+    /** The timeout for the DNS lookup and, separately, for the response. */
     static final Duration TIMEOUT = Duration.ofSeconds(15);
 
-    /** Without quotes, comments and blanks, so it is safe in a header and in a command of SMTP. */
+    /**
+     * Matches email addresses without quotes, comments and spaces, which are safe in mail headers and SMTP commands.
+     */
     private static final Pattern ADDRESS = Pattern.compile("[A-Za-z0-9._+=-]{1,64}@[A-Za-z0-9.-]{1,189}");
 
-    /** It becomes a part of mail and HTTP headers. */
+    /** Matches notification ids that are safe in mail and HTTP headers. */
     private static final Pattern ID = Pattern.compile("[\\w-]{1,64}");
 
     private final BiConsumer<String, NewEvent<byte[]>> roomPublisher;
@@ -57,7 +59,11 @@ final class NotificationSender {
         this.outboundTransport = outboundTransport;
     }
 
-    /** @throws SynapException CHANNEL_REFUSED, INVALID_ARGUMENT */
+    /**
+     * Checks that the server's settings allow the channel's destination.
+     *
+     * @throws SynapException CHANNEL_REFUSED, INVALID_ARGUMENT
+     */
     void check(NotificationChannel channel) {
         switch (channel.type()) {
             case NotificationChannel.ROOM -> {
@@ -85,9 +91,11 @@ final class NotificationSender {
     }
 
     /**
-     * @param body a {@link AlertNotification} as JSON
-     * @param extendLease runs between two calls to the receiver
-     * @throws SynapException if a further attempt would be refused too
+     * Sends a notification, skipping the recipients or events that {@code progress} lists as done.
+     *
+     * @param body an {@link AlertNotification} as JSON
+     * @param extendLease extends the queue message's lease between two calls to the receiver
+     * @throws SynapException if the failure is permanent
      */
     void send(NotificationChannel channel, byte[] body, DeliveryProgress progress, Runnable extendLease)
             throws IOException, InterruptedException {
@@ -146,7 +154,8 @@ final class NotificationSender {
         if (status / 100 != 2
                 || (channel.type().equals(NotificationChannel.TEAMS)
                         && response.reason().contains("returned HTTP error"))) {
-            // Retries of an invalid payload would only delay the later notifications of its rule.
+            // These statuses mean that a templated payload is invalid. Fail permanently, because retries would only
+            // delay the rule's later notifications.
             throw response.toException(!channel.type().equals(NotificationChannel.WEBHOOK)
                     && (status == 400 || status == 413 || status == 422));
         }
@@ -158,14 +167,17 @@ final class NotificationSender {
                 switch (channel.type()) {
                     case NotificationChannel.ALERTMANAGER ->
                         url.replaceFirst("(/api/v2/alerts)?/*(?=\\?|$)", "/api/v2/alerts");
-                    // Without it, Discord reports success before it has stored the message.
+                    // Without wait=true, Discord reports success before it has stored the message.
                     case NotificationChannel.DISCORD ->
                         url.contains("wait=") ? url : url + (url.contains("?") ? "&" : "?") + "wait=true";
                     default -> url;
                 });
     }
 
-    /** A recipient who is refused among others is tried alone, because only then the mail client reports the reason. */
+    /**
+     * Mails all recipients at once, then retries each refused recipient separately, because the mail client reports the
+     * reason only for a single recipient.
+     */
     private void sendMail(
             NotificationChannel channel,
             AlertNotification notification,
@@ -200,7 +212,7 @@ final class NotificationSender {
             throw new DeliveryException(
                     "sent to " + (recipientCount - progress.refusals.size()) + " of " + recipientCount + " recipients; "
                             + String.join("; ", progress.refusals),
-                    true,
+                    /* permanent= */ true,
                     Duration.ZERO);
         }
     }

@@ -3,10 +3,10 @@ package io.synap.alerting.notification;
 import java.util.List;
 
 /**
- * Where notifications may go. Immutable.
+ * The allowed destinations of notifications. Immutable.
  *
- * @param hosts that webhooks may call
- * @param recipients addresses, and domains as {@code *@example.com}
- * @param mail whether there is an SMTP server
+ * @param hosts the hosts that webhooks may call
+ * @param recipients the allowed email addresses, and domains as {@code *@example.com}
+ * @param mail whether an SMTP server is configured
  */
 public record NotificationSettings(List<String> hosts, List<String> recipients, boolean mail) {}

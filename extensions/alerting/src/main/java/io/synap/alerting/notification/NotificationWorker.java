@@ -28,25 +28,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers the queue of one channel, one notification after the other. It has a virtual thread while the queue is not empty, so
- * a slow receiver holds up no other. Thread-safe.
+ * Delivers the queued notifications of one channel, one at a time. It runs its own virtual thread while the queue is
+ * not empty, so a slow receiver does not delay other channels. Thread-safe.
  */
 final class NotificationWorker {
-    /** It covers one call to the receiver. */
+    /**
+     * The lease on a queue message. It covers one call to the receiver: the DNS timeout, the response timeout and a
+     * margin.
+     */
     static final Duration LEASE = NotificationSender.TIMEOUT.multipliedBy(2).plusSeconds(5);
 
     static final Duration BACKOFF_MAX = Duration.ofMinutes(10);
 
     private static final int ERROR_BYTES_MAX = 1000;
+
+    /** The message id recorded for a resend to Alertmanager, which bypasses the queue. */
     private static final long NO_MESSAGE = -1;
+
     private static final Logger LOG = LoggerFactory.getLogger(NotificationWorker.class);
     private static final Duration RECEIVE_WAIT = Duration.ofSeconds(5);
 
     /**
-     * The end of an attempt.
+     * The result of a delivery attempt.
      *
      * @param error null if the notification was delivered
-     * @param isPostponed whether the server's own limit has refused it, so that the attempt does not count
+     * @param isPostponed whether this server was out of memory or disk space, so that the attempt does not count
      */
     record Attempt(long messageId, long timeMs, @Nullable String error, boolean isPostponed) {}
 
@@ -59,10 +65,10 @@ final class NotificationWorker {
     private final Supplier<List<AlertTransitionBatch>> firingAlerts;
     private final AtomicBoolean isResendDue = new AtomicBoolean();
 
-    /** By the id of the message. Confined to the thread. */
+    /** The progress of partly delivered notifications. Confined to the delivery thread. */
     private final SequencedMap<Long, DeliveryProgress> progressByMessageId = new LinkedHashMap<>();
 
-    // Guarded by this.
+    // The delivery thread, or null while idle. This and the following fields are guarded by this.
     private @Nullable Thread thread;
     private boolean woken;
     private boolean closed;
@@ -86,13 +92,13 @@ final class NotificationWorker {
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
-    /** Called regularly. */
+    /** Wakes the worker and requests a resend of the firing alerts, see {@link #resendIfDue}. Called periodically. */
     void tick() {
         isResendDue.set(true);
         wake();
     }
 
-    /** Called after the queue has changed. */
+    /** Makes the worker check its queue, and starts its thread if necessary. */
     synchronized void wake() {
         woken = true;
         if (thread == null && !closed) {
@@ -104,7 +110,7 @@ final class NotificationWorker {
         return Optional.ofNullable(lastAttempt);
     }
 
-    /** Empty if no attempt with this message ends in time. */
+    /** Waits for an attempt to deliver this message. Returns empty after the timeout. */
     synchronized Optional<Attempt> awaitAttempt(long messageId, Duration timeout) throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while ((lastAttempt == null || lastAttempt.messageId() != messageId) && deadline - System.nanoTime() > 0) {
@@ -114,7 +120,7 @@ final class NotificationWorker {
     }
 
     private void run() {
-        while (shouldContinue()) {
+        while (consumeWakeUp()) {
             try {
                 drain();
             } catch (InterruptedException e) {
@@ -131,7 +137,7 @@ final class NotificationWorker {
         }
     }
 
-    private synchronized boolean shouldContinue() {
+    private synchronized boolean consumeWakeUp() {
         boolean shouldContinue = woken && !closed;
         woken = false;
         thread = shouldContinue ? thread : null;
@@ -155,8 +161,9 @@ final class NotificationWorker {
     }
 
     /**
-     * Alertmanager stores no alerts, and ends those that are not repeated. This reads the present state and bypasses the queue, so
-     * that an outage leaves no backlog. It runs between deliveries, so it cannot overtake the end of an alert.
+     * Resends the firing alerts to an Alertmanager channel, because Alertmanager does not persist alerts and resolves
+     * those that are not repeated. Resends bypass the queue, so that an outage leaves no backlog. They run on the
+     * delivery thread, so a stale "firing" cannot arrive after the alert's "resolved" notification.
      */
     private void resendIfDue() throws InterruptedException {
         Optional<NotificationChannel> channel =
@@ -168,12 +175,12 @@ final class NotificationWorker {
             for (AlertTransitionBatch batch : firingAlerts.get()) {
                 for (AlertNotification page : batch.pages()) {
                     sender.send(channel.get(), SnakeCaseJson.write(page), new DeliveryProgress(), () -> {});
-                    recordAttempt(new Attempt(NO_MESSAGE, store.nowMillis(), null, false));
+                    recordAttempt(new Attempt(NO_MESSAGE, store.nowMillis(), null, /* isPostponed= */ false));
                 }
             }
         } catch (IOException | SynapException e) {
             counters.failedDeliveries.increment();
-            recordAttempt(new Attempt(NO_MESSAGE, store.nowMillis(), errorMessage(e), false));
+            recordAttempt(new Attempt(NO_MESSAGE, store.nowMillis(), errorMessage(e), /* isPostponed= */ false));
         }
     }
 
@@ -181,7 +188,7 @@ final class NotificationWorker {
         return TextTruncation.line(String.valueOf(failure.getMessage()), ERROR_BYTES_MAX);
     }
 
-    /** Empty while its project is deleted. */
+    /** Returns the channel's current settings, or empty if it or its project is deleted. */
     private Optional<NotificationChannel> channel() {
         return store.metadata().isPresent(project)
                 ? store.metadata().find(NotificationChannel.KIND, project, channelId)
@@ -218,7 +225,7 @@ final class NotificationWorker {
         if (error == null) {
             queues.ack(delivery);
         } else if (isServerFull) {
-            // The server's own limit uses no attempt.
+            // This server is out of memory or disk space. Release the message, so that the attempt is not counted.
             queues.nack(delivery, Nack.released());
             pause = Duration.ofMillis(Math.max(1000, channel.get().backoffMs()));
         } else if (isPermanent) {
@@ -232,8 +239,8 @@ final class NotificationWorker {
     }
 
     /**
-     * An e-mail that some recipients have is queued again without its ordering key. Otherwise one full mailbox would delay the later
-     * notifications of the rule for all recipients.
+     * Schedules another attempt. An email that reached some of its recipients is republished without its ordering key.
+     * Otherwise one full mailbox would delay the rule's later notifications for all recipients.
      */
     private void retry(
             NotificationChannel channel, Delivery<byte[]> delivery, DeliveryProgress progress, String error) {
@@ -265,7 +272,10 @@ final class NotificationWorker {
         }
     }
 
-    /** A rate limit applies to the notifications of all rules. A change of the channel ends the pause. */
+    /**
+     * Pauses the whole channel, because a receiver's rate limit applies to the notifications of all rules. Editing the
+     * channel ends the pause early.
+     */
     private void pause(Optional<NotificationChannel> pausedChannel, Duration duration) throws InterruptedException {
         long seconds = Math.min(duration.toSeconds(), BACKOFF_MAX.toSeconds());
         for (long elapsedSeconds = 0; elapsedSeconds < seconds && channel().equals(pausedChannel); elapsedSeconds++) {
@@ -278,7 +288,7 @@ final class NotificationWorker {
         notifyAll();
     }
 
-    /** Returns whether the queue has messages. */
+    /** Updates the gauges, and returns whether the queue has messages. */
     private synchronized boolean recordQueueStats(QueueStats stats) {
         if (!closed) {
             updateGauges(stats.depth(), stats.deadLetters());
@@ -293,7 +303,7 @@ final class NotificationWorker {
         deadLetters = deadLetterCount;
     }
 
-    /** An attempt that runs is broken off, and is repeated later. */
+    /** Stops the worker. A running attempt is interrupted, and its message is redelivered later. */
     synchronized void close() {
         closed = true;
         updateGauges(0, 0);

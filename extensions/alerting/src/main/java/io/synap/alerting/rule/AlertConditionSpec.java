@@ -51,6 +51,8 @@ record AlertConditionSpec(
         long delayMs,
         String metric,
         long minCount) {
+    private static final int DEFAULT_WINDOW_MILLIS = 300_000;
+    private static final int DEFAULT_DELAY_MILLIS = 10_000;
     static final String PATTERN_ID = "pattern_id";
 
     private static final int GROUP_LABELS_MAX = 4;
@@ -76,7 +78,19 @@ record AlertConditionSpec(
         }
         long minCount = type != AlertRuleType.REQUESTS || metric.equals("count") ? 0 : 1;
         return new AlertConditionSpec(
-                type, "", "unknown", Map.of(), List.of(), 300_000, 0, "medium", "", "gt", 10_000, metric, minCount);
+                type,
+                "",
+                "unknown",
+                Map.of(),
+                List.of(),
+                DEFAULT_WINDOW_MILLIS,
+                0,
+                "medium",
+                "",
+                "gt",
+                DEFAULT_DELAY_MILLIS,
+                metric,
+                minCount);
     }
 
     /** Returns a validated copy with the request's settings applied. */
@@ -146,6 +160,7 @@ record AlertConditionSpec(
             case "lt" -> value < threshold;
             case "lte" -> value <= threshold;
             case "eq" -> value == threshold;
+            // This is "ne". Unlike !=, it is false for NaN.
             default -> value < threshold || value > threshold;
         };
     }

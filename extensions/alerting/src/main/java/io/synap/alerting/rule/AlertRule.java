@@ -17,9 +17,12 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * A stored alert rule: a condition and its notification policy. Immutable.
+ * A stored alert rule. Immutable.
  *
- * @param sinceMs when the condition was last changed or the rule was enabled; earlier counts are discarded
+ * @param origin the rule's identity and notification policy
+ * @param trigger the rule's condition
+ * @param sinceMs when the condition was last changed or the rule was enabled, or 0 for a rule that was never saved;
+ *     earlier counts are discarded
  * @param firstOffset the end offset of the log records at {@code sinceMs}
  */
 record AlertRule(
@@ -31,6 +34,9 @@ record AlertRule(
         long updatedMs,
         long sinceMs,
         long firstOffset) {
+    private static final int DEFAULT_COOLDOWN_MILLIS = 300_000;
+    private static final int CHEAP_RULE_INTERVAL_MILLIS = 10_000;
+    private static final int EXPENSIVE_RULE_INTERVAL_MILLIS = 60_000;
     static final ProjectMetadataStore.Kind<AlertRule> KIND = new ProjectMetadataStore.Kind<>("rule", AlertRule.class);
 
     private static final int CHANNELS_MAX = 10;
@@ -52,9 +58,17 @@ record AlertRule(
     static AlertRule defaultsFor(ExtensionRequest request, String id, long now) {
         AlertConditionSpec spec = AlertConditionSpec.defaultsFor(request);
         AlertNotificationPolicy policy = new AlertNotificationPolicy(
-                request.project(), id, id, "warning", new TreeMap<>(), List.of(), 0, 300_000);
+                request.project(), id, id, "warning", new TreeMap<>(), List.of(), 0, DEFAULT_COOLDOWN_MILLIS);
         boolean isCheap = spec.type() != AlertRuleType.ANOMALY && spec.type() != AlertRuleType.QUERY;
-        return new AlertRule(policy, spec, isCheap ? 10_000 : 60_000, false, now, now, 0, 0);
+        return new AlertRule(
+                policy,
+                spec,
+                isCheap ? CHEAP_RULE_INTERVAL_MILLIS : EXPENSIVE_RULE_INTERVAL_MILLIS,
+                /* enabled= */ false,
+                now,
+                now,
+                /* sinceMs= */ 0,
+                /* firstOffset= */ 0);
     }
 
     /** Returns a copy with the request's settings applied. */

@@ -79,7 +79,7 @@ final class AlertRuleCommands {
             .time("started_ms", ActiveAlert::startedMs)
             .attributes((row, name) -> row.labels().getOrDefault(name, ""))
             .searching("id", "summary")
-            .orderedBy("started_ms", true);
+            .orderedBy("started_ms", /* descending= */ true);
 
     private final LogProjectStore store;
     private final ProjectMetadataStore metadata;
@@ -131,7 +131,7 @@ final class AlertRuleCommands {
         LogProjectRooms rooms = store.rooms(request.project());
         AlertRule rule = baseRule.updatedFrom(
                 request, store.nowMillis(), rooms.records().info().nextOffset());
-        rule.origin().channels().forEach(id -> dispatcher.require(request.project(), id));
+        rule.origin().channels().forEach(id -> dispatcher.requireChannel(request.project(), id));
         if (!rule.trigger().type().readsRecords()) {
             var _ = alertService.createCondition(rule);
         }

@@ -15,7 +15,12 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Evaluates one alert rule. Confined to one thread at a time. After an exception it must not be used again. */
+/**
+ * Evaluates one alert rule, and checkpoints its state in a compacted table. Alert transitions are stored in the
+ * checkpoint as an <em>outbox</em> before they are published, so that a crash cannot lose them.
+ *
+ * <p>Confined to one thread at a time. After an exception it must not be used again.
+ */
 final class AlertRuleEvaluator {
     /** Bounds how many records are read again after a restart. */
     private static final long CHECKPOINT_INTERVAL_MILLIS = 60_000;
@@ -33,12 +38,16 @@ final class AlertRuleEvaluator {
     /** Null while the rule is disabled or deleted. */
     private @Nullable AlertCondition condition;
 
+    /** Identifies the version of the rule's condition. When it changes, counting starts again. */
     private long sinceMillis;
+
     private long intervalMillis;
     private long offset;
     private List<LogCountAlertCondition.Group> storedGroups = List.of();
     private boolean hasLostRecords;
     private volatile AlertRuleState.Status status = AlertRuleState.Status.NONE;
+
+    /** The time of the next evaluation: 0 for at once, Long.MAX_VALUE for never. */
     private long dueMillis;
 
     /** The table offset of the last checkpoint, or -1 if there is none. */
@@ -79,6 +88,7 @@ final class AlertRuleEvaluator {
         if (rule == null || !rule.enabled()) {
             condition = null;
             storedGroups = List.of();
+            // A disabled or deleted rule needs one last evaluation if it still has alerts to resolve.
             dueMillis = status.alertsWithStatus(AlertStateTracker.RESOLVED).count()
                             == status.alerts().size()
                     ? Long.MAX_VALUE
@@ -175,6 +185,8 @@ final class AlertRuleEvaluator {
         AlertStateTracker.Step step =
                 AlertStateTracker.step(policy, alerts, outcome.get().matches(), silences, watermarkMillis, groupsMax);
         status = new AlertRuleState.Status(step.alerts(), now, watermarkMillis, error, omitted);
+        // Without transitions, checkpoint only if the pending alerts changed, or periodically. A rule that reads log
+        // records skips the periodic checkpoint if it has read none.
         if (!step.changes().isEmpty()) {
             AlertTransitionBatch batch = AlertTransitionBatch.of(now, policy, step.changes(), omitted);
             checkpoint(batch);

@@ -40,7 +40,8 @@ record AlertRuleState(
      */
     record Status(
             List<AlertStateTracker.Alert> alerts, long evaluatedMs, long untilMs, String error, long groupsOmitted) {
-        static final Status NONE = new Status(List.of(), 0, 0, "", 0);
+        static final Status NONE =
+                new Status(List.of(), /* evaluatedMs= */ 0, /* untilMs= */ 0, "", /* groupsOmitted= */ 0);
 
         Stream<AlertStateTracker.Alert> alertsWithStatus(String status) {
             return alerts.stream().filter(alert -> alert.status().equals(status));

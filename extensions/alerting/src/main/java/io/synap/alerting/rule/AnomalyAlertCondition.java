@@ -20,8 +20,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Raises one alert per incident, and one per kind and pattern for other anomalies. An alert keeps its labels for the
- * whole incident, even if the probable cause changes. Confined to one thread at a time.
+ * Turns log anomalies into alerts. A <em>finding</em> is one detected anomaly. An <em>incident</em> groups related
+ * findings; its first finding is the probable cause.
+ *
+ * <p>This raises one alert per incident, and one per kind and pattern for the other findings. An alert keeps its labels
+ * for the whole incident, even if the probable cause changes. Confined to one thread at a time.
  */
 final class AnomalyAlertCondition implements AlertCondition {
     /** Evaluation is skipped above this lag, because unprocessed lines would look like a drop in volume. */
@@ -86,6 +89,7 @@ final class AnomalyAlertCondition implements AlertCondition {
         standaloneFindings.stream()
                 .filter(finding -> shouldAlert(finding, context))
                 .forEach(finding -> findingsByLabels.putIfAbsent(labels(finding), finding));
+        // An incomplete analysis may have missed an incident. Keep the previous state instead of resolving its alert.
         if (!result.isComplete()
                 && context.firing().stream().anyMatch(labels -> canBeMissingIncident(labels, findingsByLabels))) {
             return Optional.empty();
@@ -98,6 +102,10 @@ final class AnomalyAlertCondition implements AlertCondition {
                 context));
     }
 
+    /**
+     * Whether a firing alert may belong to an incident that this evaluation did not report. A finding with a
+     * {@code change()} is taken as part of an incident.
+     */
     private boolean canBeMissingIncident(
             Map<String, String> labels, Map<Map<String, String>, AnomalyFinding> findingsByLabels) {
         AnomalyFinding earlier = previousFindings.get(labels);
@@ -122,6 +130,10 @@ final class AnomalyAlertCondition implements AlertCondition {
                         .anyMatch(finding -> labels(finding).equals(labels));
     }
 
+    /**
+     * Whether a finding has the rule's minimum level. A drop in volume counts only if an ingestion outage cannot be its
+     * cause.
+     */
     private boolean shouldAlert(AnomalyFinding finding, EvaluationContext context) {
         return LogEntryLevel.of(finding.level()).compareTo(spec.minLevel()) >= 0
                 && (finding.observed() >= finding.expected()

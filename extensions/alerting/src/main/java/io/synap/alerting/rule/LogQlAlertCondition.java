@@ -58,6 +58,8 @@ final class LogQlAlertCondition implements AlertCondition {
         this.spec = spec;
         boolean holdsWithoutLines = parseQuery().metrics(this::probe, QueryTimeSteps.at(PROBE_NANOS)).series().stream()
                 .anyMatch(series -> spec.meetsThreshold(series.value(0)));
+        // Besides the rule's operator, a "<" comparison in the query, outside string literals, can also match low
+        // values.
         canFireOnMissingLines = holdsWithoutLines
                 || List.of("lt", "lte", "eq").contains(spec.operator())
                 || QUOTED.matcher(spec.query()).replaceAll("").contains("<");
@@ -71,6 +73,7 @@ final class LogQlAlertCondition implements AlertCondition {
         return LogQlQuery.parse(spec.query());
     }
 
+    /** A line source that returns no lines, and only records the time ranges that the query scans. */
     private boolean probe(LogQlLineSource.Scan scan, LogQlLineSource.Order order, Predicate<LabeledLogLine> reader) {
         shortestRangeMillis =
                 Math.min(shortestRangeMillis, Math.ceilDiv(scan.toNanos() - scan.fromNanos(), NANOS_PER_MILLI));
@@ -86,6 +89,8 @@ final class LogQlAlertCondition implements AlertCondition {
         long end = context.watermarkMillis() - spec.delayMs();
         IndexedLogQlSource source = new IndexedLogQlSource(store, index, project, QUERY_TIMEOUT);
         long start = System.nanoTime();
+        // Evaluate only the latest instant (span 0) if missing lines can fire the alert, or if the previous query timed
+        // out.
         LogQlMetricResult result = parseQuery()
                 .metrics(
                         source,

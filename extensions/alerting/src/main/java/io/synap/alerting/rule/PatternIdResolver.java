@@ -9,8 +9,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves whether two pattern ids of a project refer to the same pattern. Caches only the requested ids. Confined to
- * one thread at a time, which may block.
+ * Resolves whether two ids refer to the same log pattern. A pattern's id can change, for example by a merge, and the
+ * former id then redirects to the current one. Caches only the requested ids. Confined to one thread at a time, which
+ * may block.
  */
 final class PatternIdResolver {
     private static final int IDS_MAX = 5000;
@@ -41,6 +42,8 @@ final class PatternIdResolver {
             UnaryOperator<String> toCurrentId =
                     redirects == null ? new StoredPatternReader(rooms).currentIdResolver() : redirects;
             if (redirects == null) {
+                // The redirects were just reloaded. Refresh the cached ids, so that all are compared in the same
+                // version.
                 currentIds.replaceAll((formerId, staleId) -> toCurrentId.apply(formerId));
             }
             redirects = toCurrentId;

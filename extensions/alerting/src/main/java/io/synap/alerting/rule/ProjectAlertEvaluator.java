@@ -54,6 +54,11 @@ final class ProjectAlertEvaluator {
     // Guarded by this.
     private final PatternIdResolver patterns;
     private long lastSliceMillis;
+
+    /**
+     * The start of uninterrupted ingestion. A reload, a pause or a large backlog resets it, so that lines missing for
+     * those reasons raise no alert.
+     */
     private long ingestingSinceMillis;
 
     /** @param conditionFactory creates the conditions that do not consume log records */
@@ -71,6 +76,9 @@ final class ProjectAlertEvaluator {
         patterns = new PatternIdResolver(rooms);
     }
 
+    /**
+     * Whether a slice should run. A due time further ahead than the maximum interval means that the clock was set back.
+     */
     boolean isDue() {
         long delayMillis = dueMillis.get() - store.nowMillis();
         return !closed && (delayMillis <= 0 || delayMillis > SLICE_INTERVAL_MILLIS_MAX);

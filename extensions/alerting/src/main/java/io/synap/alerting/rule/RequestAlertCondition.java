@@ -19,7 +19,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a request metric over a sliding window with a threshold. Confined to one thread at a time, which may block.
+ * Compares a request metric over a sliding window with a threshold, using rollups of whole minutes. Confined to one
+ * thread at a time, which may block.
+ *
+ * <p>Minutes that passed without an evaluation are evaluated afterwards. After an ingestion outage they are evaluated a
+ * second time, once the monitored services have resent their buffered records.
  */
 final class RequestAlertCondition implements AlertCondition {
     static final List<String> METRICS = List.of("error_rate", "p50", "p95", "p99", "count");
@@ -84,12 +88,14 @@ final class RequestAlertCondition implements AlertCondition {
                     .forEach(match -> matches.putIfAbsent(match.labels(), match));
         }
         long lastEvaluationMillis = evaluatedMillis;
+        // On the first evaluation, catch up from the stored watermark only if ingestion was interrupted after it.
         if (lastEvaluationMillis == 0) {
             lastEvaluationMillis = context.ingestingSinceMillis() > context.previousWatermarkMillis()
                     ? context.previousWatermarkMillis()
                     : now;
         }
         evaluatedMillis = now;
+        // Catch up if at least one whole minute was not evaluated.
         if (floorToMinute(lastEvaluationMillis) < floorToMinute(now) - MINUTE_MILLIS) {
             outage = context.ingestingSinceMillis() > lastEvaluationMillis
                     ? new Outage(lastEvaluationMillis, now, new HashSet<>())

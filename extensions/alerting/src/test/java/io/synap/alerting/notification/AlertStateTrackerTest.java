@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class AlertStateTrackerTest {
     @Test
-    void onlyTheLatestResolvedAlertsAreKeptForTheirCooldown() {
+    void resolvedAlertsTrackedForCooldownAreCappedByDroppingTheOldest() {
         AlertNotificationPolicy policy =
                 new AlertNotificationPolicy("p", "r", "r", "info", new TreeMap<>(), List.of(), 0, 1000);
         List<AlertStateTracker.Alert> alerts = List.of();

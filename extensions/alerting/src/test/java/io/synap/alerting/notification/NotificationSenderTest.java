@@ -74,7 +74,7 @@ class NotificationSenderTest {
     }
 
     @Test
-    void hostOrPortThatIsNotAllowedIsRefusedAtEachAttempt() {
+    void webhookToHostOrPortOutsideAllowlistIsRejectedWithoutConnecting() {
         outside.addresses = List.of("192.0.2.7");
 
         assertThatThrownBy(() -> send("https://hooks.example/")).hasMessageContaining("does not have the host");
@@ -106,7 +106,7 @@ class NotificationSenderTest {
     }
 
     @Test
-    void connectsOnlyToValidatedAddresses() throws IOException, InterruptedException {
+    void webhookSkipsLoopbackAddressAndConnectsOnlyToOtherResolvedAddresses() throws IOException, InterruptedException {
         outside.addresses = List.of("127.0.0.1", "192.0.2.7", "192.0.2.8");
         send("https://hooks.example/", "hooks.example");
 

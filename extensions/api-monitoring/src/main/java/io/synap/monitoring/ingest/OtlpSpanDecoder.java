@@ -15,6 +15,9 @@ import java.util.Map;
 
 /**
  * Decodes OTLP/HTTP traces. HTTP server spans become request records; other spans are skipped. Confined to one thread.
+ *
+ * <p>The input is protobuf or JSON, so each field and enum value is given by both its number and its name in
+ * OpenTelemetry's trace.proto.
  */
 final class OtlpSpanDecoder {
     private static final String HEADER_ATTRIBUTE_PREFIX = "http.request.header.";

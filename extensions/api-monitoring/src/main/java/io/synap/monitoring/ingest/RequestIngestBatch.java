@@ -45,7 +45,7 @@ final class RequestIngestBatch {
 
     RequestIngestBatch(IngestHeapBudget.Reservation heap, RedactionSettings logRedaction) {
         this.heap = heap;
-        this.redactionSettings = new RedactionSettings(false, logRedaction.patterns());
+        this.redactionSettings = new RedactionSettings(/* personal= */ false, logRedaction.patterns());
     }
 
     /** Runs the decoder of one record, which adds or skips it. A validation error rejects only that record. */
@@ -71,7 +71,7 @@ final class RequestIngestBatch {
         encoder.add(redact(record));
         accepted++;
         if (encoder.isFull()) {
-            endBatch();
+            flushEncoder();
         }
         if (capture != null) {
             heap.reserve(2L * (record.path().length() + record.endpoint().length()));
@@ -103,7 +103,7 @@ final class RequestIngestBatch {
         heap.reserve(bytes);
     }
 
-    private void endBatch() {
+    private void flushEncoder() {
         // Reserve twice the size, because the append command copies the batches.
         heap.reserve(2L * encoder.bytes());
         events.add(encoder.toEvent());
@@ -118,9 +118,9 @@ final class RequestIngestBatch {
             String protocol,
             HttpCapture.Sink sink) {
         if (encoder.count() > 0) {
-            endBatch();
+            flushEncoder();
         }
-        new RequestRecordStore(store, project).appendBatches(events, true);
+        new RequestRecordStore(store, project).appendBatches(events, /* durable= */ true);
         counters.addReceived(protocol, accepted);
         counters.rejected.add(rejected);
         if (!captures.isEmpty()) {

@@ -18,6 +18,8 @@ import java.util.regex.Pattern;
 
 /** The prefix of an HTTP body, decoded to text for redaction. Immutable. @param text empty if the body is binary */
 record HttpBodyText(String text, boolean truncated, boolean binary) {
+    private static final int GZIP_MAGIC = 0x1f8b;
+
     /** The placeholder for a binary part of a multipart body. */
     static final String BINARY = "[binary]";
 
@@ -53,6 +55,7 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
             isTruncated = true;
         }
         isTruncated |= decompressed.size() > bytesMax;
+        // ISO 8859-1 maps each byte to one char, so the raw bytes can be split with string operations.
         String bytes = TextTruncation.truncate(decompressed.toString(StandardCharsets.ISO_8859_1), bytesMax);
         List<Part> parts = parts(bytes, contentType);
         StringBuilder text = new StringBuilder();
@@ -75,7 +78,8 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
         int magic = rawBody.length < 2 ? 0 : ByteBuffer.wrap(rawBody).getChar();
         InputStream in = new ByteArrayInputStream(rawBody);
         return switch (magic) {
-            case 0x1f8b -> DecompressingInputStream.gzip(in);
+            case GZIP_MAGIC -> DecompressingInputStream.gzip(in);
+            // These are the zlib headers for the fastest, default and best compression.
             case 0x7801, 0x789c, 0x78da -> DecompressingInputStream.zlib(in);
             default -> in;
         };
@@ -100,6 +104,7 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
         // Fall back to the first line as the boundary, in case the Content-Type header is missing.
         String firstLine = body.startsWith("--") ? body.lines().findFirst().orElse("") : "";
         String delimiter = boundary.find() ? "--" + boundary.group(1).strip() : firstLine;
+        // Treat the body as multipart only if it has a boundary of plausible length and a Content-* part header.
         boolean hasParts = delimiter.length() > 2
                 && delimiter.length() < 256
                 && body.contains(delimiter)

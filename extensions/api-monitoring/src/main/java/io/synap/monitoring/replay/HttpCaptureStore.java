@@ -34,8 +34,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Samples, rate-limits and redacts HTTP captures, and stores them as snapshots in one room per project. Snapshots are
- * not cached on the heap. Thread-safe.
+ * Samples, rate-limits and redacts HTTP captures (the headers and bodies that a service reports). A stored capture is a
+ * <em>snapshot</em>, and each project has one room (stream) of them. Snapshots are not cached on the heap. Thread-safe.
  */
 public final class HttpCaptureStore implements HttpCapture.Sink {
     /** The per-project limit. A list query holds the ids of all matching snapshots on the heap. */
@@ -132,6 +132,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
                     projectState.count(counts -> isSampled ? counts.dropped : counts.skipped, 1);
                     remaining--;
                 }
+                // Write when the batch is full, or when it holds all captures that remain.
                 if (!events.isEmpty()
                         && (events.size() == Math.min(remaining, WRITE_EVENTS_MAX) || bytes >= WRITE_BYTES_MAX)) {
                     ensureRoom(project).durable().publishAll(events);
@@ -150,6 +151,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
     private ProjectState projectState(String project) {
         Map.Entry<String, Long> key = key(project);
         if (!projectStates.containsKey(key)) {
+            // Drop the state of projects that were deleted or re-created.
             projectStates.keySet().removeIf(other -> !other.equals(key(other.getKey())));
         }
         return projectStates.computeIfAbsent(key, _ -> new ProjectState());

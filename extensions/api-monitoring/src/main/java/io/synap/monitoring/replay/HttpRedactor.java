@@ -108,11 +108,15 @@ final class HttpRedactor {
         return List.copyOf(locations);
     }
 
-    /** Learns the values of secret headers, so that they are redacted wherever else they appear. */
+    /**
+     * Learns the values of secret headers, so that they are redacted wherever else they appear. The text redactor
+     * remembers each secret that it is applied to, so its results are discarded here.
+     */
     void learnSecrets(Map<String, String> headers) {
         headers.forEach((name, value) -> {
             if (SecretFieldFinder.isSecret(name) && value.length() <= HEADER_CHARS_MAX) {
                 var _ = textRedactor.apply(name, value);
+                // Also learn the credential without its scheme, such as "Bearer".
                 var _ = textRedactor.apply(name, value.substring(value.indexOf(' ') + 1));
                 LONG_COOKIE.matcher(value).results().forEach(cookie -> textRedactor.apply(name, cookie.group(1)));
             }
@@ -154,7 +158,8 @@ final class HttpRedactor {
                     recordIfChanged(
                             location, value, value.length() > HEADER_CHARS_MAX ? "[redacted]" : redactHeader(header)));
         });
-        String text = redactBody("/" + prefix + "body", body.text(), headers.getOrDefault("content-type", ""), true);
+        String text = redactBody(
+                "/" + prefix + "body", body.text(), headers.getOrDefault("content-type", ""), /* canHaveParts= */ true);
         boolean isTruncated = body.truncated() || body.text().getBytes(StandardCharsets.UTF_8).length > bytesMax;
         return new RedactedHttpMessage(
                 redactedHeaders, isTruncated ? truncateToLimit(text) : text, isTruncated, body.binary());
@@ -213,7 +218,10 @@ final class HttpRedactor {
         return result.toString();
     }
 
-    /** Some names, such as {@code key} and {@code user[pwd]}, are secret only as parameters. */
+    /**
+     * Redacts a parameter's value. Some names, such as {@code key} and {@code user[pwd]}, are secret only as
+     * parameters, so they are tested by redacting a dummy query string.
+     */
     private String redactParameterValue(String name, String value) {
         String probe = "?" + name + "=x";
         boolean isSecret = (name.equals("key") || name.equals("code") || name.endsWith("]"))
@@ -249,7 +257,8 @@ final class HttpRedactor {
         String content = recordIfChanged(
                 partLocation,
                 part.content(),
-                redactParameterValue(name, redactBody(partLocation, part.content(), part.type(), false)));
+                redactParameterValue(
+                        name, redactBody(partLocation, part.content(), part.type(), /* canHaveParts= */ false)));
         // Redact the part headers line by line to preserve their CRLF terminators.
         return Stream.of(part.head().split("\r\n", -1))
                         .map(line -> redactText(partLocation, line))
@@ -281,6 +290,7 @@ final class HttpRedactor {
         }
         return cache.computeIfAbsent(List.of(name, value), _ -> {
             String redacted = value.isEmpty() ? value : textRedactor.apply(name, value);
+            // The text redactor also strips invisible characters. If that is the only change, keep the original.
             return redacted.equals(InvisibleCharacterFilter.strip(value)) ? value : redacted;
         });
     }

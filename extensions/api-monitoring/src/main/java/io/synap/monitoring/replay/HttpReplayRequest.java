@@ -24,7 +24,10 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The outgoing request of a replay: a snapshot with the caller's overrides applied. Confined to one thread. */
+/**
+ * Builds the outgoing request of a replay from a snapshot (a recorded, redacted request) and the caller's overrides.
+ * Confined to one thread.
+ */
 final class HttpReplayRequest {
     /** Tells a service that a request is a replay. Its value is the id of the snapshot. */
     static final String REPLAY_HEADER = "x-synap-replay";
@@ -59,7 +62,14 @@ final class HttpReplayRequest {
 
     private final ExtensionRequest request;
     private final Pattern placeholder;
+
+    /**
+     * How values with redaction placeholders are handled: "refuse" the replay, "omit" the header or parameter, or
+     * "send" them unchanged.
+     */
     private final String placeholderMode;
+
+    /** The locations of placeholders that cause the replay to be refused. */
     private final List<String> unresolved = new ArrayList<>();
 
     /** @throws SynapException INVALID_ARGUMENT, REPLAY_REFUSED */
@@ -75,7 +85,7 @@ final class HttpReplayRequest {
             throw ReplayTargetAllowlist.refused("the method " + method + " is not replayed");
         }
         path = request.text(PATH, httpCapture.text("path"), PATH_CHARS_MAX);
-        var _ = checkPlaceholders("/path", path, false);
+        var _ = checkPlaceholders("/path", path, /* canBeOmitted= */ false);
         query = buildQuery(httpCapture.content().query());
         buildHeaders(httpCapture.content().request().headers());
         headers.put(REPLAY_HEADER, httpCapture.id());
@@ -123,7 +133,8 @@ final class HttpReplayRequest {
             }
         });
         return pairs.stream()
-                .filter(pair -> !pair.isEmpty() && checkPlaceholders("/query/" + nameOf(pair), pair, true))
+                .filter(pair ->
+                        !pair.isEmpty() && checkPlaceholders("/query/" + nameOf(pair), pair, /* canBeOmitted= */ true))
                 .collect(Collectors.collectingAndThen(
                         Collectors.joining("&"),
                         text -> ExtensionRequest.checkLength("query", text, 4 * TEXT_CHARS_MAX)));
@@ -155,8 +166,8 @@ final class HttpReplayRequest {
             }
         });
         headers.entrySet()
-                .removeIf(header ->
-                        !checkPlaceholders("/headers/" + header.getKey(), header.getKey() + header.getValue(), true));
+                .removeIf(header -> !checkPlaceholders(
+                        "/headers/" + header.getKey(), header.getKey() + header.getValue(), /* canBeOmitted= */ true));
         headers.forEach((name, value) -> {
             if (!TOKEN.matcher(name).matches() || !HEADER_VALUE.matcher(value).matches()) {
                 throw ExtensionRequest.invalid("the header " + TextTruncation.abridge(name, 100)
@@ -212,7 +223,7 @@ final class HttpReplayRequest {
         if (request.has(BODY) && bytes.length > BODY_BYTES_MAX) {
             throw ExtensionRequest.invalid("body has at most " + BODY_BYTES_MAX + " bytes");
         }
-        var _ = checkPlaceholders("/body", new String(bytes, StandardCharsets.UTF_8), false);
+        var _ = checkPlaceholders("/body", new String(bytes, StandardCharsets.UTF_8), /* canBeOmitted= */ false);
         return bytes;
     }
 }

@@ -74,6 +74,7 @@ final class JsonRedactor {
         String name = parser.currentName();
         int start = (int) parser.currentTokenLocation().getCharOffset();
         tokenEnd = start + 1;
+        // Find the name's closing quote in the source text, skipping escaped characters.
         while (text.charAt(tokenEnd) != '"') {
             tokenEnd += text.charAt(tokenEnd) == '\\' ? 2 : 1;
         }

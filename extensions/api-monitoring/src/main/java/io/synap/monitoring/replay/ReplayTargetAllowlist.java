@@ -78,6 +78,8 @@ final class ReplayTargetAllowlist {
             }
         }
         for (String variant : variants) {
+            // If another decoding would yield a variant that is not in the set, the path is encoded too many times to
+            // be checked.
             if (!variants.contains(PercentEncoding.decode(variant))
                     || variant.chars().anyMatch(Character::isISOControl)) {
                 throw refused("the path has a control character, or is percent-encoded too often");
@@ -96,6 +98,7 @@ final class ReplayTargetAllowlist {
      * target's base path.
      */
     private static String normalize(String path) {
+        // Converting to upper case first also folds characters such as the dotless i to their ASCII letter.
         String plain = Normalizer.normalize(path, Normalizer.Form.NFKC)
                 .toUpperCase(Locale.ROOT)
                 .toLowerCase(Locale.ROOT)

@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Handles the commands that list, get, delete and replay snapshots, and configure the capture policy. Thread-safe. */
+/**
+ * Handles the commands that list, get, delete and replay snapshots (recorded HTTP requests with their responses), and
+ * configure the capture policy. Thread-safe.
+ */
 public final class RequestReplayCommands {
     private final HttpReplayCounters counters;
     private final HttpReplaySettings settings;

@@ -92,7 +92,9 @@ final class RequestReplayer {
         HttpRedactor requestRedactor = redactor.sibling();
         requestRedactor.learnSecrets(replayRequest.headers);
         requestRedactor.redactMessage(
-                "", Map.of(), requestRedactor.decodeBody(replayRequest.body, false, replayRequest.headers));
+                "",
+                Map.of(),
+                requestRedactor.decodeBody(replayRequest.body, /* truncated= */ false, replayRequest.headers));
         String query = requestRedactor.redactParameters("/query", replayRequest.query);
         String path = requestRedactor.redactPath("/path", replayRequest.path);
         auditFields.put("method", replayRequest.method);

@@ -81,7 +81,8 @@ final class ResponseComparison {
         if (recorded.truncated() || replayed.truncated() || recorded.binary() || replayed.binary()) {
             boolean isBinary = recorded.binary() || replayed.binary();
             isSameValues = false;
-            // The structure of a truncated body is unknown.
+            // A binary body has no structure that could differ. The structure of a truncated text is unknown, so it
+            // does not count as the same.
             isSameStructure = isBinary;
             return isBinary ? "binary" : "truncated";
         }
@@ -204,6 +205,7 @@ final class ResponseComparison {
         return ignored.stream().anyMatch(pathGlob -> pathGlob.matches(path));
     }
 
+    /** Appends a name to a JSON Pointer, escaped as in RFC 6901. */
     private static String childPath(String path, String name) {
         return TextTruncation.abridge(
                 path + "/" + name.replace("~", "~0").replace("/", "~1"), HttpRedactor.LOCATION_CHARS_MAX);

@@ -37,13 +37,16 @@ final class StoredHttpCapture {
             RedactedHttpMessage response,
             List<String> redacted,
             List<String> kinds) {
-        private static final RedactedHttpMessage NO_MESSAGE = new RedactedHttpMessage(Map.of(), "", false, false);
+        private static final RedactedHttpMessage NO_MESSAGE =
+                new RedactedHttpMessage(Map.of(), "", /* truncated= */ false, /* binary= */ false);
         private static final Content NONE = new Content("", NO_MESSAGE, NO_MESSAGE, List.of(), List.of());
     }
 
     private final ObjectNode summary;
     private final long offset;
     private final int summaryBytes;
+
+    /** Parses the content on first use, and then replaces itself with the parsed value. */
     private Supplier<Content> content;
 
     StoredHttpCapture(String project, RoomEvent<byte[]> event) {
@@ -84,7 +87,7 @@ final class StoredHttpCapture {
             fields = fields.text(name, row -> row.summary.path("geo").path(name).asText(""));
         }
         return fields.searching((textFields + " query body response_body").split(" ", -1))
-                .orderedBy("time_ms", true);
+                .orderedBy("time_ms", /* descending= */ true);
     }
 
     /** Encodes a capture as an event payload. All captured content passes through the redactor. */
@@ -129,13 +132,14 @@ final class StoredHttpCapture {
         // A body that the sender omitted counts as truncated.
         boolean truncated = body.truncated() || (size > 0 && body.content().isEmpty());
         try {
+            // Keep slightly more text than the read limit, so that the decoder still detects the truncation.
             byte[] bytes = body.base64()
                     ? Base64.getDecoder().decode(body.content())
                     : TextTruncation.truncate(body.content(), redactor.readBytesMax() + 2)
                             .getBytes(StandardCharsets.UTF_8);
             return redactor.decodeBody(bytes, truncated, headers);
         } catch (IllegalArgumentException e) {
-            return new HttpBodyText("", truncated, true);
+            return new HttpBodyText("", truncated, /* binary= */ true);
         }
     }
 

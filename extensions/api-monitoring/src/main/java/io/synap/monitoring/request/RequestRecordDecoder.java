@@ -14,8 +14,13 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Decodes the events of {@link RequestRecordEncoder}. Events of other types yield no records. A corrupt event throws
- * IllegalArgumentException, possibly after emitting some records. Confined to one thread.
+ * Decodes the batches of HTTP request records that {@link RequestRecordEncoder} writes. Events of other types yield no
+ * records. A corrupt event throws IllegalArgumentException, possibly after emitting some records. Confined to one
+ * thread.
+ *
+ * <p>A record consists of a time delta (column 0), a duration (column 1), a bit mask of the fields that differ from the
+ * previous record (column 2), and the values of those fields. The fields must be read in the order in which the encoder
+ * writes them.
  */
 public final class RequestRecordDecoder {
     /**
@@ -27,9 +32,15 @@ public final class RequestRecordDecoder {
     private final boolean includesPathsAndIds;
     private final List<String> stringDictionary = new ArrayList<>(List.of(""));
     private final List<GeoLocation> locationDictionary = new ArrayList<>(List.of(GeoLocation.NONE));
+
+    /** The reader of the current field, selected by {@link #nextFieldChanged}. */
     private ColumnReader in;
+
     private int nextColumn;
+
+    /** The total length of the decoded paths and ids, which is limited to reject decompression bombs. */
     private long chars;
+
     private HttpRequestRecord previous = RequestRecordEncoder.DELTA_BASE;
 
     /** The lowest bit tells whether the next field has changed. */
@@ -43,13 +54,13 @@ public final class RequestRecordDecoder {
 
     public static List<HttpRequestRecord> records(RoomEvent<byte[]> event) {
         List<HttpRequestRecord> records = new ArrayList<>();
-        read(event, true, records::add);
+        read(event, /* includesPathsAndIds= */ true, records::add);
         return records;
     }
 
     /** Emits the records with empty paths and ids, which avoids allocating strings for each record. */
     public static void forEachSummary(RoomEvent<byte[]> event, Consumer<HttpRequestRecord> consumer) {
-        read(event, false, consumer);
+        read(event, /* includesPathsAndIds= */ false, consumer);
     }
 
     private static void read(
@@ -79,6 +90,7 @@ public final class RequestRecordDecoder {
         return Collections.nCopies(COLUMNS, new ColumnReader(bytes, 1, bytes.length));
     }
 
+    /** Decompresses column group 0 (the summary fields) and, if requested, group 1 (paths and ids). */
     private static List<ColumnReader> columns(byte[] bytes, boolean includesPathsAndIds) {
         ColumnBatch batch = new ColumnBatch(bytes);
         List<ColumnReader> columns =
@@ -173,6 +185,7 @@ public final class RequestRecordDecoder {
         return locationDictionary.getLast();
     }
 
+    /** Reads a coordinate. 0 means unknown; any other value is {@code 1 + (degrees + 180) * UNITS_PER_DEGREE}. */
     private double readDegrees() {
         long stored = in.readVarint();
         return stored == 0
@@ -180,6 +193,7 @@ public final class RequestRecordDecoder {
                 : (stored - 1 - 180 * RequestRecordEncoder.UNITS_PER_DEGREE) / RequestRecordEncoder.UNITS_PER_DEGREE;
     }
 
+    /** Reads a 1-based dictionary index. The index 0 is followed by a literal, which is added to the dictionary. */
     private String readDictionaryString() {
         int reference = in.readVarintBelow(stringDictionary.size() + 1);
         if (reference != 0) {

@@ -42,7 +42,8 @@ public final class RequestRecordEncoder {
     private static final int BATCH_CHARS_MAX = 1 << 20;
 
     /** The delta base of the first record. */
-    static final HttpRequestRecord DELTA_BASE = HttpRequestRecord.of(0, "", "", 0, 0);
+    static final HttpRequestRecord DELTA_BASE =
+            HttpRequestRecord.of(/* timeMillis= */ 0, "", "", /* status= */ 0, /* durationMicros= */ 0);
 
     /** The size of the bit mask that marks changed fields. */
     static final int MASK_BYTES = 3;
@@ -56,6 +57,7 @@ public final class RequestRecordEncoder {
     /** The leading columns: start time, duration and change mask. One column per masked field follows. */
     static final int FIXED_COLUMNS = 3;
 
+    /** The fixed columns plus one for each of the 18 masked fields that {@link #add} writes. */
     static final int COLUMNS = FIXED_COLUMNS + 18;
 
     /** The number of columns in the first compression group. Paths and ids form the second group. */
@@ -65,12 +67,17 @@ public final class RequestRecordEncoder {
     private final Map<String, Integer> stringDictionary = new HashMap<>();
     private final Map<GeoLocation, Integer> locationDictionary = new HashMap<>();
     private int count;
+
+    /** The total length of the changed paths and ids before prefix compression. */
     private int chars;
+
     private HttpRequestRecord previous = DELTA_BASE;
 
     // One bit per changed field of the record being encoded.
     private int changeMask;
     private int fieldIndex;
+
+    /** The column of the current field. In the row format, it is the only buffer. */
     private ColumnWriter out;
 
     private long fromMillis = Long.MAX_VALUE;
@@ -94,7 +101,7 @@ public final class RequestRecordEncoder {
      */
     static NewEvent<byte[]> toColumnar(NewEvent<byte[]> rows) {
         RequestRecordEncoder batch = new RequestRecordEncoder(true);
-        RequestRecordDecoder.read(rows.data(), true, batch::add);
+        RequestRecordDecoder.read(rows.data(), /* includesPathsAndIds= */ true, batch::add);
         if (batch.count > BATCH_RECORDS_MAX || batch.chars > COLUMN_CHARS_MAX) {
             return rows;
         }
@@ -125,6 +132,7 @@ public final class RequestRecordEncoder {
         toMillis = Math.max(toMillis, record.timeMillis());
         columns[1].writeVarint(record.durationMicros());
         ColumnWriter masks = columns[2];
+        // Reserve space for the change mask, which is known only after the fields are written.
         int maskPosition = masks.length();
         for (int i = 0; i < MASK_BYTES; i++) {
             masks.put(0);
@@ -163,7 +171,7 @@ public final class RequestRecordEncoder {
         RequestRecordEncoder located = new RequestRecordEncoder();
         RequestRecordDecoder.read(
                 out.toArray(),
-                true,
+                /* includesPathsAndIds= */ true,
                 record ->
                         located.add(record.geo().isKnown() ? record : record.withLocation(locator.apply(record.ip()))));
         return located;
@@ -194,6 +202,10 @@ public final class RequestRecordEncoder {
                 .field(TO, Long.toString(toMillis));
     }
 
+    /**
+     * Advances to the next field's column and records in the change mask whether the field differs. Returns
+     * {@code differs}.
+     */
     private boolean beginField(boolean differs) {
         changeMask |= differs ? 1 << fieldIndex : 0;
         out = columns[FIXED_COLUMNS + fieldIndex++];
@@ -240,6 +252,10 @@ public final class RequestRecordEncoder {
         }
     }
 
+    /**
+     * Writes 0 for an unknown coordinate. Other values are shifted by 180 degrees and one unit, so that they are
+     * positive.
+     */
     private void writeDegrees(double degrees) {
         out.writeVarint(Double.isNaN(degrees) ? 0 : 1 + Math.round((degrees + 180) * UNITS_PER_DEGREE));
     }

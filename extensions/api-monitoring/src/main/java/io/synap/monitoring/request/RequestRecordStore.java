@@ -57,7 +57,7 @@ public final class RequestRecordStore {
             }
             batches.getLast().add(record);
         }
-        appendBatches(batches.stream().map(RequestRecordEncoder::toEvent).toList(), true);
+        appendBatches(batches.stream().map(RequestRecordEncoder::toEvent).toList(), /* durable= */ true);
     }
 
     /**

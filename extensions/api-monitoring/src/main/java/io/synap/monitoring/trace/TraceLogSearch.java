@@ -66,7 +66,7 @@ final class TraceLogSearch implements TraceSearchState.Scan {
         try (LogIndexSearch search = index.search(
                 LogSearchCriteria.ofAny(project, searchState.fromMillis, searchState.toMillis, valuesByField),
                 searchState.remainingTime())) {
-            search.read(false, null, (record, _) -> searchState.add(node(record)));
+            search.read(/* newestFirst= */ false, null, (record, _) -> searchState.add(node(record)));
             if (search.isPartial()) {
                 searchState.markIncomplete(TraceTreeNode.Kind.LOG, search.isTimedOut() ? "time" : "index");
             }

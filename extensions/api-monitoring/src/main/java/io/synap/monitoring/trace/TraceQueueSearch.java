@@ -20,6 +20,8 @@ import java.util.Set;
  * indexed. Confined to one thread.
  */
 final class TraceQueueSearch implements TraceSearchState.Scan {
+    private static final int TRACE_ID_START = 3;
+    private static final int TRACE_ID_END = 35;
     private static final int PAGE_SIZE = 256;
 
     private final BlockingQueues<String> queues;
@@ -41,8 +43,8 @@ final class TraceQueueSearch implements TraceSearchState.Scan {
         QueuePage page = queues.list(PAGE_SIZE, cursor);
         for (String queue : page.names()) {
             if (searchState.caller.hasQueuePermission(Permission.READ, queue)) {
-                scans.add(new QueueScan(queue, false));
-                scans.add(new QueueScan(queue, true));
+                scans.add(new QueueScan(queue, /* scansDeadLetters= */ false));
+                scans.add(new QueueScan(queue, /* scansDeadLetters= */ true));
             }
         }
         cursor = page.cursor();
@@ -74,8 +76,10 @@ final class TraceQueueSearch implements TraceSearchState.Scan {
             for (StoredMessage message : messages) {
                 String correlation = header(message, "correlationid");
                 String traceparent = header(message, "traceparent");
+                // A W3C traceparent has the form version-traceid-parentid-flags.
                 if (ids.contains(correlation)
-                        || (traceparent.length() > 35 && ids.contains(traceparent.substring(3, 35)))) {
+                        || (traceparent.length() > TRACE_ID_END
+                                && ids.contains(traceparent.substring(TRACE_ID_START, TRACE_ID_END)))) {
                     searchState.add(node(message).correlation(correlation).inSpan(traceparent));
                 }
             }

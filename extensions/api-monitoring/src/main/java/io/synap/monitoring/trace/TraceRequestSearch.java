@@ -74,9 +74,14 @@ final class TraceRequestSearch implements TraceSearchState.Scan {
         return node;
     }
 
-    /** Adds {@code snapshot_id} to each of a project's request nodes that has a snapshot. */
+    /**
+     * Adds {@code snapshot_id} to each of a project's request nodes that has a snapshot, which is a captured HTTP
+     * request and response.
+     */
     static void addSnapshots(HttpCaptureStore captureStore, String project, List<TraceTreeNode> requests) {
         Set<String> requestIds = new HashSet<>();
+        // The empty correlation id looks up snapshots by request id only. Requests without an id need their correlation
+        // or trace id.
         Set<String> correlationIds = new HashSet<>(Set.of(""));
         for (TraceTreeNode request : requests) {
             requestIds.add(request.json.path("id").asText());

@@ -20,7 +20,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** One search's results so far, and its limits. Confined to one thread. */
+/**
+ * The results and limits of one trace search. Each source (requests, events, jobs, messages and logs) has its own
+ * result limit and time budget. Confined to one thread.
+ */
 final class TraceSearchState {
     /** A source whose results are incomplete, with the reason. */
     record Gap(String source, String reason) {}

@@ -17,12 +17,12 @@ public record EndpointMetricsRow(long startMillis, long endMillis, EndpointKey e
                                     "id", row -> row.startMillis + " " + row.endpoint.id()),
                             EndpointMetricsRow::endpoint),
                     EndpointMetricsRow::statistics)
-            .orderedBy("trafficCount", true);
+            .orderedBy("trafficCount", /* descending= */ true);
 
     static final ListQuerySchema<EndpointMetricsRow> WINDOW_SCHEMA = RANGE_SCHEMA
             .time("windowStart", EndpointMetricsRow::startMillis)
             .time("windowEnd", EndpointMetricsRow::endMillis)
-            .orderedBy("windowStart", true);
+            .orderedBy("windowStart", /* descending= */ true);
 
     private static final DateTimeFormatter TIME =
             new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);

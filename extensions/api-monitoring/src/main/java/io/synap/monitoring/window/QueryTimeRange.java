@@ -12,7 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A query's time range, aligned to minutes. Parsing throws INVALID_ARGUMENT. Immutable.
+ * The time range of a request metrics query, aligned to minutes. The metrics are stored in minute, hour and day
+ * windows, each with its own retention. Parsing throws INVALID_ARGUMENT. Immutable.
  *
  * @param finest the finest resolution still retained at the start of the range
  */
@@ -21,11 +22,15 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
     /** The upper bound of all ranges: the start of the year 10000. */
     private static final long END_MILLIS = 253_402_300_800_000L;
 
-    private static final long SIZE_MILLIS_MAX = 366 * RollupResolution.DAY.millis;
-    private static final Pattern SIZE = Pattern.compile("(\\d{1,11})([smhd]?)");
+    private static final long WINDOW_MILLIS_MAX = 366 * RollupResolution.DAY.millis;
+    private static final Pattern WINDOW_SIZE_PATTERN = Pattern.compile("(\\d{1,11})([smhd]?)");
     private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
 
-    /** @param defaultLengthMillis the range length if {@code startDate} is absent */
+    /**
+     * Parses {@code startDate} and the exclusive {@code endDate}. By default, the range ends with the current minute.
+     *
+     * @param defaultLengthMillis the range length if {@code startDate} is absent
+     */
     static QueryTimeRange of(ExtensionRequest request, long nowMillis, long defaultLengthMillis) {
         long to = parseTime(request, END_DATE, nowMillis + 1);
         long from =
@@ -38,7 +43,7 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
     }
 
     /** Parses a range that is unbounded by default. */
-    static QueryTimeRange ofList(ExtensionRequest request) {
+    static QueryTimeRange parseUnboundedByDefault(ExtensionRequest request) {
         return of(request, END_MILLIS - 1, END_MILLIS);
     }
 
@@ -53,12 +58,15 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
         return millis;
     }
 
-    /** Returns the {@code windowSize} argument in milliseconds, or 0 if it is absent. */
+    /**
+     * Returns the {@code windowSize} argument in milliseconds, or 0 if it is absent. A number without a unit means
+     * milliseconds if it is a multiple of 60,000, and seconds otherwise.
+     */
     static long parseWindowSize(ExtensionRequest request) {
         if (!request.has(WINDOW_SIZE)) {
             return 0;
         }
-        Matcher parts = SIZE.matcher(request.json(WINDOW_SIZE).asText());
+        Matcher parts = WINDOW_SIZE_PATTERN.matcher(request.json(WINDOW_SIZE).asText());
         long number = parts.matches() ? Long.parseLong(parts.group(1)) : 0;
         long millis = number == 0
                 ? 0
@@ -70,7 +78,7 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
                             case "s" -> 1000;
                             default -> number % RollupResolution.MINUTE.millis == 0 ? 1 : 1000;
                         };
-        if (millis == 0 || millis % RollupResolution.MINUTE.millis != 0 || millis > SIZE_MILLIS_MAX) {
+        if (millis == 0 || millis % RollupResolution.MINUTE.millis != 0 || millis > WINDOW_MILLIS_MAX) {
             throw ExtensionRequest.invalid(
                     "windowSize must be whole minutes up to 366 days, such as 60 (seconds), 5m, 1h or 1d");
         }
@@ -86,6 +94,7 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
             long retainedFromMillis = query.retainedFromMillis(resolution);
             RollupResolution next = resolution.coarser();
             if (range.fromMillis < retainedFromMillis) {
+                // Round the end up only if the finer windows have been removed there too.
                 long to =
                         next.floor(range.toMillis) < retainedFromMillis ? next.ceiling(range.toMillis) : range.toMillis;
                 range = new QueryTimeRange(next.floor(range.fromMillis), to, next);

@@ -45,7 +45,7 @@ final class RequestAggregate {
 
     /** Merges an aggregate serialized by {@link #encode}. */
     RequestAggregate add(byte[] encoded) {
-        return add(encoded, true);
+        return add(encoded, /* withCountries= */ true);
     }
 
     /** @param withCountries whether to merge the counts per country, which can dominate heap usage */

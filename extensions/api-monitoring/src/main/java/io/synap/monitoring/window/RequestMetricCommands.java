@@ -28,14 +28,19 @@ public final class RequestMetricCommands {
     /** Without {@code windowSize}, a series uses the smallest default window that yields at most this many points. */
     private static final int POINTS_DEFAULT = 300;
 
+    /** 1, 5 and 15 minutes, 1 and 6 hours, a day, a week and 366 days. */
     private static final List<Long> DEFAULT_WINDOW_MINUTES = List.of(1L, 5L, 15L, 60L, 360L, 1440L, 10_080L, 527_040L);
 
+    /**
+     * A project's rollup progress. {@code folded} counts aggregated records; {@code late} and {@code future} count
+     * records skipped because of their timestamps.
+     */
     private record Status(String project, long folded, long late, long future, long lostBatches, long lagMs) {}
 
     private static final ListQuerySchema<Map.Entry<String, Long>> COUNTRY_FIELDS =
             ListQuerySchema.<Map.Entry<String, Long>>of("country", Map.Entry::getKey)
                     .integer("trafficCount", Map.Entry::getValue)
-                    .orderedBy("trafficCount", true);
+                    .orderedBy("trafficCount", /* descending= */ true);
 
     private static final ListQuerySchema<Status> STATUS_FIELDS = ListQuerySchema.of("project", Status::project)
             .integer("folded", Status::folded)
@@ -79,7 +84,7 @@ public final class RequestMetricCommands {
             throw ExtensionRequest.invalid(
                     "the windowSize of a list is 1m, 1h or 1d; " + METRICS + "/aggregate takes others");
         }
-        QueryTimeRange range = QueryTimeRange.ofList(request);
+        QueryTimeRange range = QueryTimeRange.parseUnboundedByDefault(request);
         RollupQuery query = newQuery(request);
         List<EndpointMetricsRow> rows = query.rows(
                 resolution,
@@ -118,11 +123,11 @@ public final class RequestMetricCommands {
                 point -> point);
         ObjectNode json = SnakeCaseJson.object();
         ArrayNode data = json.putArray("data");
-        RequestAggregate requestAggregate = new RequestAggregate();
+        RequestAggregate total = new RequestAggregate();
         String endpoint = request.json(ENDPOINT).textValue();
         for (long point = first; point < end; point++) {
             RequestAggregate aggregate = sums.getOrDefault(point, new RequestAggregate());
-            requestAggregate.add(aggregate.encode());
+            total.add(aggregate.encode());
             ObjectNode window = EndpointMetricsRow.rangeJson(
                     Math.max(point * windowMillis, range.fromMillis()),
                     Math.min((point + 1) * windowMillis, range.toMillis()));
@@ -130,7 +135,7 @@ public final class RequestMetricCommands {
         }
         ObjectNode totalRange = EndpointMetricsRow.rangeJson(range.fromMillis(), range.toMillis())
                 .put("endpoint", endpoint);
-        json.set("total", requestAggregate.statistics().writeTo(totalRange));
+        json.set("total", total.statistics().writeTo(totalRange));
         range.writeTo(
                         json.putNull("error").putObject("metadata"),
                         range.fromMillis() < query.retainedFromMillis(resolution))
@@ -150,6 +155,7 @@ public final class RequestMetricCommands {
     }
 
     private ExtensionReply endpoints(ExtensionRequest request) {
+        // Validate the filters before reading any windows.
         var _ = EndpointMetricsRow.RANGE_SCHEMA.filter(request.arguments());
         RollupQuery query = newQuery(request);
         QueryTimeRange range = range(request).widenToRetained(query, RollupResolution.DAY);

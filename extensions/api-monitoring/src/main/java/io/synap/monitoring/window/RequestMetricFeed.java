@@ -25,7 +25,7 @@ public final class RequestMetricFeed {
 
     /** The position of a project's open-window room and its last commit number, at the start of a polling round. */
     private record Position(long epoch, long nextOffset, long commit) {
-        static final Position NONE = new Position(0, 0, 0);
+        static final Position NONE = new Position(/* epoch= */ 0, /* nextOffset= */ 0, /* commit= */ 0);
     }
 
     /** A cursor over the changed series of one minute, which are returned in id order. */

@@ -23,9 +23,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rolls up the request records of all projects while this server accepts writes. Only one {@link RollupTransaction}
- * runs at a time, so heap usage is independent of the number of projects. The worker thread starts with the first
- * record. Thread-safe.
+ * Aggregates the HTTP request records of all projects into minute, hour and day windows while this server accepts
+ * writes. The worker thread starts with the first record. Thread-safe.
+ *
+ * <p>A step is one {@link RollupTransaction} for one project: it aggregates pending records and seals (finalizes) the
+ * windows that the watermark has passed. A round runs the steps that are due. Only one step runs at a time, so heap
+ * usage is independent of the number of projects.
  */
 public final class RequestRollupWorker {
     private static final Logger LOG = LoggerFactory.getLogger(RequestRollupWorker.class);
@@ -53,7 +56,7 @@ public final class RequestRollupWorker {
     private final RollupWatermark watermark;
     private final ReentrantLock stepLock = new ReentrantLock(true);
 
-    /** When each project needs its next step. */
+    /** The time at which each project needs its next step. 0 means immediately. */
     private final Map<String, Long> dueMillisByProject = new ConcurrentHashMap<>();
 
     private final Set<String> failingProjects = ConcurrentHashMap.newKeySet();
@@ -109,6 +112,7 @@ public final class RequestRollupWorker {
                 if (item instanceof PubSubItem.Message<String> message) {
                     wake(message.payload());
                 } else {
+                    // Messages may have been lost, so scan all projects in the next round.
                     roundsUntilScan.set(0);
                 }
             });
@@ -132,6 +136,7 @@ public final class RequestRollupWorker {
 
     private void runRound(ScheduledExecutorService roundExecutor) {
         tryRun("", () -> {
+            // Reading the watermark advances it, even if no project is due.
             var _ = watermark.millis();
             subscribe();
             if (roundsUntilScan.decrementAndGet() < 0) {
@@ -167,7 +172,11 @@ public final class RequestRollupWorker {
         }
     }
 
-    /** Runs the task and returns whether it succeeded. Logs only the first of consecutive failures. */
+    /**
+     * Runs the task and returns whether it succeeded. Logs only the first of consecutive failures.
+     *
+     * @param project empty for a task that concerns all projects
+     */
     private boolean tryRun(String project, Runnable work) {
         try {
             work.run();
@@ -201,7 +210,8 @@ public final class RequestRollupWorker {
      * thread. Does nothing while this server does not accept writes.
      */
     public Processed process() {
-        Processed total = new Processed(0, 0, 0, 0);
+        Processed total =
+                new Processed(/* projects= */ 0, /* records= */ 0, /* sealedWindows= */ 0, /* removedWindows= */ 0);
         for (String project : RequestRecordStore.projects(store.client())) {
             if (started && store.metadata().isPresent(project)) {
                 Processed result = process(project);
@@ -218,6 +228,8 @@ public final class RequestRollupWorker {
     /** Aggregates, seals and applies retention for one project. */
     public Processed process(String project) {
         RollupStore rollupStore = new RollupStore(store, project);
+        // Steps repeat while another is due immediately, but stop at this offset so that continuous ingestion cannot
+        // prolong the call.
         long end = rollupStore.requestRoomInfo().map(RoomInfo::nextOffset).orElse(0L);
         long records = 0;
         long sealed = 0;

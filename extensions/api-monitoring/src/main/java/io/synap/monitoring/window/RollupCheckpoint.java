@@ -15,7 +15,14 @@ import java.util.List;
  */
 record RollupCheckpoint(
         long commit, long epoch, long offset, long closedMs, long sealedMs, List<Open> open, Counts counts) {
-    static final RollupCheckpoint NONE = new RollupCheckpoint(0, 0, 0, 0, 0, List.of(), new Counts(0, 0, 0, 0));
+    static final RollupCheckpoint NONE = new RollupCheckpoint(
+            /* commit= */ 0,
+            /* epoch= */ 0,
+            /* offset= */ 0,
+            /* closedMs= */ 0,
+            /* sealedMs= */ 0,
+            List.of(),
+            new Counts(/* folded= */ 0, /* late= */ 0, /* future= */ 0, /* lostBatches= */ 0));
 
     /**
      * A reference to an unsealed window.
@@ -36,7 +43,14 @@ record RollupCheckpoint(
         return new RollupCheckpoint(commit, epoch, offset, closedMs, sealedMs, resolved, counts);
     }
 
-    /** @param lostBatches batches that were corrupt or were removed before they were read */
+    /**
+     * The cumulative counters of the rollup.
+     *
+     * @param folded the records that were aggregated
+     * @param late the records skipped because their window was closed
+     * @param future the records skipped because their time was too far ahead
+     * @param lostBatches batches that were corrupt or were removed before they were read
+     */
     record Counts(long folded, long late, long future, long lostBatches) {
         Counts plus(Counts more) {
             return new Counts(

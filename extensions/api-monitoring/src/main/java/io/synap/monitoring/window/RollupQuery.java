@@ -121,14 +121,19 @@ public final class RollupQuery {
             BiFunction<RollupInterval, EndpointKey, G> groupOf,
             UnaryOperator<G> overflowGroup) {
         Map<G, RequestAggregate> sums = new LinkedHashMap<>();
-        long[] bytes = {0};
+        long[] heapBytes = {0};
         read(fromMillis, toMillis, coarsest, (interval, series) -> {
             G ownGroup = groupOf.apply(interval, series.endpoint());
-            G key = bytes[0] < HEAP_BYTES_MAX || sums.containsKey(ownGroup) ? ownGroup : overflowGroup.apply(ownGroup);
+            G key = heapBytes[0] < HEAP_BYTES_MAX || sums.containsKey(ownGroup)
+                    ? ownGroup
+                    : overflowGroup.apply(ownGroup);
             isPartial |= !key.equals(ownGroup);
             RequestAggregate aggregate = sums.computeIfAbsent(key, _ -> new RequestAggregate());
-            bytes[0] -= aggregate.count() == 0 ? -series.endpoint().heapBytes() : aggregate.heapBytes();
-            bytes[0] += aggregate.add(series.totals(), false).heapBytes();
+            // For a group's first series, add the size of its key. Otherwise subtract the aggregate's old size; the
+            // next line adds its size after the merge.
+            heapBytes[0] -= aggregate.count() == 0 ? -series.endpoint().heapBytes() : aggregate.heapBytes();
+            heapBytes[0] +=
+                    aggregate.add(series.totals(), /* withCountries= */ false).heapBytes();
         });
         return sums;
     }
@@ -151,6 +156,10 @@ public final class RollupQuery {
                 open -> open.span().endMs() > fromMillis && open.span().startMs() < toMillis);
     }
 
+    /**
+     * Covers the range with whole windows of this resolution, and the remainders at both ends recursively with finer
+     * windows.
+     */
     private static Stream<RollupWindow> coveringWindows(
             RollupStore rollupStore, RollupStore.Snapshot snapshot, RollupResolution resolution, long from, long to) {
         long first = resolution.ceiling(from);
@@ -188,6 +197,8 @@ public final class RollupQuery {
         for (int i = 0; i < projects.size(); i++) {
             RollupStore rollupStore = new RollupStore(store, projects.get(i));
             int end = rows.size() + (rowsMax - rows.size()) / (projects.size() - i);
+            // anyMatch collects rows as a side effect, and stops with true at the first row beyond this project's
+            // share.
             isPartial |= rollupStore
                     .windows(snapshot(rollupStore, fromMillis, toMillis), resolution, fromMillis, toMillis)
                     .flatMap(window -> series(window).map(series -> EndpointMetricsRow.of(window.interval(), series)))

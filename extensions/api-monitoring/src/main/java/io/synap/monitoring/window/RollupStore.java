@@ -30,10 +30,12 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Stores the rollup windows of a project. Methods block. Immutable, thread-safe.
+ * Stores a project's rollup windows, which are its request metrics per minute, hour and day. Methods block. Immutable,
+ * thread-safe.
  *
- * <p>A compacted room holds the open windows, with the {@link RollupCheckpoint} as its last event. Each resolution has
- * a room of sealed windows, whose stream ids are their start times.
+ * <p>A compacted room (stream) holds the open windows, which can still change, with the {@link RollupCheckpoint} as its
+ * last event. Each resolution has a room of sealed (final) windows. Their stream ids are {@code startMillis-1}, so
+ * {@code startMillis-0} is the position just before a window.
  */
 final class RollupStore {
     private static final String CHECKPOINT_TYPE = "progress";
@@ -85,6 +87,7 @@ final class RollupStore {
         return snapshot(_ -> false).checkpoint();
     }
 
+    /** Reads the latest checkpoint and those of its open windows that match the filter. */
     Snapshot snapshot(Predicate<RollupCheckpoint.Open> filter) {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             if (openRoom.infoIfExists().filter(room -> room.entriesAdded() > 0).isEmpty()) {
@@ -195,7 +198,10 @@ final class RollupStore {
         return room(resolution).trim(new Trim.BeforeStreamId(startMillis + "-0"));
     }
 
-    /** Returns the time from which all windows of this resolution are still retained. */
+    /**
+     * Returns the time from which all windows of this resolution are still retained: the end of the last removed
+     * window, or 0 if none was removed.
+     */
     long retainedFromMillis(RollupResolution resolution) {
         return room(resolution)
                 .infoIfExists()
@@ -210,6 +216,7 @@ final class RollupStore {
     /** Returns the windows of a resolution that start in the range, newest first, as of the snapshot. */
     Stream<RollupWindow> windows(Snapshot snapshot, RollupResolution resolution, long fromMillis, long toMillis) {
         NavigableMap<Long, RollupWindow> open = new TreeMap<>();
+        // An open hour or day contains only its sealed parts, so merge the finer open windows into it.
         for (RollupWindow window : snapshot.open()) {
             RollupInterval interval = window.interval().enclosing(resolution);
             if (window.interval().level().compareTo(resolution) <= 0

@@ -21,10 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One commit to a project's rollup: seals the windows that the previous commit closed, and aggregates the next batches.
- * No state stays on the heap between transactions. Confined to one thread and used once.
+ * One commit to a project's rollup, which aggregates HTTP request records into minute, hour and day windows. No state
+ * stays on the heap between transactions. Confined to one thread and used once.
  *
- * <p>Closing and sealing happen in separate commits, so a retry after a crash seals identical content.
+ * <p>A window is <em>closed</em>, and accepts no more records, once the watermark has passed its end by the grace
+ * period. The next transaction <em>seals</em> it: stores it as final and merges it into the next coarser window.
+ * Because these are separate commits, a retry after a crash seals identical content.
  */
 final class RollupTransaction {
     /** How far a sender's clock may run ahead of the server's. */
@@ -75,7 +77,8 @@ final class RollupTransaction {
      *     for never
      */
     record Outcome(long aggregatedRecords, long sealedWindows, boolean hasBacklog, long dueMillis) {
-        static final Outcome NONE = new Outcome(0, 0, false, Long.MAX_VALUE);
+        static final Outcome NONE = new Outcome(
+                /* aggregatedRecords= */ 0, /* sealedWindows= */ 0, /* hasBacklog= */ false, Long.MAX_VALUE);
     }
 
     /** @param watermarkMillis see {@link RollupWatermark} */
@@ -111,7 +114,9 @@ final class RollupTransaction {
         });
         LongSummaryStatistics windowEnds =
                 openIntervals().mapToLong(RollupInterval::endMs).summaryStatistics();
-        // Cap at the end of the last open window, to limit the effect of a temporary clock jump.
+        // Close windows up to the watermark or the oldest unread batch, whichever is earlier, minus the grace period.
+        // The result never decreases. It is capped at the end of the last open window, to limit the effect of a
+        // temporary clock jump.
         long closedMillis = Math.max(
                 previous.closedMs(),
                 Math.min(
@@ -146,6 +151,8 @@ final class RollupTransaction {
     }
 
     private void applyLimits(RollupWindow window) {
+        // The open minutes share one size limit. They span the grace period plus a margin for the current minute, clock
+        // skew and sealing.
         long minutesMax = settings.grace().toMinutes() + 3;
         long bytesMax = window.interval().level() == RollupResolution.MINUTE
                 ? Math.min(WINDOW_BYTES_MAX, OPEN_MINUTES_BYTES_MAX / minutesMax)
@@ -209,7 +216,8 @@ final class RollupTransaction {
     }
 
     private void skipTo(long next) {
-        // Offsets skip multiples of 2^32 after a crash.
+        // After a crash, a room's offsets jump by a multiple of 2^32. Only the low 32 bits of the gap are therefore
+        // lost batches.
         lostBatches += Integer.toUnsignedLong((int) (next - offset));
         offset = next;
     }
@@ -238,6 +246,8 @@ final class RollupTransaction {
                 RollupResolution.MINUTE.floor(record.timeMillis()), _ -> new LinkedHashMap<>());
         EndpointKey endpoint = new EndpointKey(project, record.service(), record.method(), record.endpoint());
         RequestAggregate aggregate = series.computeIfAbsent(endpoint, _ -> new RequestAggregate());
+        // For an endpoint's first record, add the size of its route string. Otherwise subtract the aggregate's old
+        // size, which is replaced below.
         heapBytes -= aggregate.count() == 0 ? -2L * record.endpoint().length() : aggregate.heapBytes();
         aggregate.add(record);
         heapBytes += aggregate.heapBytes();
@@ -246,6 +256,8 @@ final class RollupTransaction {
 
     private void commit(long closedMillis) {
         List<RollupCheckpoint.Open> open = new ArrayList<>(unchanged.values());
+        // The changed windows are appended directly before the checkpoint, which refers to them by negative relative
+        // offsets.
         long distance = changed.size();
         for (RollupInterval interval : changed.keySet()) {
             open.add(new RollupCheckpoint.Open(interval, commitNumber(), -distance--));

@@ -31,7 +31,9 @@ final class RollupWindow {
         }
 
         RequestStatistics statistics() {
-            return new RequestAggregate().add(totals, false).statistics();
+            return new RequestAggregate()
+                    .add(totals, /* withCountries= */ false)
+                    .statistics();
         }
 
         private long bytes() {

@@ -140,7 +140,7 @@ class HttpRedactorTest {
     }
 
     @Test
-    void multipartBodyKeepsTextPartsWithoutSecrets() {
+    void multipartBodyKeepsPlainTextRedactsSecretsAndOmitsBinaryParts() {
         String part = "--b\r\nContent-Disposition: form-data; name=\"%s\"\r\n%s\r\n%s\r\n";
         String body = part.formatted("note", "", "one\r\ntwo")
                 + part.formatted("token", "", "%s")

@@ -79,7 +79,7 @@ class RequestRecordEncoderTest {
     }
 
     @Test
-    void singleRecordBatchKeepsRowFormat() {
+    void singleRecordBatchIsNotConvertedToColumnarFormat() {
         RequestRecordEncoder batch = new RequestRecordEncoder();
         batch.add(HttpRequestRecord.of(1, "GET", "/a", 200, 5));
 

@@ -9,7 +9,7 @@ import java.util.Map;
 public interface CompletionNotifier {
     /** The request and user to notify. Can be persisted. @param requestId empty if unknown, like {@code userId} */
     record Recipient(String requestId, String userId, boolean hasRequestRoom) {
-        public static final Recipient NOBODY = new Recipient("", "", false);
+        public static final Recipient NOBODY = new Recipient("", "", /* hasRequestRoom= */ false);
     }
 
     /**

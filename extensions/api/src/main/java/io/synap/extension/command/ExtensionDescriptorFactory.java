@@ -57,9 +57,9 @@ public final class ExtensionDescriptorFactory {
     }
 
     /** Adds a route and its alias paths, each at the top level and under {@link #PROJECT_PATH}. */
-    public static CommandSpec inBothScopes(CommandSpec command, CommandRoute route, String... furtherPaths) {
+    public static CommandSpec inBothScopes(CommandSpec command, CommandRoute route, String... aliasPaths) {
         CommandSpec routed = command.at(route).at(route.at(PROJECT_PATH + route.template()));
-        for (String path : furtherPaths) {
+        for (String path : aliasPaths) {
             routed = inBothScopes(routed, route.at(path));
         }
         return routed;

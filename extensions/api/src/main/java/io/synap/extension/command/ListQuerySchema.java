@@ -84,7 +84,8 @@ public final class ListQuerySchema<T> {
 
     /** Creates a schema with a string id field, which is also the default sort order. */
     public static <T> ListQuerySchema<T> of(String name, Function<T, String> id) {
-        return new ListQuerySchema<>(id, Map.of(), List.of(), new Order(name, false), null).text(name, id);
+        return new ListQuerySchema<>(id, Map.of(), List.of(), new Order(name, /* descending= */ false), null)
+                .text(name, id);
     }
 
     public ListQuerySchema<T> text(String name, Function<T, ? extends @Nullable String> reader) {
@@ -246,10 +247,12 @@ public final class ListQuerySchema<T> {
         int limit = limit(request);
 
         Set<String> matchingIds = new HashSet<>();
+        // Keep only the first offset + limit + 1 rows in sort order. The extra row shows whether another page exists.
         Map<String, Row<T>> topRowsById = new HashMap<>();
         NavigableSet<Row<T>> topRows = new TreeSet<>(Comparator.comparing(Row::position, comparator));
         rows.forEachOrdered(value -> {
             Row<T> row = new Row<>(new SortPosition(sortField.sortKey(value), id.apply(value)), value);
+            // A later row with the same id replaces the earlier one.
             if (matchingIds.remove(row.position().id())
                     && topRowsById.containsKey(row.position().id())) {
                 topRows.remove(topRowsById.remove(row.position().id()));

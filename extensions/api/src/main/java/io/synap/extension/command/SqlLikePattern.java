@@ -58,6 +58,8 @@ final class SqlLikePattern implements Predicate<String> {
             long carry = 0;
             for (int word = 0; word < state.length; word++) {
                 long before = state[word];
+                // A state advances if the next symbol is this character or an underscore. It also stays active if a
+                // percent sign follows it.
                 state[word] =
                         ((before << 1 | carry) & (mask[word] | underscoreMask[word])) | (before & percentMask[word]);
                 carry = before >>> (Long.SIZE - 1);

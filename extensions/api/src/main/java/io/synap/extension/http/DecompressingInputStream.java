@@ -57,11 +57,11 @@ public final class DecompressingInputStream extends InputStream {
 
     /** Opens a gzip stream and reads its first header immediately. */
     public static InputStream gzip(InputStream in) throws IOException {
-        return new DecompressingInputStream(in, true);
+        return new DecompressingInputStream(in, /* isGzip= */ true);
     }
 
     public static InputStream zlib(InputStream in) throws IOException {
-        return new DecompressingInputStream(in, false);
+        return new DecompressingInputStream(in, /* isGzip= */ false);
     }
 
     @Override
@@ -118,6 +118,7 @@ public final class DecompressingInputStream extends InputStream {
         long flags = readLittleEndian(1);
         skipInput(IGNORED_HEADER_BYTES);
         skipInput((flags & FEXTRA) == 0 ? 0 : readLittleEndian(2));
+        // Skip the zero-terminated file name and comment, if present.
         for (int remainingStrings = Long.bitCount(flags & (FNAME | FCOMMENT)); remainingStrings > 0; ) {
             remainingStrings -= readLittleEndian(1) == 0 ? 1 : 0;
         }

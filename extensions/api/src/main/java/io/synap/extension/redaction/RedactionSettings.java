@@ -11,5 +11,5 @@ import java.util.Map;
  */
 public record RedactionSettings(boolean personal, Map<String, Pattern> patterns) {
 
-    public static final RedactionSettings DEFAULT = new RedactionSettings(true, Map.of());
+    public static final RedactionSettings DEFAULT = new RedactionSettings(/* personal= */ true, Map.of());
 }

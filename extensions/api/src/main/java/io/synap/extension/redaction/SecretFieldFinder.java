@@ -29,9 +29,13 @@ public final class SecretFieldFinder {
                 + "|controller|izer|\\.java|\\.go|\\.py|count|type|file|path|dir|url|uri|endpoint|name|ttl|length|size|expiry"
                 + "|expires|expiration|[_-]at|[_-]ms|timeout|enabled|required|policy|stdin)$");
 
+    /** Names such as {@code max_tokens}, whose numeric values are counts and not secrets. */
     private static final Pattern AMOUNT_NAME = Pattern.compile("(?i)tokens|token.?(?:budget|limit|usage|max)|^pass$");
+
     private static final Pattern AMOUNT = Pattern.compile("[\\d.]{1,9}");
     private static final Pattern WHOLE_LINE_HEADER = Pattern.compile("(?i)(?:authorization|cookie)$");
+
+    /** Command-line options and Redis directives, whose value follows after only a space. */
     private static final Pattern WITHOUT_SEPARATOR = Pattern.compile("^-|(?i)^(?:requirepass|masterauth)$");
 
     /**
@@ -58,6 +62,7 @@ public final class SecretFieldFinder {
 
     /** Whether the value of a field with a secret name must be replaced. */
     static boolean shouldRedact(String name, String value) {
+        // PWD and OLDPWD with an absolute path are the shell's working directories, not passwords.
         return !HARMLESS_VALUE.matcher(value).matches()
                 && !(AMOUNT.matcher(value).matches()
                         && AMOUNT_NAME.matcher(name).find())
@@ -101,15 +106,18 @@ public final class SecretFieldFinder {
         String name = field.group(1);
         String separator = field.group(2);
         char first = text.charAt(field.end());
+        // A space also separates words in prose, so require a quoted value, an option or a directive.
         if (separator.isBlank()) {
             return (first == '\''
                             || first == '"'
                             || (first != '-' && WITHOUT_SEPARATOR.matcher(name).find()))
                     && isSecret(name);
         }
+        // The name must be an opening XML tag.
         if (separator.equals(">")) {
             return field.start() > 0 && text.charAt(field.start() - 1) == '<' && isSecret(name);
         }
+        // These generic names are secret only as URL query parameters.
         if (name.equals("key") || name.equals("code")) {
             return field.start() > 0 && "?&".indexOf(text.charAt(field.start() - 1)) >= 0;
         }
@@ -144,11 +152,17 @@ public final class SecretFieldFinder {
         return new RedactionSpan(start, end, RedactionSpan.SECRET);
     }
 
-    /** @param escapes the number of backslashes before each quote, which is nonzero in nested JSON */
+    /**
+     * Returns the end of the quoted value that starts at {@code open}, or the end of the text if it is unterminated.
+     *
+     * @param escapes the number of backslashes before each quote, which is nonzero in nested JSON
+     */
     private static int quoteEnd(String text, int open, int escapes) {
         int backslashes = 0;
         for (int i = open + 1; i < text.length(); i++) {
             char character = text.charAt(i);
+            // At this nesting level, a literal backslash takes 2 * escapes + 2 backslashes. The quote closes the value
+            // if exactly its own escapes remain.
             if (character == text.charAt(open) && backslashes % (2 * escapes + 2) == escapes) {
                 return i - escapes;
             }

@@ -22,13 +22,20 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
     private static final String WORD_START = "(?<![A-Za-z0-9](?<!\\\\[nrt]|%[23][0-9A-F]))";
 
     private static final String STANDALONE_START = "(?<![\\w.+-])";
+
+    /** Captures a quoted or unquoted command-line argument. */
     private static final String ARGUMENT = "(\"[^\"\\n]{1,256}\"|'[^'\\n]{1,256}'|\\S++)";
+
     private static final String BASE64 = "[A-Za-z0-9+/]";
+
+    /** Requires a group of at least three characters, and either eight groups or {@code ::} and a digit. */
     private static final Pattern IPV6 = Pattern.compile("(?=.*\\d)(?=.*\\w{3}).*::.*|(?=.*\\w{3})(?:\\w++:){7}\\w++");
 
     /**
-     * The known secret formats. Minimum lengths are below the real key lengths, because a stored line can be truncated
-     * inside a key.
+     * The known secret formats, in this order: PEM keys, JWTs, vendors' API keys, Telegram bot tokens, Synap API keys,
+     * password hashes, chat webhook URLs, HTTP credentials, passwords in URLs and database connection strings, escaped
+     * JSON fields, and passwords in SQL and command lines. Minimum lengths are below the real key lengths, because a
+     * stored line can be truncated inside a key.
      */
     static final List<SensitiveValuePattern> SECRETS = List.of(
             secret(
@@ -80,6 +87,10 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
             secret("redis-cli", WORD_START + "redis-cli[^\\n]{0,256}? -a " + ARGUMENT),
             secret("curl", WORD_START + "curl[^\\n]{0,512}? (?:-u ?|--user[ =])[^\\s:]{0,128}:" + ARGUMENT));
 
+    /**
+     * The personal data formats. In hints, D stands for a digit and U for a capital letter. The email validator
+     * excludes systemd units and file names such as {@code logo@2x.png}; the IPv4 lookarounds exclude version numbers.
+     */
     static final List<SensitiveValuePattern> PERSONAL = List.of(
             of(
                     "email",

@@ -25,7 +25,17 @@ public record AiSettings(
         int cacheEntriesMax,
         long cacheBytesMax) {
     public static final AiSettings NONE = new AiSettings(
-            List.of(), List.of(), List.of(), Duration.ZERO, 1, Duration.ZERO, 1, Duration.ZERO, Duration.ZERO, 0, 0);
+            List.of(),
+            List.of(),
+            List.of(),
+            Duration.ZERO,
+            /* attempts= */ 1,
+            Duration.ZERO,
+            /* breakerFailures= */ 1,
+            Duration.ZERO,
+            Duration.ZERO,
+            /* cacheEntriesMax= */ 0,
+            /* cacheBytesMax= */ 0);
 
     private static final int CHOICES_MAX = 5;
 

@@ -1,8 +1,8 @@
 package io.synap.extension.storage;
 
 /**
- * Controls how the server treats an extension's room or queue. By default, its memory is charged to the project data
- * share.
+ * Controls how the server treats an extension's room (stream) or queue. The extensions' memory budget is divided into
+ * shares, such as project data, unprocessed input and jobs. By default, memory is charged to the project data share.
  */
 public enum ExtensionStorageFlag {
     /** If the room exists, the extensions start with the server. */
@@ -18,8 +18,8 @@ public enum ExtensionStorageFlag {
     /** Memory is charged to the worker state portion of the data share. */
     STATE_SHARE,
     /**
-     * Appends store the results of accepted work. They are admitted, because rejecting them would keep the input in
-     * memory.
+     * Appends store the results of already accepted input. They may use a reserve beyond the budget, because rejecting
+     * them would keep that input in memory.
      */
     RESULTS,
     /** Like {@link #RESULTS}, but creating the room is admitted too. */

@@ -95,7 +95,7 @@ public sealed class RoomHandle permits CompactedTable {
     /** Like {@link #read}, but returns an empty page if the room does not exist. */
     public EventPage<byte[]> readIfExists(ReadOptions options) {
         return StorageCalls.find(ErrorCode.ROOM_NOT_FOUND, () -> read(options))
-                .orElseGet(() -> new EventPage<>(List.of(), OptionalLong.empty(), false));
+                .orElseGet(() -> new EventPage<>(List.of(), OptionalLong.empty(), /* more= */ false));
     }
 
     /** Returns the first event at or after a position. */

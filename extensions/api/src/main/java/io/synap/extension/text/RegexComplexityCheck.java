@@ -7,6 +7,9 @@ import java.util.Deque;
 
 /** Detects regular expressions that RE2/J cannot compile in bounded time and memory. Stateless. */
 final class RegexComplexityCheck {
+    /** Enough characters for the longest match of {@link #REPETITION}. */
+    private static final int REPETITION_CHARS_MAX = 22;
+
     /**
      * The size limit. A literal character costs 1; operators cost more, because RE2/J recurses through operator chains.
      */
@@ -31,6 +34,7 @@ final class RegexComplexityCheck {
      *     range
      */
     static void checkCaseFolding(String regex) {
+        // A case-sensitive expression skips the loop.
         int index = IGNORES_CASE.matcher(regex).find() ? 0 : regex.length();
         while (index < regex.length()) {
             int end = Math.min(itemEnd(regex, index), regex.length());
@@ -61,46 +65,54 @@ final class RegexComplexityCheck {
         return text.append(item, index, item.length()).toString();
     }
 
-    /** An upper estimate of the compiled size. It stops counting above the limit. */
+    /**
+     * Estimates an upper bound of the compiled size, and stops counting above the limit. RE2/J expands a counted
+     * repetition into copies of its operand, so the scan tracks the size of the preceding character, class or group.
+     */
     static long estimateSize(String regex) {
-        Deque<Long> groupStarts = new ArrayDeque<>();
+        Deque<Long> sizesAtGroupStart = new ArrayDeque<>();
         long size = 0;
         long operandSize = 0;
         int index = 0;
         while (index < regex.length() && size <= SIZE_MAX) {
             char character = regex.charAt(index);
             int end = itemEnd(regex, index);
-            long added = "()|*+?^$".indexOf(character) >= 0
+            long itemSize = "()|*+?^$".indexOf(character) >= 0
                             || regex.startsWith("\\b", index)
                             || regex.startsWith("\\B", index)
                     ? OPERATOR_SIZE
                     : 1;
+            // Count the Unicode property classes in this item.
             long unicodeClassesSize = UNICODE_CLASS_SIZE
                     * (regex.substring(index, Math.min(end, regex.length())).split("\\\\[pP]", -1).length - 1L);
-            added += unicodeClassesSize;
+            itemSize += unicodeClassesSize;
             var repetition = REPETITION.matcher(
-                    character == '{' ? regex.substring(index, Math.min(regex.length(), index + 22)) : "");
+                    character == '{'
+                            ? regex.substring(index, Math.min(regex.length(), index + REPETITION_CHARS_MAX))
+                            : "");
             if (repetition.lookingAt()) {
                 long repeatMin = Long.parseLong(repetition.group(1));
                 String upper = repetition.group(3);
                 long repeatMax = upper == null
                         ? repeatMin
                         : upper.isEmpty() ? repeatMin + 1 : Math.max(repeatMin, Long.parseLong(upper));
-                added = operandSize * Math.max(0, repeatMax - 1) + (repeatMax - repeatMin) * OPERATOR_SIZE;
-                operandSize += added;
+                // One copy of the operand is already counted. Each optional copy also needs an operator.
+                itemSize = operandSize * Math.max(0, repeatMax - 1) + (repeatMax - repeatMin) * OPERATOR_SIZE;
+                operandSize += itemSize;
                 end = index + repetition.end();
             } else if (character == '(' && end == index + 1) {
-                groupStarts.push(size);
-            } else if (character == ')' && !groupStarts.isEmpty()) {
-                operandSize = size + added - groupStarts.pop();
+                sizesAtGroupStart.push(size);
+            } else if (character == ')' && !sizesAtGroupStart.isEmpty()) {
+                operandSize = size + itemSize - sizesAtGroupStart.pop();
             } else if ("(*+?".indexOf(character) >= 0 || regex.startsWith("\\Q", index)) {
                 // A repetition after inline flags or an empty quoted literal applies to the preceding operand.
-                added = Math.max(added, end - index);
-                operandSize += added;
+                itemSize = Math.max(itemSize, end - index);
+                operandSize += itemSize;
             } else {
-                operandSize = added - unicodeClassesSize;
+                operandSize = itemSize - unicodeClassesSize;
             }
-            size += groupStarts.size() > DEPTH_MAX ? SIZE_MAX : added;
+            // Excessive nesting is rejected by pushing the size over the limit.
+            size += sizesAtGroupStart.size() > DEPTH_MAX ? SIZE_MAX : itemSize;
             index = end;
         }
         return size;
@@ -125,6 +137,7 @@ final class RegexComplexityCheck {
         if (regex.charAt(start) != '[') {
             return start + (regex.charAt(start) == '\\' ? 2 : 1);
         }
+        // In a character class, a leading ] is a literal, and a POSIX class such as [:alpha:] is skipped as a whole.
         int first = start + (regex.startsWith("[^", start) ? 2 : 1);
         int index = first;
         while (index < regex.length() && (index == first || regex.charAt(index) != ']')) {

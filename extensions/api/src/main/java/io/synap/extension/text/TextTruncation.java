@@ -45,6 +45,10 @@ public final class TextTruncation {
         return line.toString();
     }
 
+    /**
+     * Returns the size of a code point in a UTF-8 JSON string. A supplementary code point is written as two six-byte
+     * escapes.
+     */
     public static int bytesInJson(int codePoint) {
         if (codePoint < 0x80) {
             return codePoint == '"' || codePoint == '\\' ? 2 : 1;

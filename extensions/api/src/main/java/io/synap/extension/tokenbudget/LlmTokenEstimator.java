@@ -5,6 +5,9 @@ package io.synap.extension.tokenbudget;
  * underestimate rare ones. Thread-safe.
  */
 public final class LlmTokenEstimator {
+    /** Setting this bit converts an ASCII letter to lower case. */
+    private static final int LOWER_CASE_BIT = 0x20;
+
     /** Costs are in tenths of a token. */
     private static final int TOKEN_COST = 10;
 
@@ -70,10 +73,15 @@ public final class LlmTokenEstimator {
         return continuesRun ? previousRunIndex + 1 : 0;
     }
 
+    /**
+     * Returns the heuristic cost of one character in tenths of a token. Characters that tokenizers tend to merge with
+     * their predecessor, as in common letter pairs, JSON punctuation and runs of spaces, cost less than a token.
+     */
     private static int cost(String text, int index, int runIndex) {
         char current = text.charAt(index);
         char previous = index == 0 ? 0 : text.charAt(index - 1);
         if (isDigit(current)) {
+            // Numbers take one token per three digits.
             return runIndex % 3 == 0 ? TOKEN_COST : 0;
         }
         if (isLetter(current)) {
@@ -81,7 +89,8 @@ public final class LlmTokenEstimator {
                 // Tokenizers often merge the preceding separator into a word's first token.
                 return previous == ' ' ? 2 : previous == '_' || previous == '.' ? 6 : TOKEN_COST;
             }
-            boolean isCommon = COMMON_SUCCESSORS[(previous | 0x20) - 'a'].indexOf(current | 0x20) >= 0;
+            boolean isCommon =
+                    COMMON_SUCCESSORS[(previous | LOWER_CASE_BIT) - 'a'].indexOf(current | LOWER_CASE_BIT) >= 0;
             return !isCommon ? 8 : runIndex >= WORD_CHARS_MAX || isUpper(current) ? 5 : 2;
         }
         if (current < 0x80) {

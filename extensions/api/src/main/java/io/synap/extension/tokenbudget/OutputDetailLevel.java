@@ -8,9 +8,9 @@ import java.util.stream.Stream;
 
 /** The detail tiers of a response for an LLM, with their size limits. Immutable. */
 public enum OutputDetailLevel implements LowerCaseEnum {
-    MINIMAL(800, 80, 10),
-    STANDARD(4000, 200, 40),
-    FULL(10_000, 4000, 100);
+    MINIMAL(/* tokensMax= */ 800, /* textTokensMax= */ 80, /* rowsMax= */ 10),
+    STANDARD(/* tokensMax= */ 4000, /* textTokensMax= */ 200, /* rowsMax= */ 40),
+    FULL(/* tokensMax= */ 10_000, /* textTokensMax= */ 4000, /* rowsMax= */ 100);
 
     /** The lower-case tier names in declaration order. */
     public static final List<String> TEXTS =

@@ -166,7 +166,7 @@ class ListQuerySchemaTest {
     }
 
     @Test
-    void likeDoesNotBacktrack() {
+    void likePatternWithManyWildcardsAvoidsCatastrophicBacktracking() {
         assertThat(new SqlLikePattern("%a".repeat(100) + "%b").test("a".repeat(65_536)))
                 .isFalse();
     }

@@ -53,7 +53,7 @@ class EndpointNormalizerTest {
         "/a;jsessionid=F00/b,/a/b",
         "//a,//a"
     })
-    void pathHasNoOriginAndNoQuery(String target, String path) {
+    void extractingPathFromUrlStripsSchemeHostAndQuery(String target, String path) {
         assertThat(EndpointNormalizer.path(target)).isEqualTo(path);
     }
 

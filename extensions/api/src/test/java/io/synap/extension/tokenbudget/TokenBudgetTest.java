@@ -77,7 +77,7 @@ class TokenBudgetTest {
     }
 
     @Test
-    void listsShareTheBudgetAndFirstListGetsLargestShare() {
+    void firstListOfATruncatedResultGetsTheLargestShareOfTheTokenBudget() {
         JsonNode data = minimal(result(1000, 1000)).json().path("data");
 
         assertThat(data.path("total").asInt()).isEqualTo(7);

@@ -37,7 +37,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the evidence for one assistant query. Confined to one thread, which may block. */
+/**
+ * Selects the log patterns, findings and knowledge base entries that the assistant needs to answer one query. Keyword
+ * regexes detect the question's intent, such as most frequent or earliest. The remaining words are its subject, which
+ * is looked up by semantic search. Without a subject, the evidence is an overview of the worst problems. Confined to
+ * one thread, which may block.
+ */
 final class AssistantEvidenceCollector {
 
     private static final int PROBLEMS_MAX = 5;
@@ -141,13 +146,13 @@ final class AssistantEvidenceCollector {
             return Optional.of(overview(AssistantEvidence.Choice.ASKED));
         }
         if (terms.size() == 0 && FREQUENT.matcher(question).find()) {
-            return Optional.of(ordered(
+            return Optional.of(topProblemsBy(
                     Comparator.comparingLong(candidate -> -candidate.problems()),
                     AssistantEvidence.Choice.MOST_FREQUENT));
         }
         if (terms.size() == 0 && BEGINNING.matcher(question).find()) {
             return Optional.of(
-                    ordered(Comparator.comparingLong(TopPattern::firstMs), AssistantEvidence.Choice.EARLIEST));
+                    topProblemsBy(Comparator.comparingLong(TopPattern::firstMs), AssistantEvidence.Choice.EARLIEST));
         }
         if (terms.size() == 0
                 && CAUSE.matcher(question).find()
@@ -226,7 +231,7 @@ final class AssistantEvidenceCollector {
                 id, template, null, count, null, null, level.text(), Map.of(), false, false, null, null);
     }
 
-    private AssistantEvidence ordered(Comparator<TopPattern> order, AssistantEvidence.Choice choice) {
+    private AssistantEvidence topProblemsBy(Comparator<TopPattern> order, AssistantEvidence.Choice choice) {
         List<TopPattern> first =
                 context.problems().stream().sorted(order).limit(PROBLEMS_MAX).toList();
         return evidenceAbout(first, "", first.isEmpty() ? AssistantEvidence.Choice.ASKED : choice);
@@ -256,9 +261,10 @@ final class AssistantEvidenceCollector {
                 Stream.concat(incident.stream().map(candidate -> withKnowledge(pattern(candidate), candidate)), others)
                         .limit(PROBLEMS_MAX)
                         .toList(),
-                findings(AnalysisReport::anomalies, false, candidate -> !incident.contains(candidate)),
-                findings(AnalysisReport::correlations, true, _ -> true),
-                findings(AnalysisReport::bottlenecks, true, _ -> true),
+                findings(
+                        AnalysisReport::anomalies, /* includeAll= */ false, candidate -> !incident.contains(candidate)),
+                findings(AnalysisReport::correlations, /* includeAll= */ true, _ -> true),
+                findings(AnalysisReport::bottlenecks, /* includeAll= */ true, _ -> true),
                 choice);
     }
 
@@ -338,6 +344,7 @@ final class AssistantEvidenceCollector {
 
     /** Reconstructs a rare pattern, for which the analysis stored only the template, count and category. */
     private TopPattern rarePattern(AnalysisComparisonInput.Item item) {
+        // The real level was not stored. Choose one that makes the classifier agree on whether the pattern is an error.
         LogEntryLevel level =
                 item.category().equals(LogErrorCategory.NONE.text()) ? LogEntryLevel.DEBUG : LogEntryLevel.WARN;
         PatternClassification classification = classifier.classify(item.template(), level.text(), "");

@@ -94,7 +94,10 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
                 0, SYSTEM_TOKENS + LlmTokenEstimator.count(task) + FRAME_TOKENS + evidenceTokens - query.budget());
         boolean isLive = evidence.context().analysis().isEmpty()
                 || (query.isNarrow() && query.analysis().isEmpty());
+        // The focus patterns, which the query is about, get half of the remaining budget, or a third if there is chat
+        // history.
         data.add("focus", evidence.focus(), earlier.isEmpty() ? 2 : 3, item -> focus(item.pattern(), isLive));
+        // Add the newest messages first, so that the oldest are omitted, and then restore chronological order.
         data.add(
                 "earlier_messages",
                 earlier.reversed(),
@@ -171,6 +174,8 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
             for (int i = 0; i < items.size(); i++) {
                 JsonNode untruncated = redactor.apply(view.apply(items.get(i)));
                 JsonNode row = untruncated;
+                // Each item but the last may use half of the section's remaining tokens, or FOCUS_TOKENS_MIN if that is
+                // more.
                 int rowTokens = i == items.size() - 1
                         ? sectionTokens
                         : Math.max(sectionTokens / 2, Math.min(sectionTokens, FOCUS_TOKENS_MIN));

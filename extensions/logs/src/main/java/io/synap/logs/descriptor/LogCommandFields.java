@@ -20,7 +20,13 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 
-/** The fields that several groups of commands on projects have in common. Immutable. */
+/**
+ * The request and response fields that several groups of log commands share. Immutable.
+ *
+ * <p>A project is a named collection of logs. An entry is one parsed log message of one or more lines, and a record is
+ * a stored entry. A pattern is a message template mined from the records; remining rebuilds all patterns from the
+ * stored records.
+ */
 public final class LogCommandFields {
     static final Field CATEGORY = string("category", "The assigned category.").orNull();
     static final Field SEVERITY = string("severity", "The assigned severity.").orNull();
@@ -67,6 +73,7 @@ public final class LogCommandFields {
     static final Field REMOVED = flag("removed", "Whether its data is removed.");
     public static final Field COUNT = flag("count", "Continue the scan after a full page to compute the total.");
 
+    /** One reason why the error classifier assigned a category or severity to a pattern. */
     static final FieldSchema CLASS_EVIDENCE_TYPE = type(
             "ClassEvidence",
             string("rule", "The id of a rule, level, or correction: or similar: and the id of a corrected pattern."),
@@ -74,6 +81,7 @@ public final class LogCommandFields {
             SEVERITY,
             string("matched", "The words that have matched."),
             number("weight", "The weight of the evidence."));
+
     public static final FieldSchema PAGE_POSITION = FieldSchema.of(
             integer("limit", "The maximum number of items of this page."),
             OFFSET,
@@ -99,6 +107,8 @@ public final class LogCommandFields {
     public static final FieldSchema LIST_OPTIONS =
             FieldSchema.of(optional(ExtensionCommandFields.SEARCH), PAGING).withFilters();
     public static final Field METADATA = field("metadata", LOG_PAGE_TYPE, "The position of this page.");
+
+    /** The record fields that a query can filter on. */
     static final FieldSchema SEARCHABLE = FieldSchema.of(
             TIME_MS,
             RECEIVED_MS,
@@ -113,10 +123,14 @@ public final class LogCommandFields {
             MESSAGE,
             BODY,
             LINES);
+
     static final FieldSchema RECORD_FILTERS =
             filters(SEARCHABLE).and(optional(ExtensionCommandFields.SEARCH)).withFilters();
+
+    /** A free-form response whose shape is dictated by a log shipper's protocol, such as Loki's push API. */
     static final FieldSchema SHIPPER_RESPONSE =
             FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The reply in the shipper's protocol.");
+
     static final FieldSchema RECORD_SELECTION =
             FieldSchema.of(filters(ExtensionCommandFields.FROM, TO, ID), RECORD_FILTERS);
     public static final Field ERRORS = array("errors", REJECTED_LINE_TYPE, "The first ten reasons.");

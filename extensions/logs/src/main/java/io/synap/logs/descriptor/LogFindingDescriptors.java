@@ -29,7 +29,13 @@ import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.Spelling.Format;
 import java.time.Duration;
 
-/** The commands and fields of anomalies, correlations and bottlenecks. Immutable. */
+/**
+ * Declares the commands, HTTP routes and schemas for findings in logs. Immutable.
+ *
+ * <p>A finding is an anomaly, a correlation (two patterns, sources or projects whose records follow each other more
+ * often than by chance) or a bottleneck (statistics of the durations that a pattern's messages report). A pattern is a
+ * mined message template. An episode is a burst of records, counted once.
+ */
 public final class LogFindingDescriptors {
     private static final Field SCORE =
             number("score", "The evidence as a multiple of what the sensitivity demands; at least 1.");
@@ -143,9 +149,12 @@ public final class LogFindingDescriptors {
             number("p50_ms", "A percentile, within 1 %."),
             number("p95_ms", "A percentile, within 1 %."),
             number("p99_ms", "A percentile, within 1 %."));
+
+    /** The response fields that report whether a time or memory limit truncated the result. */
     private static final FieldSchema COMPLETENESS = FieldSchema.of(
             flag("partial", "Whether a limit of time or memory has left something out."),
             array("limits_reached", STRING, "What was omitted, as sentences."));
+
     private static final FieldSchema TREND_TYPE = type(
             "Trend",
             string("direction", "The direction of the trend; unknown with fewer than 8 time buckets.")
@@ -176,8 +185,11 @@ public final class LogFindingDescriptors {
             string("method", "The estimation method.").oneOf("reference", "shared_ids", "cross_correlation", "none"),
             integer("matches", "The number of ids or events that support it."),
             EXPLANATION);
+
+    /** One side of a correlated pair. */
     private static final FieldSchema CORRELATION_PARTY_TYPE =
             type("CorrelationParty", PROJECT, FINDING_SOURCE, PATTERN_ID, FINDING_TEMPLATE, FINDING_LEVEL, RECORDS);
+
     static final FieldSchema LOG_CORRELATION_TYPE = type(
             "LogCorrelation",
             field("first", CORRELATION_PARTY_TYPE, "The second follows the first."),

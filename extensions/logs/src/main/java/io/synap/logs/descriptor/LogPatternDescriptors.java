@@ -26,7 +26,12 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 
-/** The commands and fields of patterns. Immutable. */
+/**
+ * Declares the commands, HTTP routes and schemas for log patterns. Immutable.
+ *
+ * <p>A pattern is a message template mined from log entries; its variables are the parts that differ between entries.
+ * Users can name, hide, merge and split patterns. The project's ingest worker applies these edits asynchronously.
+ */
 public final class LogPatternDescriptors {
     private static final Field PATTERN_SEVERITY =
             LogCommandFields.LEVEL.named("severity").about("The most severe level of its entries.");

@@ -44,10 +44,10 @@ public final class LokiDescriptors {
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
 
-    public static final CommandSpec LOKI_QUERY = withPost(
+    public static final CommandSpec LOKI_QUERY = getAndPostCommand(
                     "logs.loki_query", "/query", "Returns the values of a metric query at one time")
             .takes(optional(QUERY, string("time", "The time of the values. The default is now.")));
-    public static final CommandSpec LOKI_QUERY_RANGE = withPost(
+    public static final CommandSpec LOKI_QUERY_RANGE = getAndPostCommand(
                     "logs.loki_query_range", "/query_range", "Returns the lines or the series of a query")
             .takes(
                     SELECTOR,
@@ -56,34 +56,35 @@ public final class LokiDescriptors {
                             string("interval", "The minimum time between returned lines."),
                             LIMIT,
                             string("direction", "backward, the default, or forward.")));
-    public static final CommandSpec LOKI_LABELS = withPost("logs.loki_labels", "/labels", "Returns the names of labels")
+    public static final CommandSpec LOKI_LABELS = getAndPostCommand(
+                    "logs.loki_labels", "/labels", "Returns the names of labels")
             .takes(SELECTOR);
-    public static final CommandSpec LOKI_LABEL_VALUES = withPost(
+    public static final CommandSpec LOKI_LABEL_VALUES = getAndPostCommand(
                     "logs.loki_label_values", "/label/{name}/values", "Returns the values of a label")
             .takes(NAME, SELECTOR);
-    public static final CommandSpec LOKI_SERIES = withPost(
+    public static final CommandSpec LOKI_SERIES = getAndPostCommand(
                     "logs.loki_series", "/series", "Returns the labels of streams")
             .takes(optional(
                     string("match", "A selector. match[] is the same, and can be repeated."), START, END, SINCE));
-    public static final CommandSpec LOKI_STATS = withPost(
+    public static final CommandSpec LOKI_STATS = getAndPostCommand(
                     "logs.loki_stats", "/index/stats", "Returns the size of streams")
             .takes(SELECTOR);
-    public static final CommandSpec LOKI_VOLUME = withPost(
+    public static final CommandSpec LOKI_VOLUME = getAndPostCommand(
                     "logs.loki_volume", "/index/volume", "Returns the bytes of lines by labels")
             .takes(SELECTOR, optional(LIMIT, TARGET_LABELS, AGGREGATE_BY));
-    public static final CommandSpec LOKI_VOLUME_RANGE = withPost(
+    public static final CommandSpec LOKI_VOLUME_RANGE = getAndPostCommand(
                     "logs.loki_volume_range", "/index/volume_range", "Returns the bytes of lines over time")
             .takes(SELECTOR, optional(LIMIT, TARGET_LABELS, AGGREGATE_BY, STEP));
-    public static final CommandSpec LOKI_PATTERNS = withPost(
+    public static final CommandSpec LOKI_PATTERNS = getAndPostCommand(
                     "logs.loki_patterns", "/patterns", "Returns the patterns of lines over time")
             .takes(SELECTOR, optional(STEP));
-    public static final CommandSpec LOKI_DETECTED_LABELS = withPost(
+    public static final CommandSpec LOKI_DETECTED_LABELS = getAndPostCommand(
                     "logs.loki_detected_labels", "/detected_labels", "Returns the number of values of each label")
             .takes(SELECTOR);
-    public static final CommandSpec LOKI_DETECTED_FIELDS = withPost(
+    public static final CommandSpec LOKI_DETECTED_FIELDS = getAndPostCommand(
                     "logs.loki_detected_fields", "/detected_fields", "Returns the fields of the latest lines")
             .takes(SELECTOR, optional(LIMIT, LINE_LIMIT));
-    public static final CommandSpec LOKI_FIELD_VALUES = withPost(
+    public static final CommandSpec LOKI_FIELD_VALUES = getAndPostCommand(
                     "logs.loki_field_values", "/detected_field/{name}/values", "Returns the values of a field")
             .takes(NAME, SELECTOR, optional(LIMIT, LINE_LIMIT));
     public static final CommandSpec LOKI_BUILD_INFO =
@@ -92,7 +93,7 @@ public final class LokiDescriptors {
     private LokiDescriptors() {}
 
     private static CommandSpec read(String name, String path, String summary) {
-        return routed(
+        return withProjectAndGlobalRoutes(
                 ALL.read(name, summary + ", as Loki does.")
                         .unnamed()
                         .takes(optional(PROJECT), ExtensionDescriptorFactory.ANY_PARAMETERS)
@@ -102,11 +103,12 @@ public final class LokiDescriptors {
                 CommandRoute.get(ROOT + path));
     }
 
-    private static CommandSpec withPost(String name, String path, String summary) {
-        return routed(read(name, path, summary), CommandRoute.post(ROOT + path).body(CommandRoute.Body.BYTES));
+    private static CommandSpec getAndPostCommand(String name, String path, String summary) {
+        return withProjectAndGlobalRoutes(
+                read(name, path, summary), CommandRoute.post(ROOT + path).body(CommandRoute.Body.BYTES));
     }
 
-    private static CommandSpec routed(CommandSpec command, CommandRoute route) {
+    private static CommandSpec withProjectAndGlobalRoutes(CommandSpec command, CommandRoute route) {
         CommandRoute global = route.produces("application/json", "text/plain").superseded();
         return command.at(global.at(PROJECT_PATH + route.template())).at(global);
     }

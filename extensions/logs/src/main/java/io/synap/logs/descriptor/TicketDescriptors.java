@@ -20,7 +20,10 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 
-/** The commands and fields of prompt contexts and tickets. Immutable. */
+/**
+ * Declares the commands for prompt contexts (an analysis condensed to a language model's token budget) and tickets
+ * (issue reports that keep a copy of their log evidence). Immutable.
+ */
 public final class TicketDescriptors {
     public static final Field ID = string("id", "The id of the ticket. The default is a random one.");
     public static final Field TITLE =

@@ -114,6 +114,7 @@ final class AnalysisHtmlReport {
     }
 
     private void renderIncident() {
+        // Incidents are numbered by size, so incident 1 is the largest.
         List<JsonNode> changes = list("anomalies").stream()
                 .filter(row -> row.at("/change/incident").asInt() == 1)
                 .limit(LEADING_CHANGES)
@@ -132,7 +133,7 @@ final class AnalysisHtmlReport {
 
     private void renderAnomaly(JsonNode anomaly) {
         new ReportItemRenderer(html, document, report, valueFormat)
-                .anomaly(
+                .renderAnomaly(
                         anomaly,
                         report.anomalies()
                                 .get(list("anomalies").indexOf(anomaly))
@@ -233,7 +234,7 @@ final class AnalysisHtmlReport {
                 "Problems",
                 "The frequent messages that report one, the most severe first. Rules estimate cause and severity.",
                 problems(),
-                row -> items.problem(row, problemCountMax));
+                row -> items.renderProblem(row, problemCountMax));
         renderSection(
                 "Anomalies",
                 "What differs from the rest of the records." + truncationNote("anomalies", summary.anomalies()),
@@ -241,24 +242,27 @@ final class AnalysisHtmlReport {
                 this::renderAnomaly);
         if (!report.exceptions().isEmpty()) {
             renderSection(
-                    "Exceptions", "By type and origin, the most frequent first.", list("exceptions"), items::exception);
+                    "Exceptions",
+                    "By type and origin, the most frequent first.",
+                    list("exceptions"),
+                    items::renderException);
         }
         renderSection(
                 "Correlations",
                 "Messages that occur together more often than chance explains. That does not prove a cause."
                         + truncationNote("correlations", summary.correlations()),
                 list("correlations"),
-                items::correlation);
+                items::renderCorrelation);
         renderSection(
                 "Bottlenecks",
                 "Durations that the messages state, the greatest total first.",
                 list("bottlenecks"),
-                items::bottleneck);
+                items::renderBottleneck);
         renderSection(
                 "Most frequent messages",
                 "Each <*> stands for a part that varies.",
                 patterns,
-                row -> items.pattern(row, report.patterns().getFirst().count(), text(row, "level")));
+                row -> items.renderPattern(row, report.patterns().getFirst().count(), text(row, "level")));
     }
 
     private String truncationNote(String name, long total) {
@@ -267,6 +271,7 @@ final class AnalysisHtmlReport {
 
     private void renderSection(String title, String lead, List<JsonNode> items, Consumer<JsonNode> item) {
         html.add("<section><h2>{}</h2><p class=\"lead\">{}</p>", title, items.isEmpty() ? "None were found." : lead);
+        // A list is collapsed only if that hides at least three items.
         int open = items.size() > OPEN_ITEMS + 2 ? OPEN_ITEMS : items.size();
         if (open > 0) {
             renderItems(items.subList(0, open), item);

@@ -20,18 +20,30 @@ import java.util.regex.Pattern;
 /**
  * Writes rows as RFC 4180 CSV in UTF-8. Confined to one thread.
  *
- * <p>Prevents formula injection by prefixing formulas with an apostrophe. This applies at the start of a cell, and
- * wherever a spreadsheet that assumes the other delimiter, and so ignores the quoting, would start one.
+ * <p>Prevents formula injection by prefixing formulas with an apostrophe. The delimiter is a comma or a semicolon. A
+ * spreadsheet that expects the other of the two ignores the quoting and splits cells at that character and at line
+ * breaks, so formulas are escaped at those positions too.
  */
 final class CsvRowWriter implements ExportRowWriter {
-    /** @param cuts whether to truncate cells to Excel's limit, beyond which it spills the text into extra rows */
-    record Dialect(char delimiter, boolean hasBom, boolean cuts) {}
+    /**
+     * The CSV variant to write.
+     *
+     * @param truncatesCells whether to truncate cells to Excel's limit, beyond which Excel spills the text into
+     *     extra rows
+     */
+    record Dialect(char delimiter, boolean hasBom, boolean truncatesCells) {}
 
     private static final int EXCEL_CHARS_MAX = 32_767;
     private static final String TRUNCATION_MARKER = " [cut]";
     private static final int BUFFER_BYTES = 32 << 10;
+
+    /** Eight times the letter 'a', which needs neither quoting nor sanitizing. */
     private static final long PADDING_WORD = 0x6161616161616161L;
+
+    /** The characters that start a spreadsheet formula, in ASCII and in full-width form. */
     private static final String FORMULA_SIGNS = "=+-@\uFF1D\uFF0B\uFF0D\uFF20";
+
+    /** A signed number, which starts with a formula sign but needs no escaping. */
     private static final Pattern NUMBER = Pattern.compile("[+-]\\d++(\\.\\d++)?([eE][+-]?\\d++)?");
 
     private final OutputStream out;
@@ -158,20 +170,27 @@ final class CsvRowWriter implements ExportRowWriter {
         put(lastMinuteText, 0, lastMinuteText.length);
         int rest = Math.floorMod(millis, 60_000);
         byte[] seconds = {
-            digit(rest / 10_000), digit(rest / 1000), '.', digit(rest / 100), digit(rest / 10), digit(rest), 'Z'
+            lastDigit(rest / 10_000),
+            lastDigit(rest / 1000),
+            '.',
+            lastDigit(rest / 100),
+            lastDigit(rest / 10),
+            lastDigit(rest),
+            'Z'
         };
         put(seconds, 0, seconds.length);
     }
 
-    private static byte digit(int last) {
-        return (byte) ('0' + last % 10);
+    private static byte lastDigit(int number) {
+        return (byte) ('0' + number % 10);
     }
 
     /** Writes a string cell. One SWAR pass detects whether it needs quoting or sanitizing. */
     private void writeText(String text) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         boolean needsQuotes = false;
-        boolean needsSanitizing = (dialect.cuts() && text.length() > EXCEL_CHARS_MAX) || formulaAt(text, 0, false) >= 0;
+        boolean needsSanitizing = (dialect.truncatesCells() && text.length() > EXCEL_CHARS_MAX)
+                || formulaAt(text, 0, /* isPart= */ false) >= 0;
         for (int i = 0; i < bytes.length; i += Long.BYTES) {
             long word = wordAt(bytes, i);
             needsQuotes |= SwarByteSearch.has(word, '"') || SwarByteSearch.has(word, dialect.delimiter());
@@ -218,11 +237,11 @@ final class CsvRowWriter implements ExportRowWriter {
     private String sanitize(String rawText) {
         // Some readers treat NUL as the end of the file.
         String text = rawText.replace('\0', '\uFFFD');
-        if (text.startsWith("\t") || text.startsWith("\r") || formulaAt(text, 0, false) >= 0) {
+        if (text.startsWith("\t") || text.startsWith("\r") || formulaAt(text, 0, /* isPart= */ false) >= 0) {
             text = "'" + text;
         }
         text = escapeFormulasAfter(escapeFormulasAfter(escapeFormulasAfter(text, otherDelimiter), '\n'), '\r');
-        return dialect.cuts() && text.length() > EXCEL_CHARS_MAX
+        return dialect.truncatesCells() && text.length() > EXCEL_CHARS_MAX
                 ? TextTruncation.truncate(text, EXCEL_CHARS_MAX - TRUNCATION_MARKER.length()) + TRUNCATION_MARKER
                 : text;
     }
@@ -235,7 +254,7 @@ final class CsvRowWriter implements ExportRowWriter {
         StringBuilder sanitized = new StringBuilder(0);
         int copied = 0;
         while (next >= 0) {
-            int sign = formulaAt(text, next + 1, true);
+            int sign = formulaAt(text, next + 1, /* isPart= */ true);
             if (sign >= 0) {
                 sanitized.append(text, copied, sign).append('\'');
                 copied = sign;

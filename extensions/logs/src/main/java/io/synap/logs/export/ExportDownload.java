@@ -59,8 +59,12 @@ final class ExportDownload {
         return this;
     }
 
-    /** @param missing records that belong to the table and are no longer stored */
-    ExtensionReply ofTable(ExportTableSchema table, String name, long missing, Content content) {
+    /**
+     * Returns a reply that streams the rows as a file download.
+     *
+     * @param missing the number of records that belong to the table but are no longer stored
+     */
+    ExtensionReply tableReply(ExportTableSchema table, String name, long missing, Content content) {
         List<ExportTableSchema.Column> columns =
                 request.has(COLUMNS) ? table.columns(request.text(COLUMNS)) : table.columns();
         CsvRowWriter.Dialect dialect = dialect();
@@ -72,7 +76,7 @@ final class ExportDownload {
             auditFields.put("missing", missing);
             headers.put("X-Records-Missing", Long.toString(missing));
         }
-        return of(missing > 0 ? "partial " + name : name, out -> {
+        return fileReply(missing > 0 ? "partial " + name : name, out -> {
             ExportRowWriter rows = format == ExportFormat.CSV
                     ? new CsvRowWriter(out, columns, dialect)
                     : new JsonRowWriter(out, format == ExportFormat.JSON);
@@ -109,8 +113,12 @@ final class ExportDownload {
         return new CsvRowWriter.Dialect(delimiter, request.flag(BOM) || request.flag(EXCEL), request.flag(EXCEL));
     }
 
-    /** @param name the file name without the project prefix and extension */
-    ExtensionReply of(String name, ExtensionReply.Writer writer) {
+    /**
+     * Returns a reply that streams a file download and audits its start and outcome.
+     *
+     * @param name the file name without the project prefix and extension
+     */
+    ExtensionReply fileReply(String name, ExtensionReply.Writer writer) {
         headers.put("Content-Type", format.contentType());
         headers.put("Content-Disposition", disposition(request.project() + " " + name));
         headers.put("Content-Security-Policy", ReportExporter.POLICY);

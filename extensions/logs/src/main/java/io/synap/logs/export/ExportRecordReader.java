@@ -24,8 +24,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the records that exist when an export starts, in ingestion order. Unlike an analysis scan, it detects records
- * that are removed before they are read. Confined to one thread, which may block.
+ * Reads the log records that exist when an export starts, in ingestion order, and fails if any are removed before they
+ * are read. Confined to one thread, which may block.
+ *
+ * <p>Records are stored in a room (an append-only stream), one batch per event. Retention removes events from the start
+ * of the room. A purge, as after deleting an uploaded file, removes them from the middle.
  */
 final class ExportRecordReader {
     interface Reader<E extends Exception> {
@@ -34,7 +37,7 @@ final class ExportRecordReader {
 
     private static final int PAGE_EVENTS = 4;
     private static final int START_ATTEMPTS_MAX = 10;
-    private static final long ALL = Long.MAX_VALUE;
+    private static final long UNLIMITED = Long.MAX_VALUE;
 
     private final LogProjectStore store;
     /** Used to skip days outside the time range. Null disables skipping. */
@@ -65,7 +68,7 @@ final class ExportRecordReader {
 
     /** @param filters the record filters and {@code q}; other arguments are ignored */
     static ExportRecordReader of(LogProjectStore store, LogSearchIndex index, String project, ObjectNode filters) {
-        return new ExportRecordReader(store, index, project, filters, ALL, ALL);
+        return new ExportRecordReader(store, index, project, filters, UNLIMITED, UNLIMITED);
     }
 
     /** Creates a reader for the records that a file or range analysis has read. */
@@ -77,14 +80,15 @@ final class ExportRecordReader {
                 null,
                 analysis.project(),
                 isOfFile ? filters.put("source", analysis.file()) : filters,
-                isOfFile ? ALL : analysis.endedMs(),
+                isOfFile ? UNLIMITED : analysis.endedMs(),
                 analysis.report().summary().records());
     }
 
     /** The number of an analysis' records that are no longer stored; empty if the count was cancelled. */
     OptionalLong countMissing(BooleanSupplier shouldContinue) {
         RoomInfo room = rooms.records().info();
-        // A record room starts with a marker event that is removed immediately, hence the + 1.
+        // Nothing is missing if no event was ever removed and no file is deleted. The + 1 accounts for the marker event
+        // that is appended and removed when the room is created.
         if (room.entriesAdded() <= room.length() + 1
                 && UploadedFileMetadata.deletedIds(store.metadata(), rooms.project())
                         .isEmpty()) {
@@ -102,38 +106,38 @@ final class ExportRecordReader {
     <E extends Exception> long forEach(Reader<E> reader, BooleanSupplier shouldContinue) throws E {
         RoomInfo room;
         LongUnaryOperator skip;
-        long first;
+        long firstOffset;
         EventPage<byte[]> page;
         // If retention removes events between these calls, retry from the later start.
         int attempts = 0;
         do {
             room = rooms.records().info();
             skip = offsetSkipper(room);
-            first = skip.applyAsLong(query.firstOffset(rooms, room));
-            page = page(first);
+            firstOffset = skip.applyAsLong(query.firstOffset(rooms, room));
+            page = page(firstOffset);
         } while (++attempts < START_ATTEMPTS_MAX
                 && room.length() > 0
-                && first < room.nextOffset()
-                && (page.events().isEmpty() || page.events().getFirst().offset() != first));
+                && firstOffset < room.nextOffset()
+                && (page.events().isEmpty() || page.events().getFirst().offset() != firstOffset));
         // Offsets jump after a crash, so only the number of events tells whether one is missing.
-        long events = 0;
-        long count = 0;
+        long coveredEvents = 0;
+        long recordCount = 0;
         while (shouldContinue.getAsBoolean()) {
             for (RoomEvent<byte[]> event : page.events()) {
                 if (event.offset() < room.nextOffset()) {
-                    events++;
-                    count += read(event, countMax - count, reader);
+                    coveredEvents++;
+                    recordCount += read(event, countMax - recordCount, reader);
                 }
             }
             if (!page.more() || page.nextOffset().orElseThrow() >= room.nextOffset()) {
-                if (!isComplete(room, first, events)) {
+                if (!isComplete(room, firstOffset, coveredEvents)) {
                     throw recordsExpiredError();
                 }
-                return count;
+                return recordCount;
             }
             long next = page.nextOffset().orElseThrow();
             long resumeOffset = skip.applyAsLong(next);
-            events += EpochSequenceNumbers.count(next, resumeOffset);
+            coveredEvents += EpochSequenceNumbers.count(next, resumeOffset);
             page = page(resumeOffset);
         }
         return -1;
@@ -150,16 +154,17 @@ final class ExportRecordReader {
     }
 
     /** Whether the scan covered every event that the room had from offset {@code first} on. */
-    private boolean isComplete(RoomInfo before, long first, long events) {
+    private boolean isComplete(RoomInfo before, long first, long coveredEvents) {
         RoomInfo after = rooms.records().info();
+        // A different epoch means that the room was deleted and created again.
         if (after.epoch() != before.epoch()) {
             return false;
         } else if (first <= before.firstOffset()) {
-            return events == before.length();
+            return coveredEvents == before.length();
         }
         // Earlier purges make the expected count unknown, so also accept a scan during which nothing was removed from
         // the range.
-        return events == EpochSequenceNumbers.count(first, before.nextOffset())
+        return coveredEvents == EpochSequenceNumbers.count(first, before.nextOffset())
                 || (after.length() > 0 && after.firstOffset() <= first && purgedCount(after) == purgedCount(before));
     }
 

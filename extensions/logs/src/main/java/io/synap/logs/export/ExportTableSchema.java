@@ -34,7 +34,7 @@ enum ExportTableSchema implements LowerCaseEnum {
     record Column(String header, String field, String member, boolean isTime) {
         static Column named(String name) {
             String[] parts = name.split("\\.", 2);
-            return new Column(name, parts[0], parts.length == 1 ? "" : parts[1], false);
+            return new Column(name, parts[0], parts.length == 1 ? "" : parts[1], /* isTime= */ false);
         }
 
         JsonNode of(ExportRow row) {
@@ -52,7 +52,9 @@ enum ExportTableSchema implements LowerCaseEnum {
     List<Column> columns() {
         return Stream.of(columns.split(" ", -1))
                 .map(each -> each.split("=", -1))
-                .map(parts -> parts.length == 1 ? Column.named(parts[0]) : new Column(parts[0], parts[1], "", true))
+                .map(parts -> parts.length == 1
+                        ? Column.named(parts[0])
+                        : new Column(parts[0], parts[1], "", /* isTime= */ true))
                 .toList();
     }
 

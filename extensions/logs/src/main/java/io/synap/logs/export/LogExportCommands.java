@@ -53,7 +53,8 @@ public final class LogExportCommands {
                 .truncatedTo(ChronoUnit.SECONDS)
                 .toString()
                 .replace(":", "");
-        return download.ofTable(ExportTableSchema.RECORDS, "records " + time, 0, rows -> write(request, records, rows));
+        return download.tableReply(
+                ExportTableSchema.RECORDS, "records " + time, 0, rows -> write(request, records, rows));
     }
 
     private ExtensionReply exportAnalysis(ExtensionRequest request, ExportFormat format) {
@@ -66,12 +67,14 @@ public final class LogExportCommands {
                 ? "analysis " + analysis.id().substring(analysis.project().length() + 1)
                 : analysis.name();
         if (format == ExportFormat.HTML || (format == ExportFormat.JSON && !request.has(TABLE))) {
-            return download.of(
-                    name, out -> exports.write(analysis, format, new ReportExporter.Options(redacts, false), out));
+            return download.fileReply(
+                    name,
+                    out -> exports.write(
+                            analysis, format, new ReportExporter.Options(redacts, /* shared= */ false), out));
         }
         ExportTableSchema table = table(request, analysis);
         if (table != ExportTableSchema.RECORDS) {
-            return download.ofTable(table, name + " " + table.text(), 0, rows -> {
+            return download.tableReply(table, name + " " + table.text(), 0, rows -> {
                 for (JsonNode row : exports.rows(analysis, table)) {
                     rows.add(ExportRow.of(row));
                 }
@@ -88,7 +91,7 @@ public final class LogExportCommands {
                             + " records of this analysis have expired or were deleted; partial=true"
                             + " exports the others, and the report and the other tables are still complete");
         }
-        return download.ofTable(table, name + " records", missing, rows -> {
+        return download.tableReply(table, name + " records", missing, rows -> {
             if (write(request, records, rows) < totalRecords - missing) {
                 throw ExportRecordReader.recordsExpiredError();
             }

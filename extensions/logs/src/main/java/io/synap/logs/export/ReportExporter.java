@@ -88,7 +88,7 @@ public final class ReportExporter {
         Stream<JsonNode> rows = switch (table) {
             case RECORDS -> throw new IllegalArgumentException("records are not part of a report");
             case PATTERNS -> patterns(analysis, result.path("patterns"));
-            case SUGGESTIONS -> suggestions(analysis, false).valueStream();
+            case SUGGESTIONS -> suggestions(analysis, /* isShared= */ false).valueStream();
             case LEVELS -> counts("level", analysis.report().summary().levels());
             case CLASSES -> counts("category", analysis.report().summary().classes());
             case ANOMALIES, CORRELATIONS, BOTTLENECKS, TIMELINE ->

@@ -17,8 +17,8 @@ import java.util.List;
  * thread.
  */
 record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport report, ReportValueFormat valueFormat) {
-    void pattern(JsonNode pattern, long largestCount, String cssClass) {
-        pattern(pattern, pattern.path("count").asLong(), largestCount, cssClass);
+    void renderPattern(JsonNode pattern, long largestCount, String cssClass) {
+        renderPattern(pattern, pattern.path("count").asLong(), largestCount, cssClass);
     }
 
     static long problemCount(JsonNode pattern) {
@@ -26,8 +26,8 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
                 .asLong();
     }
 
-    private void pattern(JsonNode pattern, long count, long largestCount, String cssClass) {
-        row(
+    private void renderPattern(JsonNode pattern, long count, long largestCount, String cssClass) {
+        renderRow(
                 pattern,
                 count(count),
                 count / (double) report.summary().records(),
@@ -36,16 +36,16 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
     }
 
     /** Renders a template next to its value, percentage and bar. */
-    private void row(JsonNode item, String formattedValue, double share, double length, String cssClass) {
+    private void renderRow(JsonNode item, String formattedValue, double share, double barFraction, String cssClass) {
         html.add("<div class=\"row\">").code(text(item, "template"));
         html.add("<div class=\"amount\"><b>{}</b> <span>{}</span>", formattedValue, percent(share));
-        SvgCharts.bar(html, length, cssClass);
+        SvgCharts.bar(html, barFraction, cssClass);
         html.add("</div></div>");
     }
 
-    void problem(JsonNode pattern, long largestCount) {
+    void renderProblem(JsonNode pattern, long largestCount) {
         String severity = text(pattern, "severity");
-        pattern(pattern, problemCount(pattern), largestCount, text(pattern, "category"));
+        renderPattern(pattern, problemCount(pattern), largestCount, text(pattern, "category"));
         html.add(
                 "<p class=\"facts\"><span class=\"badge {}\">{} severity</span><span>{}</span><span>{}</span></p>",
                 severity,
@@ -61,12 +61,12 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
         }
         for (JsonNode each : document.path("suggestions")) {
             if (each.path("pattern_id").equals(pattern.path("pattern_id"))) {
-                suggestion(each);
+                renderSuggestion(each);
             }
         }
     }
 
-    private void suggestion(JsonNode entry) {
+    private void renderSuggestion(JsonNode entry) {
         html.add(
                 "<div class=\"advice\"><p class=\"brand\">From the knowledge base · match {}</p><h3"
                         + " dir=\"auto\">{}</h3>",
@@ -85,9 +85,9 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
         html.add("</div>");
     }
 
-    void anomaly(JsonNode anomaly, String title) {
+    void renderAnomaly(JsonNode anomaly, String title) {
         html.add("<h3>{}</h3><p class=\"facts\">", title);
-        level(anomaly);
+        renderLevelBadge(anomaly);
         html.add(
                 "<span>{}</span>",
                 valueFormat.span(
@@ -103,12 +103,13 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
         }
         html.add("<p>{}</p>", text(anomaly, "explanation"));
         JsonNode change = anomaly.path("change");
-        quote(text(anomaly, "kind").equals("silence") ? "Last record" : "First evidence", change.path("evidence"));
-        quote("Origin", change.path("origin"));
-        change.path("preceded_by").forEach(each -> quote("Just before", each));
+        renderQuote(
+                text(anomaly, "kind").equals("silence") ? "Last record" : "First evidence", change.path("evidence"));
+        renderQuote("Origin", change.path("origin"));
+        change.path("preceded_by").forEach(each -> renderQuote("Just before", each));
     }
 
-    void exception(JsonNode group) {
+    void renderException(JsonNode group) {
         html.code(text(group, "type"))
                 .add(
                         "<p class=\"facts\"><bdi>{}</bdi><span>{}</span><span>{}</span></p>",
@@ -117,23 +118,23 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
                         valueFormat.span(
                                 group.path("first_ms").asLong(),
                                 group.path("last_ms").asLong()));
-        quote("Origin", group.path("origin"));
-        quote("Example", group.path("example"));
+        renderQuote("Origin", group.path("origin"));
+        renderQuote("Example", group.path("example"));
     }
 
-    private void quote(String label, JsonNode line) {
+    private void renderQuote(String label, JsonNode line) {
         if (line.isTextual() && !line.asText().isEmpty()) {
             html.add("<p class=\"example\">{}: ", label).code(line.asText()).add("</p>");
         }
     }
 
-    private void level(JsonNode item) {
+    private void renderLevelBadge(JsonNode item) {
         if (item.hasNonNull("template") && LogEntryLevel.of(text(item, "level")) != LogEntryLevel.UNKNOWN) {
             html.add("<span class=\"badge {}\">{}</span>", text(item, "level"), capitalize(text(item, "level")));
         }
     }
 
-    void correlation(JsonNode correlation) {
+    void renderCorrelation(JsonNode correlation) {
         boolean isOrdered = text(correlation, "direction").equals("first_leads");
         renderCorrelationSide(correlation.path("first"));
         html.add(
@@ -150,10 +151,10 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
         html.code(text(side, side.hasNonNull("template") ? "template" : "source_name"));
     }
 
-    void bottleneck(JsonNode series) {
+    void renderBottleneck(JsonNode series) {
         double share = series.path("share").asDouble();
         double total = series.path("total_ms").asDouble();
-        row(
+        renderRow(
                 series,
                 duration(total),
                 share,

@@ -11,10 +11,20 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Draws charts as SVG. Widths are percentages, so that a chart fits every page while its text keeps its size. Stateless. */
+/**
+ * Draws charts as SVG. Widths are percentages, so that a chart fits every page while its text keeps its size.
+ * Stateless.
+ *
+ * <p>In the timeline, a step is a time bucket of the report. A slot is one position on the x-axis: a step, an empty
+ * bucket or a collapsed gap.
+ */
 final class SvgCharts {
-    private static final int TOP = 24;
-    private static final int BOTTOM = 184;
+    /** The minimum bar length as a fraction of the track, so that a tiny share stays visible. */
+    private static final double BAR_SHARE_MIN = 0.008;
+
+    private static final int PLOT_TOP_Y = 24;
+    private static final int PLOT_BOTTOM_Y = 184;
+
     /**
      * If a timeline has more steps than this, including empty ones, long gaps are collapsed. Otherwise one wrong
      * timestamp would squeeze all other bars.
@@ -22,7 +32,10 @@ final class SvgCharts {
     private static final int SLOTS_MAX = 240;
 
     private static final int SLOTS_MIN = 8;
+
+    /** Only gaps of more than this many empty slots are collapsed. */
     private static final int PAUSE_SLOTS = 3;
+
     private static final int LABELS = 5;
     private static final long DAY_MILLIS = 86_400_000;
 
@@ -33,7 +46,7 @@ final class SvgCharts {
         html.add(
                 "<svg class=\"bar\" aria-hidden=\"true\"><rect class=\"track\" width=\"100%\" height=\"100%\""
                         + " rx=\"3\"/><rect class=\"{}\" width=\"{}\" height=\"100%\" rx=\"3\"/></svg>",
-                cssClass, percent(Math.max(share, 0.008)));
+                cssClass, percent(Math.max(share, BAR_SHARE_MIN)));
     }
 
     /** Draws one bar per entry. The entry's name is also its CSS class. */
@@ -56,16 +69,20 @@ final class SvgCharts {
             HtmlBuilder html, List<Step> steps, List<AnomalyFinding> anomalies, ReportValueFormat valueFormat) {
         List<Step> slots = slots(steps);
         Step busiest = steps.stream().max(Comparator.comparingLong(Step::count)).orElseThrow();
-        long scale = scale(busiest.count());
+        long axisMax = axisMax(busiest.count());
         html.add(
                 "<div class=\"plot\"><svg class=\"timeline\" height=\"222\" role=\"img\" aria-label=\"Records over"
                         + " time. The busiest step starts on {} and has {}.\">",
                 valueFormat.time(busiest.startMs()),
                 count(busiest.count(), "record"));
+        // Draw labelled grid lines at zero, at half and at the top of the y-axis.
         for (int half = 0; half <= 2; half++) {
-            int y = BOTTOM - half * (BOTTOM - TOP) / 2;
+            int y = PLOT_BOTTOM_Y - half * (PLOT_BOTTOM_Y - PLOT_TOP_Y) / 2;
             html.add("<line x2=\"100%\" y1=\"{}\" y2=\"{}\"/>", y, y)
-                    .add("<text x=\"-6\" y=\"{}\" text-anchor=\"end\">{}</text>", y + 4, abbreviate(scale / 2 * half));
+                    .add(
+                            "<text x=\"-6\" y=\"{}\" text-anchor=\"end\">{}</text>",
+                            y + 4,
+                            abbreviate(axisMax / 2 * half));
         }
         double width = 1.0 / Math.max(SLOTS_MIN, slots.size());
         double left = (1 - width * slots.size()) / 2;
@@ -77,16 +94,16 @@ final class SvgCharts {
                         "<rect class=\"pause\" x=\"{}\" width=\"{}\" y=\"{}\" height=\"{}\"/>",
                         percent(x),
                         percent(width),
-                        TOP,
-                        BOTTOM - TOP);
+                        PLOT_TOP_Y,
+                        PLOT_BOTTOM_Y - PLOT_TOP_Y);
             } else if (slot.count() > 0) {
                 html.add(
                         "<g><title>{}: {}, {}</title>",
                         valueFormat.time(slot.startMs()),
                         count(slot.count(), "record"),
                         count(slot.errors(), "error"));
-                column(html, "info", x, width, slot.count() / (double) scale);
-                column(html, "error", x, width, slot.errors() / (double) scale);
+                column(html, "info", x, width, slot.count() / (double) axisMax);
+                column(html, "error", x, width, slot.errors() / (double) axisMax);
                 html.add("</g>");
             }
             if (anomalies.stream()
@@ -116,7 +133,7 @@ final class SvgCharts {
         long next = steps.getFirst().startMs();
         for (Step step : steps) {
             if (!fits && (step.startMs() - next) / width > PAUSE_SLOTS) {
-                slots.add(new Step(next, 0, 0, 0));
+                slots.add(new Step(next, /* widthMs= */ 0, /* count= */ 0, /* errors= */ 0));
                 next = step.startMs();
             }
             for (; next < step.startMs(); next += width) {
@@ -130,13 +147,13 @@ final class SvgCharts {
 
     private static void column(HtmlBuilder html, String cssClass, double x, double width, double share) {
         if (share > 0) {
-            long height = Math.max(2, Math.round(share * (BOTTOM - TOP)));
+            long height = Math.max(2, Math.round(share * (PLOT_BOTTOM_Y - PLOT_TOP_Y)));
             html.add(
                     "<rect class=\"{}\" x=\"{}\" width=\"{}\" y=\"{}\" height=\"{}\"/>",
                     cssClass,
                     percent(x + width * 0.1),
                     percent(width * 0.8),
-                    BOTTOM - height,
+                    PLOT_BOTTOM_Y - height,
                     height);
         }
     }
@@ -149,15 +166,15 @@ final class SvgCharts {
             int index = labels == 1 ? 0 : Math.round(i * (slots.size() - 1f) / (labels - 1));
             long start = slots.get(index).startMs();
             // The outer labels align with the outer edges of their bars. A narrow page hides every second label.
-            double side = labels == 1 ? 0.5 : i == 0 ? 0 : i == labels - 1 ? 1 : 0.5;
-            String x = percent(left + (index + side) * width);
+            double anchorFraction = labels == 1 ? 0.5 : i == 0 ? 0 : i == labels - 1 ? 1 : 0.5;
+            String x = percent(left + (index + anchorFraction) * width);
             html.add(
                     "<text class=\"{}\" x=\"{}\" y=\"{}\" text-anchor=\"{}\">{}<tspan x=\"{}\""
                             + " dy=\"14\">{}</tspan></text>",
                     labels == LABELS && i % 2 == 1 ? "wide" : "label",
                     x,
-                    BOTTOM + 18,
-                    labels < LABELS || side == 0.5 ? "middle" : side == 0 ? "start" : "end",
+                    PLOT_BOTTOM_Y + 18,
+                    labels < LABELS || anchorFraction == 0.5 ? "middle" : anchorFraction == 0 ? "start" : "end",
                     valueFormat.time(start, step >= DAY_MILLIS ? "d MMM" : step >= 60_000 ? "HH:mm" : "HH:mm:ss"),
                     x,
                     valueFormat.time(start, step >= DAY_MILLIS ? "uuuu" : "d MMM"));
@@ -165,7 +182,7 @@ final class SvgCharts {
     }
 
     /** Returns the top of the y-axis: a round, even number of at least {@code max}. */
-    private static long scale(long max) {
+    private static long axisMax(long max) {
         for (long power = 1; ; power *= 10) {
             for (int factor : new int[] {2, 4, 6, 8, 10, 12, 16}) {
                 if (factor * power >= max) {

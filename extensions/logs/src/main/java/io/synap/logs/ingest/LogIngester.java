@@ -23,8 +23,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Collects the lines of one source into compressed batches and appends them to the project's input room. All ingest
- * protocols use this class, so it enforces the per-line limits. Confined to one thread at a time; methods may block.
+ * Collects the lines of one source into compressed batches and appends them to the project's input room, the stream
+ * from which a background worker parses them. The backlog is the part of that stream that the worker has not processed.
+ *
+ * <p>All ingest protocols use this class, so it enforces the per-line limits. Confined to one thread at a time; methods
+ * may block.
  */
 public final class LogIngester {
     /** The limit on the total length of a line's attribute names and values. */
@@ -83,11 +86,13 @@ public final class LogIngester {
     public void add(RawLogLine logLine) {
         RawLogLine line = truncateToLimits(logLine);
         boolean continues = multilineDetector.continues(line.text()) && !line.whole();
+        // Avoid splitting a multi-line entry: a batch may grow further if the built-in detector or a custom log format
+        // considers this line a continuation.
         if (RawLineBatch.isFull(lines.size(), batchChars, continues)
                 && (line.whole()
                         || RawLineBatch.isFull(
                                 lines.size(), batchChars, formats.compiled().mayContinue(line.text())))) {
-            closeBatch("", false);
+            closeBatch("", /* last= */ false);
         }
         lines.add(line);
         pendingLines++;

@@ -3,7 +3,8 @@ package io.synap.logs.parse;
 import java.util.Arrays;
 
 /**
- * Parses the Common and Combined Log Formats. The message starts with the request, and the status decides the level.
+ * Parses the Common and Combined Log Formats, such as {@code 10.0.0.1 - bob [01/Mar/2026:10:00:00 +0000] "GET /
+ * HTTP/1.1" 200 512}. The message starts with the request, and the status decides the level.
  */
 final class AccessLogParser {
     /** The fields before the timestamp: client, identity and user. A virtual host may precede them. */
@@ -16,37 +17,40 @@ final class AccessLogParser {
 
     /** Parses an access log line. Returns false and leaves the builder unchanged for other formats. */
     static boolean read(String line, LogEntryBuilder entryBuilder, TimestampParser timestampParser) {
-        int close = line.indexOf("] \"");
-        int open = close < 0 ? -1 : line.lastIndexOf('[', close);
-        if (open < 2 * WORDS_MIN || line.charAt(open - 1) != ' ' || timestampParser.scan(line, open + 1) != close) {
+        int timeCloseBracket = line.indexOf("] \"");
+        int timeOpenBracket = timeCloseBracket < 0 ? -1 : line.lastIndexOf('[', timeCloseBracket);
+        if (timeOpenBracket < 2 * WORDS_MIN
+                || line.charAt(timeOpenBracket - 1) != ' '
+                || timestampParser.scan(line, timeOpenBracket + 1) != timeCloseBracket) {
             return false;
         }
-        int requestEnd = CharScanner.quoteEnd(line, close + 3);
-        int status = requestEnd + 2;
-        String[] words = line.substring(0, open - 1).split(" ", WORDS_MIN + 2);
-        // The name of the user comes from the client, and can have blanks.
-        int client = words.length == WORDS_MIN || (words.length > WORDS_MIN && words[1].equals("-")) ? 0 : 1;
-        if (CharScanner.digitsEnd(line, status) != status + STATUS_CHARS
+        int requestEnd = CharScanner.quoteEnd(line, timeCloseBracket + 3);
+        int statusStart = requestEnd + 2;
+        String[] words = line.substring(0, timeOpenBracket - 1).split(" ", WORDS_MIN + 2);
+        // The client address is the first word, or the second after a virtual host. User names can contain spaces, so
+        // extra words imply a virtual host only if the second word is not the identity placeholder "-".
+        int clientIndex = words.length == WORDS_MIN || (words.length > WORDS_MIN && words[1].equals("-")) ? 0 : 1;
+        if (CharScanner.digitsEnd(line, statusStart) != statusStart + STATUS_CHARS
                 || words.length < WORDS_MIN
-                || (client > 0 && words.length > WORDS_MIN + 1)) {
+                || (clientIndex > 0 && words.length > WORDS_MIN + 1)) {
             return false;
         }
         entryBuilder.time(timestampParser.nanos(), timestampParser.isExact());
-        entryBuilder.level = line.charAt(status) == '5'
+        entryBuilder.level = line.charAt(statusStart) == '5'
                 ? LogEntryLevel.ERROR
-                : line.charAt(status) == '4' ? LogEntryLevel.WARN : LogEntryLevel.INFO;
-        entryBuilder.message = line.substring(close + 2);
-        entryBuilder.fieldIfPresent("host", client > 0 ? words[0] : "");
-        entryBuilder.fieldIfPresent("client", words[client]);
-        entryBuilder.fieldIfPresent("user", String.join(" ", Arrays.copyOfRange(words, client + 2, words.length)));
-        HttpRequestFields.addRequestLine(line, close + 3, requestEnd, entryBuilder);
-        entryBuilder.field("status", line.substring(status, status + STATUS_CHARS));
-        int bytes = CharScanner.blanksEnd(line, status + STATUS_CHARS);
-        int bytesEnd = CharScanner.wordEnd(line, bytes);
-        entryBuilder.fieldIfPresent("bytes", line.substring(bytes, bytesEnd));
+                : line.charAt(statusStart) == '4' ? LogEntryLevel.WARN : LogEntryLevel.INFO;
+        entryBuilder.message = line.substring(timeCloseBracket + 2);
+        entryBuilder.fieldIfPresent("host", clientIndex > 0 ? words[0] : "");
+        entryBuilder.fieldIfPresent("client", words[clientIndex]);
+        entryBuilder.fieldIfPresent("user", String.join(" ", Arrays.copyOfRange(words, clientIndex + 2, words.length)));
+        HttpRequestFields.addRequestLine(line, timeCloseBracket + 3, requestEnd, entryBuilder);
+        entryBuilder.field("status", line.substring(statusStart, statusStart + STATUS_CHARS));
+        int bytesStart = CharScanner.blanksEnd(line, statusStart + STATUS_CHARS);
+        int bytesEnd = CharScanner.wordEnd(line, bytesStart);
+        entryBuilder.fieldIfPresent("bytes", line.substring(bytesStart, bytesEnd));
         int refererEnd = readQuotedField(line, bytesEnd, "referer", entryBuilder);
         int end = readQuotedField(line, refererEnd, "user_agent", entryBuilder);
-        entryBuilder.format(refererEnd > bytesEnd ? "combined" : "clf");
+        entryBuilder.setFormatIfAbsent(refererEnd > bytesEnd ? "combined" : "clf");
         entryBuilder.isOneLine = true;
         readSuffix(line, end, entryBuilder, timestampParser);
         return true;
@@ -68,7 +72,7 @@ final class AccessLogParser {
                 HttpRequestFields.addDuration(line.substring(position, end), "s", entryBuilder);
                 return;
             }
-            if (LogfmtParser.read(line, position, entryBuilder, timestampParser, false)) {
+            if (LogfmtParser.read(line, position, entryBuilder, timestampParser, /* takesMessage= */ false)) {
                 return;
             }
             position = CharScanner.blanksEnd(line, end);

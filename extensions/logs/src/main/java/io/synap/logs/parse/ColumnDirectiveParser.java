@@ -27,11 +27,11 @@ final class ColumnDirectiveParser {
         for (int i = 0; i < names.length; i++) {
             if (!values[i].equals("-")) {
                 // The W3C format has its times in UTC.
-                fields.add(names[i], names[i].equals("time") ? values[i] + "Z" : values[i], true);
+                fields.add(names[i], names[i].equals("time") ? values[i] + "Z" : values[i], /* mayBeMessage= */ true);
             }
         }
-        fields.applyTo(entryBuilder, timestampParser, true, true);
-        entryBuilder.format("w3c");
+        fields.applyTo(entryBuilder, timestampParser, /* takesMessage= */ true, /* searchesMessage= */ true);
+        entryBuilder.setFormatIfAbsent("w3c");
         return true;
     }
 

@@ -2,7 +2,14 @@ package io.synap.logs.parse;
 
 /** Removes what CRI, {@code docker compose logs} and {@code kubectl logs} write before a program's line. Confined to one thread. */
 final class ContainerLineUnwrapper {
+    /** The length of yyyy-MM-dd, and so the index of the T in an ISO 8601 timestamp. */
+    private static final int ISO_DATE_CHARS = 10;
+
+    /** The number of characters after the prefix that are searched for the program's own timestamp. */
+    private static final int TIME_SEARCH_CHARS_MAX = 48;
+
     private static final int NAME_CHARS_MAX = 128;
+
     /** The option --timestamps always writes nine decimal places. */
     private static final int TIMESTAMP_CHARS = "2026-03-01T10:00:00.123456789Z".length();
 
@@ -23,7 +30,7 @@ final class ContainerLineUnwrapper {
         } else if (entryBuilder.message.startsWith("[pod/")) {
             unwrapKubectl(entryBuilder);
         }
-        if (CharScanner.at(entryBuilder.message, 10) == 'T' && !unwrapCri(entryBuilder)) {
+        if (CharScanner.at(entryBuilder.message, ISO_DATE_CHARS) == 'T' && !unwrapCri(entryBuilder)) {
             unwrapTimestamp(entryBuilder);
         }
     }
@@ -48,6 +55,8 @@ final class ContainerLineUnwrapper {
             replica--;
         }
         boolean hasReplica = replica < end && !CharScanner.isLetter(line.charAt(replica - 1));
+        // A word before a bar is a container name only with further evidence: a replica number, earlier prefixes or
+        // padding. A level, as in "info | text", never is.
         if ((hasReplica || hasNamePrefixes || bar - end > 1)
                 && LogEntryLevel.ofWord(line, 0, end) == LogEntryLevel.UNKNOWN) {
             hasNamePrefixes = true;
@@ -77,7 +86,7 @@ final class ContainerLineUnwrapper {
     }
 
     private static void stripPrefix(String format, int end, LogEntryBuilder entryBuilder) {
-        entryBuilder.wrapper(format);
+        entryBuilder.setWrapperFormat(format);
         entryBuilder.message = entryBuilder.message.substring(Math.min(entryBuilder.message.length(), end));
     }
 
@@ -86,6 +95,7 @@ final class ContainerLineUnwrapper {
         String line = entryBuilder.message;
         int blank = line.indexOf(' ');
         boolean isCri = blank > 0 && (line.startsWith("stdout ", blank + 1) || line.startsWith("stderr ", blank + 1));
+        // The tag follows the eight characters of " stdout " or " stderr ". F marks a full line and P a partial one.
         char tag = isCri ? CharScanner.at(line, blank + 8) : 0;
         if ((tag != 'F' && tag != 'P')
                 || CharScanner.at(line, blank + 9) > ' '
@@ -115,9 +125,10 @@ final class ContainerLineUnwrapper {
                 || line.startsWith("    ", start)
                 || line.startsWith("Traceback (", start)
                 || (start < line.length()
-                        && LogPrefixLearner.showsTime(line.substring(start, Math.min(line.length(), start + 48))));
+                        && LogPrefixLearner.showsTime(
+                                line.substring(start, Math.min(line.length(), start + TIME_SEARCH_CHARS_MAX))));
         if (hasTimestampPrefixes && timestampParser.scan(line.substring(0, TIMESTAMP_CHARS), 0) == TIMESTAMP_CHARS) {
-            entryBuilder.time(timestampParser.nanos(), true);
+            entryBuilder.time(timestampParser.nanos(), /* isExact= */ true);
             stripPrefix("docker", start, entryBuilder);
         }
     }

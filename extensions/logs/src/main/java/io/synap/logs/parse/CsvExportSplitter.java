@@ -12,7 +12,10 @@ final class CsvExportSplitter extends ExportSplitter {
     static final String NAME = "csv";
 
     private static final char[] SEPARATORS = {',', ';', '\t', '|'};
+
+    /** The most preamble lines allowed above the header row. */
     private static final int TITLE_LINES_MAX = 5;
+
     private static final int SAMPLE_ROWS = 5;
     private static final int HEADER_UNITS_MAX = 16 << 10;
     private static final Set<String> MESSAGE_NAMES =
@@ -28,7 +31,10 @@ final class CsvExportSplitter extends ExportSplitter {
     private final int messageColumn;
     private final int dateColumn;
     private final int timeColumn;
-    /** No cell before this index spans lines. A quote that is never closed is thus scanned only once. */
+    /**
+     * Rows that start before this index must not have multi-line cells. It advances past an unclosed quote's text, so
+     * that this text is not rescanned for every row.
+     */
     private int singleLinesEnd;
 
     private CsvExportSplitter(char separator, List<String> header) {
@@ -43,6 +49,7 @@ final class CsvExportSplitter extends ExportSplitter {
     static @Nullable CsvExportSplitter of(EncodedText start) {
         List<String> titles = new ArrayList<>();
         int from = start.blanksEnd(0);
+        // A line that starts with a digit or a bracket is log data, so no header row can follow.
         while (titles.size() <= TITLE_LINES_MAX && from < start.length && "0123456789[{<".indexOf(start.at(from)) < 0) {
             int end = start.lineEnd(from);
             if (end - from > HEADER_UNITS_MAX) {
@@ -70,6 +77,10 @@ final class CsvExportSplitter extends ExportSplitter {
         return false;
     }
 
+    /**
+     * Returns a splitter if the line at {@code from} is a plausible header for the sample rows below it; otherwise
+     * null.
+     */
     private static @Nullable CsvExportSplitter withHeader(EncodedText start, int from, char separator) {
         CsvExportSplitter probe = new CsvExportSplitter(separator, List.of());
         probe.open(start, 0);
@@ -96,9 +107,13 @@ final class CsvExportSplitter extends ExportSplitter {
             completeRows += extra == 0 ? 1 : 0;
             rows++;
         }
-        // A sentence with a comma, followed by times with a decimal comma, has two columns.
+        // Two columns are weak evidence: a plain log splits that way too if its first line has a comma and its
+        // timestamps use a decimal comma.
         boolean isWide = names.cells.size() > 2;
         boolean awaitsRows = rows == 0 && !start.isLastChunk;
+        // The fewer well-known column names (message; time or level) the header has, the more the rows must prove. With
+        // none, most rows need a timestamp. With one, a single timestamp or mostly complete rows suffice. With both,
+        // any row does.
         boolean isTable = knownColumnKinds == 0
                 ? isWide && (2 * rowsWithTime > rows || (awaitsRows && separator != ','))
                 : awaitsRows
@@ -124,6 +139,7 @@ final class CsvExportSplitter extends ExportSplitter {
                 names++;
             }
         }
+        // Reject a row whose first cell parses as a log header. The " x" is a dummy message for the parser.
         return names > 1
                 && !hasTime(cells)
                 && (MESSAGE_NAMES.contains(cells.get(0).toLowerCase(Locale.ROOT))
@@ -132,7 +148,7 @@ final class CsvExportSplitter extends ExportSplitter {
 
     private static boolean hasTime(List<String> cells) {
         TimestampParser timestampParser = new TimestampParser();
-        timestampParser.at(ZoneOffset.UTC, System.currentTimeMillis());
+        timestampParser.setZoneAndNow(ZoneOffset.UTC, System.currentTimeMillis());
         for (String cell : cells) {
             if (timestampParser.parse(cell) != 0) {
                 return true;
@@ -174,6 +190,7 @@ final class CsvExportSplitter extends ExportSplitter {
             int from = position;
             position = row.end < text.length && text.isLineEnd(row.end) ? row.end + 1 : row.end;
             if (!isSkipped(row.cells)) {
+                // A row with at most half of the columns is returned as plain text.
                 return 2 * row.cells.size() > header.size()
                         ? truncateToLimit(toJson(row.cells))
                         : text.decode(from, row.end);
@@ -193,7 +210,7 @@ final class CsvExportSplitter extends ExportSplitter {
     private @Nullable Row readRow(int from) {
         List<String> cells = new ArrayList<>();
         int limit = Math.min(text.length, from + ENTRY_UNITS_MAX);
-        int lastLine = from;
+        int lastLineStart = from;
         for (int index = text.skipByteOrderMark(from); from < text.length; index++) {
             int start = index;
             while (index < limit && text.at(index) == ' ') {
@@ -204,12 +221,14 @@ final class CsvExportSplitter extends ExportSplitter {
                 start = ++index;
                 for (; index < limit && !(text.at(index) == '"' && endsCell(index + 1)); index++) {
                     boolean isEscape = text.at(index) == '"' && text.at(index + 1) == '"';
+                    // The quote is unclosed if the cell reaches a line break where none is allowed, or an unescaped
+                    // quote on a later line.
                     if (text.isLineEnd(index)
                             ? from < singleLinesEnd
-                            : text.at(index) == '"' && !isEscape && lastLine > start) {
-                        return malformed(from, lastLine);
+                            : text.at(index) == '"' && !isEscape && lastLineStart > start) {
+                        return malformed(from, lastLineStart);
                     }
-                    lastLine = text.isLineEnd(index) ? index + 1 : lastLine;
+                    lastLineStart = text.isLineEnd(index) ? index + 1 : lastLineStart;
                     index += isEscape ? 1 : 0;
                 }
                 index++;
@@ -221,7 +240,7 @@ final class CsvExportSplitter extends ExportSplitter {
                 return null;
             }
             if (index > limit || !endsCell(index)) {
-                return malformed(from, lastLine);
+                return malformed(from, lastLineStart);
             }
             // If the message is the last column, unquoted separators belong to its text.
             index = !isQuoted && cells.size() == messageColumn && messageColumn == header.size() - 1
@@ -247,12 +266,13 @@ final class CsvExportSplitter extends ExportSplitter {
         return text.at(index) == separator || text.isLineEnd(index);
     }
 
-    private Row malformed(int from, int lastLine) {
-        singleLinesEnd = Math.max(singleLinesEnd, lastLine);
+    private Row malformed(int from, int lastLineStart) {
+        singleLinesEnd = Math.max(singleLinesEnd, lastLineStart);
         return new Row(List.of(), text.lineEnd(from));
     }
 
     private String toJson(List<String> cells) {
+        // Join separate date and time-of-day cells into one timestamp.
         if (Math.min(dateColumn, timeColumn) >= 0
                 && Math.max(dateColumn, timeColumn) < cells.size()
                 && cells.get(dateColumn).indexOf(':') < 0

@@ -11,6 +11,7 @@ final class EpochTime {
     /** The end of a number at this index that is a time between 2001 and 2065; -1 if there is none. */
     static int end(String line, int from) {
         int digits = CharScanner.digitsEnd(line, from) - from;
+        // Seconds, milliseconds, microseconds and nanoseconds have 10, 13, 16 and 19 digits.
         boolean isTime = digits >= 10
                 && digits <= 19
                 && digits % 3 == 1
@@ -34,6 +35,7 @@ final class EpochTime {
         int point = Math.min(to, CharScanner.digitsEnd(value, from));
         int digits = point - from;
         int end = point < to && value.charAt(point) == '.' ? CharScanner.digitsEnd(value, point + 1) : point;
+        // In scientific notation, such as 1.7e+9, the exponent adds to the number of integer digits.
         if (digits == 1 && to - end >= 2 && to - end <= 4 && (value.charAt(end) | 0x20) == 'e') {
             int exponent = end + (value.charAt(end + 1) == '+' ? 2 : 1);
             digits += exponent < to && CharScanner.digitsEnd(value, exponent) == to
@@ -42,9 +44,11 @@ final class EpochTime {
         } else if (end != to) {
             return 0;
         }
+        // Valid lengths are 10, 13, 16 and 19 digits, or one fewer for a time before September 2001.
         if (digits < 9 || digits > 19 || digits % 3 == 2) {
             return 0;
         }
+        // Scale to nanoseconds by dropping the decimal point and padding or truncating to this many digits.
         int remainingDigits = digits % 3 == 0 ? 18 : 19;
         long result = 0;
         for (int i = from; remainingDigits > 0; i++) {
@@ -53,7 +57,7 @@ final class EpochTime {
                 remainingDigits--;
             }
         }
-        // Nineteen digits that overflow are negative.
+        // A 19-digit value that overflows a long wraps to a negative number, and is rejected here.
         return result > 0 && result / NANOS_PER_SECOND < SECONDS_END ? result : 0;
     }
 }

@@ -15,9 +15,10 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
     /** The lookahead limit for the end of an entry. It guarantees progress with 1 MiB chunks. */
     static final int ENTRY_UNITS_MAX = 256 << 10;
 
+    /** The successively tighter limits on JSON string length that are tried until a line fits. */
     private static final int[] STRING_CHARS_MAX = {32 << 10, 4 << 10, 128};
 
-    EncodedText text = new EncodedText(new byte[0], 0, UTF_8, false);
+    EncodedText text = new EncodedText(new byte[0], 0, UTF_8, /* isLastChunk= */ false);
     int position;
     boolean isTruncated;
 

@@ -60,6 +60,7 @@ final class HttpRequestFields {
         };
         if (end > 0 && end <= NUMBER_CHARS_MAX && microsPerUnit > 0) {
             long micros = Math.round(Double.parseDouble(value.substring(0, end)) * microsPerUnit);
+            // Adding 1000 and dropping the first digit pads the fraction to three digits.
             String fraction = micros % 1000 == 0
                     ? ""
                     : "." + Long.toString(1000 + micros % 1000).substring(1);
@@ -68,31 +69,34 @@ final class HttpRequestFields {
     }
 
     /** Finds a method with a path, and a status near them, in a line of any layout. Returns the level of that status. */
-    static LogEntryLevel find(String line, LogEntryBuilder entryBuilder) {
+    static LogEntryLevel extractRequest(String line, LogEntryBuilder entryBuilder) {
         int slash = line.indexOf('/');
         for (int i = 0; i < SLASHES_MAX && slash >= 0; i++, slash = line.indexOf('/', slash + 1)) {
-            int path = slash - (line.startsWith("http:", slash - 5) ? 5 : line.startsWith("https:", slash - 6) ? 6 : 0);
-            int methodEnd = path;
+            // In an absolute URL, the request target starts at the scheme before the slash.
+            int pathStart =
+                    slash - (line.startsWith("http:", slash - 5) ? 5 : line.startsWith("https:", slash - 6) ? 6 : 0);
+            int methodEnd = pathStart;
             while (methodEnd > 0 && isSeparator(line, methodEnd - 1)) {
                 methodEnd--;
             }
-            int method = methodEnd;
-            while (method > 0 && CharScanner.isUpper(line.charAt(method - 1))) {
-                method--;
+            int methodStart = methodEnd;
+            while (methodStart > 0 && CharScanner.isUpper(line.charAt(methodStart - 1))) {
+                methodStart--;
             }
-            if (methodEnd < path && METHODS.contains(line, method, methodEnd)) {
-                int pathEnd = path;
+            if (methodEnd < pathStart && METHODS.contains(line, methodStart, methodEnd)) {
+                int pathEnd = pathStart;
                 while (CharScanner.at(line, pathEnd) > ' '
                         && line.charAt(pathEnd) != '"'
-                        && line.charAt(pathEnd) != line.charAt(path - 1)) {
+                        && line.charAt(pathEnd) != line.charAt(pathStart - 1)) {
                     pathEnd++;
                 }
                 String status = findStatus(line, pathEnd, Math.min(line.length(), pathEnd + STATUS_DISTANCE_MAX));
-                status =
-                        status.isEmpty() ? findStatus(line, Math.max(0, method - STATUS_DISTANCE_MAX), method) : status;
+                status = status.isEmpty()
+                        ? findStatus(line, Math.max(0, methodStart - STATUS_DISTANCE_MAX), methodStart)
+                        : status;
                 if (!status.isEmpty()) {
-                    entryBuilder.field("method", line.substring(method, methodEnd));
-                    entryBuilder.field("path", line.substring(path, pathEnd));
+                    entryBuilder.field("method", line.substring(methodStart, methodEnd));
+                    entryBuilder.field("path", line.substring(pathStart, pathEnd));
                     entryBuilder.field("status", status);
                 }
                 return level(status);
@@ -115,18 +119,22 @@ final class HttpRequestFields {
                 continue;
             }
             int code = Integer.parseInt(line, index, index + 3, 10);
-            boolean isAssigned = code % 100 <= (first == '4' ? 31 : 11) || code == 444 || code == 451 || code == 499;
+            // Approximate the codes in use: x00 to x11, 400 to 431, 451, and nginx's 444 and 499.
+            boolean isKnownStatusCode =
+                    code % 100 <= (first == '4' ? 31 : 11) || code == 444 || code == 451 || code == 499;
             int wordEnd = index > 1 && line.charAt(index - 2) == ':' ? index - 2 : Math.max(0, index - 1);
-            int word = wordEnd;
-            while (word > from && CharScanner.isLetter(line.charAt(word - 1))) {
-                word--;
+            int wordStart = wordEnd;
+            while (wordStart > from && CharScanner.isLetter(line.charAt(wordStart - 1))) {
+                wordStart--;
             }
             boolean isAfterWord =
-                    word < wordEnd && isSeparator(line, word - 1) && " =:".indexOf(line.charAt(wordEnd)) >= 0;
+                    wordStart < wordEnd && isSeparator(line, wordStart - 1) && " =:".indexOf(line.charAt(wordEnd)) >= 0;
+            // Detect the milliseconds of a time such as 10:00:00,200.
             boolean isFraction = index > 3 && line.charAt(index - 1) == ',' && line.charAt(index - 4) == ':';
-            if (isAssigned
+            // A number before "]:" is a process id, as in "sshd[404]:".
+            if (isKnownStatusCode
                     && !isFraction
-                    && (isAfterWord ? BEFORE_STATUS.contains(line, word, wordEnd) : isSeparator(line, index - 1))
+                    && (isAfterWord ? BEFORE_STATUS.contains(line, wordStart, wordEnd) : isSeparator(line, index - 1))
                     && !line.startsWith("]:", index + 3)
                     && !UNITS.contains(line, index + 4, CharScanner.lettersEnd(line, index + 4))) {
                 return line.substring(index, index + 3);

@@ -3,14 +3,21 @@ package io.synap.logs.parse;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Splits JSON arrays, arrays in an envelope such as {@code {"Records":[…]}}, and sequences of objects. Confined to one thread. */
+/**
+ * Splits a JSON log export into entries. It accepts an array, a sequence of objects, or an envelope: an object that
+ * wraps the entry array, such as {@code {"Records":[…]}}. Input arrives in chunks and is indexed by code unit (one byte
+ * in UTF-8, two in UTF-16). Confined to one thread.
+ */
 final class JsonExportSplitter extends ExportSplitter {
     /** The usual names of an envelope's entry array. Any other array qualifies if its first object has a timestamp. */
     private static final Set<String> ARRAY_NAMES = Set.of("records", "events", "logevents", "entries", "logs", "hits");
 
     private static final int NAME_CHARS_MAX = 16;
     private static final int ENVELOPE_DEPTH_MAX = 2;
-    /** A larger envelope can have a time and a message of its own. */
+    /**
+     * An object larger than this counts as an envelope even if it has its own timestamp or message. A smaller one with
+     * either is a single entry.
+     */
     private static final int LARGE_BYTES = 60 << 10;
 
     private static final int IN_ENVELOPE = -1;
@@ -22,6 +29,7 @@ final class JsonExportSplitter extends ExportSplitter {
         END_OF_CHUNK
     }
 
+    /** The index at which the scan of a JSON value stopped, and the reason. */
     private record Extent(int end, Ending ending) {}
 
     /** The number of open brackets. Input is skipped while it differs from {@link #entryDepth}. */
@@ -42,13 +50,16 @@ final class JsonExportSplitter extends ExportSplitter {
                 || (second != '"' && second != '{' && (second != EncodedText.END || start.isLastChunk))) {
             return false;
         }
-        Extent value = extent(start, from);
+        Extent value = scanValue(start, from);
         int next = start.blanksEnd(value.end);
         int after = value.ending == Ending.COMPLETE ? start.at(next) : EncodedText.END;
+        // Only a comma or another value of the same kind may follow the first value.
         if (after != EncodedText.END && after != first && after != ',') {
             return false;
         }
         if (first == '[') {
+            // An array of objects needs a quoted first key or valid syntax. An array of strings must be valid and the
+            // only value.
             return second == '{'
                     ? start.at(start.blanksEnd(start.blanksEnd(from + 1) + 1)) == '"'
                             || value.ending != Ending.MALFORMED
@@ -56,10 +67,12 @@ final class JsonExportSplitter extends ExportSplitter {
         }
         int lineEnd = start.lineEnd(from);
         boolean isIndented = lineEnd < value.end && start.isLineEnd(lineEnd) && value.ending != Ending.MALFORMED;
+        // An object that spans lines, or shares its line with the next one, cannot be JSON Lines.
         if (isIndented || (after != EncodedText.END && next < lineEnd)) {
             return true;
         }
-        // Treating JSON Lines as envelopes would drop the fields next to the array.
+        // If more objects follow, require the first to be a mere wrapper of its array. Otherwise this is JSON Lines,
+        // and unwrapping would drop the other fields.
         return isEnvelope(start, from, value.end) && (after != '{' || wrapsArray(start.decode(from, value.end)));
     }
 
@@ -90,7 +103,7 @@ final class JsonExportSplitter extends ExportSplitter {
         for (int previousPosition = -1; entry == null && previousPosition < position && position < text.length; ) {
             previousPosition = position;
             if (inString || depth != entryDepth) {
-                skip();
+                skipUnit();
             } else {
                 entry = readToken();
             }
@@ -126,13 +139,13 @@ final class JsonExportSplitter extends ExportSplitter {
 
     private @Nullable String readValue() {
         int from = position;
-        Extent value = extent(text, from);
+        Extent value = scanValue(text, from);
         if (value.ending == Ending.END_OF_CHUNK && !text.isLastChunk) {
             return null;
         }
         if (depth == 0 && isEnvelope(text, from, value.end)) {
             entryDepth = IN_ENVELOPE;
-            skip();
+            skipUnit();
             return null;
         }
         if (value.ending == Ending.MALFORMED) {
@@ -142,7 +155,7 @@ final class JsonExportSplitter extends ExportSplitter {
         isTruncated = value.ending != Ending.COMPLETE;
         if (isTruncated) {
             // Consume the opening character, so that the next call skips the rest of the value.
-            skip();
+            skipUnit();
         } else {
             position = value.end;
         }
@@ -166,14 +179,15 @@ final class JsonExportSplitter extends ExportSplitter {
         }
         String line = text.decode(position, end).stripTrailing();
         position = end;
-        // The nesting is unknown from here on. Nothing is skipped at the top level.
+        // After a syntax error the nesting depth is unknown. Reset to the top level, where all further input is
+        // returned rather than skipped.
         depth = 0;
         entryDepth = 0;
         return line;
     }
 
     /** Consumes a unit of an envelope or of an entry that is too long, unless it needs more input. */
-    private void skip() {
+    private void skipUnit() {
         int unit = text.at(position);
         if (inString) {
             if (unit == '\\' && text.needsMoreInput(position + 1)) {
@@ -191,7 +205,7 @@ final class JsonExportSplitter extends ExportSplitter {
             int first = firstElement();
             boolean hasObjects = text.at(first) == '{';
             boolean isNamed = ARRAY_NAMES.contains(lastString.toString());
-            int end = hasObjects && !isNamed ? extent(text, first).end : first;
+            int end = hasObjects && !isNamed ? scanValue(text, first).end : first;
             if (text.needsMoreInput(end)) {
                 return;
             }
@@ -215,7 +229,7 @@ final class JsonExportSplitter extends ExportSplitter {
         for (int previousPosition = -1;
                 probe.entryDepth == IN_ENVELOPE && previousPosition < probe.position && probe.position < end; ) {
             previousPosition = probe.position;
-            probe.skip();
+            probe.skipUnit();
             hasMessage |= probe.depth == 1
                     && !probe.inString
                     && text.at(previousPosition) == ':'
@@ -224,9 +238,10 @@ final class JsonExportSplitter extends ExportSplitter {
         if (probe.entryDepth <= 0) {
             return false;
         }
-        // Incomplete JSON would be parsed as text, with the time and the level of an element.
+        // Parse the object's own fields. If it is incomplete or too long, cut it at the array and close the brackets:
+        // invalid JSON would be parsed as text and pick up an element's time and level.
         ParsedLogEntry envelopeEntry =
-                extent(text, from).ending == Ending.COMPLETE && end - from < LogLineReader.LINE_BYTES_MAX
+                scanValue(text, from).ending == Ending.COMPLETE && end - from < LogLineReader.LINE_BYTES_MAX
                         ? parseRange(text, from, end)
                         : parseLine(compact(
                                 text.decode(from, probe.position) + (probe.depth > ENVELOPE_DEPTH_MAX ? "]}}" : "]}"),
@@ -241,9 +256,10 @@ final class JsonExportSplitter extends ExportSplitter {
     }
 
     /** Finds the end of a string, object or array. Checks just enough syntax to detect a truncated entry. */
-    private static Extent extent(EncodedText text, int from) {
+    private static Extent scanValue(EncodedText text, int from) {
         StringBuilder openBrackets = new StringBuilder();
         boolean quoted = false;
+        // Start as if after a colon, where any value is allowed.
         int last = ':';
         int limit = Math.min(text.length, from + ENTRY_UNITS_MAX);
         for (int index = from; index < limit; index++) {

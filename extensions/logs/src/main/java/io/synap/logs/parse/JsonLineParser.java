@@ -35,15 +35,16 @@ final class JsonLineParser {
         if (!isComplete && !(takesMessage && json.fields.hasMessage())) {
             return false;
         }
-        boolean hasMessage = json.fields.applyTo(entryBuilder, timestampParser, takesMessage, true);
+        boolean hasMessage =
+                json.fields.applyTo(entryBuilder, timestampParser, takesMessage, /* searchesMessage= */ true);
         if (takesMessage && !hasMessage) {
             entryBuilder.message = new JsonLineParser(text, start).messageFromFieldNames();
             entryBuilder.hasSyntheticMessage = true;
         }
-        if (takesMessage && json.fields.wraps() && !entryBuilder.matchesDefinedFormat) {
-            entryBuilder.wrapper("docker");
+        if (takesMessage && json.fields.wrapsLogLine() && !entryBuilder.matchesDefinedFormat) {
+            entryBuilder.setWrapperFormat("docker");
         } else {
-            entryBuilder.format(FORMAT);
+            entryBuilder.setFormatIfAbsent(FORMAT);
         }
         return true;
     }
@@ -68,7 +69,7 @@ final class JsonLineParser {
 
     private boolean readValue(String name, int depth) {
         if (skip('"')) {
-            fields.add(name, readString(), true);
+            fields.add(name, readString(), /* mayBeMessage= */ true);
             return true;
         }
         if (CharScanner.at(text, position) == '{'
@@ -79,7 +80,7 @@ final class JsonLineParser {
         int start = position;
         skipValue();
         if (position > start && !text.startsWith("null", start)) {
-            fields.add(name, text.substring(start, position), false);
+            fields.add(name, text.substring(start, position), /* mayBeMessage= */ false);
         }
         return position > start;
     }

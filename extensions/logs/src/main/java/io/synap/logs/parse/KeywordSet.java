@@ -51,6 +51,10 @@ public final class KeywordSet {
         return slot;
     }
 
+    /**
+     * Packs a word into a long, in lower case with seven bits per character. Returns -1 if it has whitespace or a
+     * non-ASCII character.
+     */
     private static long pack(String text, int from, int to) {
         long packed = 0;
         for (int i = from; i < to; i++) {

@@ -1,8 +1,9 @@
 package io.synap.logs.parse;
 
 /**
- * Lazily splits off the leading columns of a line. Whitespace separates columns, except inside a timestamp or brackets.
- * Confined to one thread.
+ * Lazily splits off the leading columns of a log line and classifies each by its form, so that parsers can tell the
+ * header (time, level, thread, logger) from the message. Whitespace separates columns, except inside a timestamp or
+ * brackets. Confined to one thread.
  */
 final class LineColumnSplitter {
     enum Kind {
@@ -41,7 +42,9 @@ final class LineColumnSplitter {
     /** The value of the first TIME column; 0 if none has been read. */
     private long timeNanos;
 
+    /** Whether the first TIME column has both a year and a UTC offset, or is an epoch timestamp. */
     private boolean isTimeExact;
+
     private TimestampParser.Shape shape = TimestampParser.Shape.NO_DATE;
 
     LineColumnSplitter(TimestampParser timestampParser) {
@@ -65,9 +68,10 @@ final class LineColumnSplitter {
         return timestampParser;
     }
 
+    /** Reads columns up to this index if necessary, and returns whether that column exists. */
     boolean has(int index) {
         while (count <= index) {
-            if (count == COUNT_MAX || !(separator == ' ' ? readColumn() : readField())) {
+            if (count == COUNT_MAX || !(separator == ' ' ? readWhitespaceColumn() : readDelimitedColumn())) {
                 return false;
             }
         }
@@ -183,7 +187,8 @@ final class LineColumnSplitter {
                     entryBuilder.time(timeNanos, isTimeExact);
                 }
                 case LEVEL -> {
-                    // Envoy has a logger [config] after its level.
+                    // A second level-like column can be a logger name, as in Envoy's "[info][config]". It replaces the
+                    // first level only if it is unambiguous.
                     boolean isName = hasLevel
                             && (!isClearlyHeader(i)
                                     || LogHeaderSearch.AMBIGUOUS.contains(line, starts[i] + 1, ends[i] - 1));
@@ -194,6 +199,8 @@ final class LineColumnSplitter {
                 case TAG -> applyBracketed(entryBuilder, starts[i], ends[i] - 1);
                 case NAME, WORD -> {
                     boolean isBeforeMark = i + 1 < columnCount && kinds[i + 1] == Kind.PUNCTUATION;
+                    // The logger is a name before punctuation or after the level. In a delimited line it is the first
+                    // name or word.
                     if (isBeforeMark
                             || (separator == ' ' ? hasLevel && kinds[i] == Kind.NAME : entryBuilder.logger.isEmpty())) {
                         entryBuilder.logger = text(i);
@@ -245,7 +252,7 @@ final class LineColumnSplitter {
         return true;
     }
 
-    private boolean readColumn() {
+    private boolean readWhitespaceColumn() {
         int start = CharScanner.blanksEnd(line, next);
         if (start == line.length()) {
             return false;
@@ -256,11 +263,12 @@ final class LineColumnSplitter {
             return add(start, next, Kind.TIME);
         }
         int close = closingBracket(start);
+        // Adjacent brackets, as in "[a][b]", are separate columns.
         next = close > start && CharScanner.at(line, close + 1) == '[' ? close + 1 : CharScanner.wordEnd(line, close);
         return add(start, next, kindOf(start, next, close));
     }
 
-    private boolean readField() {
+    private boolean readDelimitedColumn() {
         int separatorIndex = line.indexOf(separator, next);
         if (separatorIndex < 0) {
             return false;
@@ -297,6 +305,7 @@ final class LineColumnSplitter {
             return -1;
         }
         int digits = CharScanner.digitsEnd(line, from);
+        // Epoch seconds have 10 digits, and epoch milliseconds 13.
         boolean isEpoch = first == '1' && (digits - from == 10 || digits - from == 13);
         int timeEnd = !isEpoch
                 ? timestampParser.scan(line, from)
@@ -370,7 +379,10 @@ final class LineColumnSplitter {
         return true;
     }
 
-    /** Apache writes [core:error], and others [main/INFO]. */
+    /**
+     * Returns the level in a bracketed column. It can stand alone or follow a prefix, as in [core:error] and
+     * [main/INFO].
+     */
     private LogEntryLevel levelInBrackets(int from, int to) {
         int end = trimmedEnd(from, to);
         int start = end;

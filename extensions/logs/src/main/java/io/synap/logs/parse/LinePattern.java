@@ -19,6 +19,8 @@ final class LinePattern {
 
     private static final int DEPTH_MAX = 8;
     private static final int REQUIRED_CHARS_MAX = 2;
+
+    /** The candidates for {@link #requiredChars}, starting with the one assumed to be rarest in log lines. */
     private static final String RAREST_FIRST = "|#<{@\"YVG(=[/,-:";
 
     enum NodeType {
@@ -125,6 +127,7 @@ final class LinePattern {
             } else if (skip("%(")) {
                 nodes.add(parseGroup(depth + 1));
             } else if (!source.startsWith("  ", position) && skip(" ")) {
+                // A single space matches any run of whitespace. Several spaces are literal text.
                 nodes.add(new Node(NodeType.BLANKS, ""));
             } else {
                 nodes.add(parseLiteral());
@@ -204,6 +207,7 @@ final class LinePattern {
         return found;
     }
 
+    /** Chains the nodes to each other and to {@code after}, computes their FIRST sets, and returns the first node. */
     private static Node link(List<Node> nodes, Node after) {
         Node next = after;
         for (int i = nodes.size() - 1; i >= 0; i--) {

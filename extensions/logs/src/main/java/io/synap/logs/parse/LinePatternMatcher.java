@@ -94,6 +94,7 @@ final class LinePatternMatcher {
         return false;
     }
 
+    /** Deducts the scanned characters from the step budget, and returns {@code to}. */
     private int chargeSteps(int from, int to) {
         remainingSteps -= Math.max(0, to - from);
         return to;
@@ -139,6 +140,10 @@ final class LinePatternMatcher {
                 : CharScanner.isLetter(before) && CharScanner.isLetter(line.charAt(position));
     }
 
+    /**
+     * Matches lazily, like {@code .*?}: returns the first end from which the rest of the pattern matches, or -1. A WORD
+     * node cannot extend past whitespace.
+     */
     private int matchShortest(LogFormat format, Node node, int from) {
         int stop = node.type == NodeType.WORD ? ' ' : -1;
         for (int end = from; end <= line.length() && --remainingSteps > 0; end++) {
@@ -194,7 +199,10 @@ final class LinePatternMatcher {
         return end;
     }
 
-    /** A class has a package, or starts with a capital. */
+    /**
+     * Returns the end of the class name at this index, or -1. The name must contain a dot or start with a capital
+     * letter.
+     */
     private int classEnd(int position) {
         int end = position;
         while (CharScanner.isAlphanumeric(CharScanner.at(line, end)) || "._$".indexOf(CharScanner.at(line, end)) >= 0) {

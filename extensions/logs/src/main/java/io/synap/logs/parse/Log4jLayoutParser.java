@@ -17,8 +17,9 @@ final class Log4jLayoutParser {
     }
 
     /**
-     * A time, a level and brackets in any order, and then a logger before a dash, or a class before a colon. Spring Boot has three
-     * dashes after its process id, and a colon after its logger.
+     * Reads a header of a time, a level and bracketed columns in any order, ended by a logger and a separator. Examples
+     * are {@code 10:00:00 [main] INFO c.e.Shop - message} and Spring Boot's {@code 10:00:00 INFO 42 --- [main] c.e.Shop
+     * : message}.
      */
     private static boolean readHeader(LineColumnSplitter line, LogEntryBuilder entryBuilder) {
         boolean hasLevel = false;
@@ -31,6 +32,7 @@ final class Log4jLayoutParser {
             } else if (kind == Kind.BRACKETED && line.firstChar(i) == '[') {
                 hasBrackets = true;
             } else if (kind == Kind.PUNCTUATION) {
+                // A dash after a bracketed column ends the header, unless a logger and another separator follow.
                 boolean isLast = hasLevel && line.kind(i - 1) == Kind.BRACKETED && line.is(i, "-");
                 if (isLast && !(line.is(i + 1, Kind.NAME) && isLogger(line, i + 1, springDashesIndex))) {
                     return applyHeader(line, i, springDashesIndex, entryBuilder);
@@ -65,10 +67,11 @@ final class Log4jLayoutParser {
             return false;
         }
         line.applyTo(entryBuilder, loggerIndex);
-        entryBuilder.format("log4j");
+        entryBuilder.setFormatIfAbsent("log4j");
         entryBuilder.logger = line.text(loggerIndex);
         entryBuilder.message = text.substring(end + 2);
-        LogfmtParser.read(text.substring(start, end), 0, entryBuilder, line.timestampParser(), false);
+        LogfmtParser.read(
+                text.substring(start, end), 0, entryBuilder, line.timestampParser(), /* takesMessage= */ false);
         return true;
     }
 
@@ -84,7 +87,8 @@ final class Log4jLayoutParser {
         if (springDashesIndex > 0 && line.kind(springDashesIndex - 1) == Kind.NUMBER) {
             entryBuilder.field("pid", line.text(springDashesIndex - 1));
         }
-        // The name of the application can stand before the thread.
+        // Spring Boot can write "--- [application] [thread]". The first bracket was taken as the thread above, so
+        // correct that if the second has the thread's width.
         if (springDashesIndex > 0
                 && springDashesIndex + 2 < lastIndex
                 && line.kind(springDashesIndex + 2) == Kind.BRACKETED
@@ -94,7 +98,7 @@ final class Log4jLayoutParser {
                     .substring(line.start(springDashesIndex + 2) + 1, line.end(springDashesIndex + 2) - 1)
                     .strip();
         }
-        entryBuilder.format(springDashesIndex > 0 ? "spring" : "log4j");
+        entryBuilder.setFormatIfAbsent(springDashesIndex > 0 ? "spring" : "log4j");
         entryBuilder.message = line.rest(lastIndex);
         return true;
     }

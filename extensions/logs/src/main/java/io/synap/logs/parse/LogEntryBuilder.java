@@ -39,7 +39,9 @@ final class LogEntryBuilder {
     boolean isBare;
     /** Whether the level may only reflect stdout versus stderr, so a level in the text takes precedence. */
     boolean isLevelFromOutputStream;
-    /** Whether the time is a time of day after other columns, which can hold its date. */
+    /**
+     * Whether the timestamp is only a time of day and is not the first column, so an earlier column may hold the date.
+     */
     boolean lacksDate;
     /** Whether no header was found in the line, even by a search. */
     boolean hasNoHeader;
@@ -49,7 +51,7 @@ final class LogEntryBuilder {
     boolean matchesDefinedFormat;
     /** The container that a prefix of the line names; else empty. */
     String container = "";
-    /** The line of a program, if it has no known format; else empty. */
+    /** The line without its container or syslog wrapper, if it matched no known format; otherwise empty. */
     String unknownLine = "";
     /** The first non-empty continuation line. It becomes the message if the first line is only a header. */
     String secondLine = "";
@@ -61,7 +63,10 @@ final class LogEntryBuilder {
 
     @Nullable
     SyslogMessage syslog;
-    /** The field of the previous entry that this line fills, as DETAIL of PostgreSQL does; else empty. */
+    /**
+     * If this line supplements the previous entry, as PostgreSQL's DETAIL line does, the name of the field that it
+     * fills; otherwise empty.
+     */
     String detail = "";
     /** The {@link LogPrefixLearner} key of a header not yet stripped from the message; -1 if there is none. */
     int headerKey = -1;
@@ -72,14 +77,14 @@ final class LogEntryBuilder {
         message = line;
     }
 
-    void format(String name) {
+    void setFormatIfAbsent(String name) {
         format = format.equals(ParsedLogEntry.UNPARSED) ? name : format;
         isWrapped = false;
     }
 
     /** Records a wrapper format, whose payload is a complete log line. */
-    void wrapper(String name) {
-        format(name);
+    void setWrapperFormat(String name) {
+        setFormatIfAbsent(name);
         isWrapped = true;
     }
 
@@ -103,7 +108,10 @@ final class LogEntryBuilder {
         isLevelFromOutputStream &= newLevel == LogEntryLevel.UNKNOWN;
     }
 
-    /** systemd and Docker give all of standard output the severity 6, and Docker gives standard error 3. */
+    /**
+     * Sets the level from a syslog severity. The severities 6 and 3 are only provisional: systemd and Docker assign 6
+     * to all of stdout, and Docker assigns 3 to all of stderr.
+     */
     void syslogSeverity(int severity) {
         level = LogEntryLevel.ofSyslog(severity);
         isLevelFromOutputStream = severity == 3 || severity == 6;
@@ -147,7 +155,9 @@ final class LogEntryBuilder {
         }
     }
 
-    /** Protocol metadata overrides values from the text. */
+    /**
+     * Builds the entry. The timestamp and attributes sent by the ingest protocol override values parsed from the text.
+     */
     ParsedLogEntry toEntry(RawLogLine first, String body, int lines, boolean continuation) {
         Map<String, String> allFields = fields;
         // Continuation lines in a later batch must not modify the returned entry.
@@ -162,7 +172,7 @@ final class LogEntryBuilder {
         }
         if (first.timeNanos() != 0) {
             timeNanos = first.timeNanos();
-            format(MESSAGE_FORMAT);
+            setFormatIfAbsent(MESSAGE_FORMAT);
         }
         logger = TextTruncation.truncate(logger, 2 * NAME_CHARS_MAX);
         thread = TextTruncation.truncate(thread, 2 * NAME_CHARS_MAX);
@@ -192,7 +202,7 @@ final class LogEntryBuilder {
                     return value.isEmpty();
                 }
                 level = named;
-                format(MESSAGE_FORMAT);
+                setFormatIfAbsent(MESSAGE_FORMAT);
             }
             case "default_level" -> level = level == LogEntryLevel.UNKNOWN ? LogEntryLevel.of(value) : level;
             case "logger" -> logger = value.isEmpty() ? logger : value;

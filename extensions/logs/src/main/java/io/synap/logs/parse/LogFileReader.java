@@ -26,7 +26,7 @@ public final class LogFileReader {
     /** Reads the start of the input to detect its encoding and format. */
     public LogFileReader(InputStream input) throws IOException {
         in = LogLineReader.decompressed(input);
-        buffer = LogLineReader.start(in);
+        buffer = LogLineReader.readHead(in);
         ended = buffer.length < LogLineReader.LINE_BYTES_MAX;
         charset = LogLineReader.charsetOf(buffer, buffer.length);
         EncodedText start = new EncodedText(buffer, buffer.length, charset, ended);
@@ -44,7 +44,9 @@ public final class LogFileReader {
     /** Whether a JSON object in UTF-8 is an envelope around an array of entries. */
     public static boolean isEnvelope(byte[] json, int from, int to) {
         return JsonExportSplitter.isEnvelope(
-                new EncodedText(json, to, UTF_8, true), from, Math.min(to, from + LogLineReader.LINE_BYTES_MAX));
+                new EncodedText(json, to, UTF_8, /* isLastChunk= */ true),
+                from,
+                Math.min(to, from + LogLineReader.LINE_BYTES_MAX));
     }
 
     public boolean isExport() {

@@ -11,6 +11,9 @@ final class LogFormat {
     private static final int NAME_CHARS_MAX = 64;
     private static final int LINES_MAX = 16;
 
+    /**
+     * A property of an entry, such as its time or message, with the JSON or logfmt fields that are joined to form it.
+     */
     private record Part(String name, List<String> sources) {}
 
     private record Level(String value, boolean isPrefix, LogEntryLevel level) {}
@@ -147,6 +150,7 @@ final class LogFormat {
     LogEntryLevel level(String value) {
         for (Level each : levels) {
             if (each.isPrefix ? value.startsWith(each.value) : value.equals(each.value)) {
+                // The catch-all mapping "*" does not override a standard level name.
                 boolean isNamed =
                         each.value.isEmpty() && value.length() > 2 && LogEntryLevel.of(value) != LogEntryLevel.UNKNOWN;
                 return isNamed ? LogEntryLevel.of(value) : each.level;
@@ -161,7 +165,8 @@ final class LogFormat {
             String joined = "";
             for (String source : part.sources) {
                 String value = fields.get(source);
-                // Repeated names could make a message a thousand times as long as its line.
+                // Cap the joined length at twice the size of all fields. A definition that lists one field many times
+                // could otherwise multiply the line's size.
                 if (value != null && !value.isEmpty() && joined.length() + value.length() < 2 * fields.chars()) {
                     joined = joined.isEmpty() ? value : joined + " " + value;
                 }

@@ -5,10 +5,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects each line's format by its first characters. A line with a known format is parsed in the same way whatever
- * lines came before it. Confined to one thread.
+ * Detects each log line's format and parses the line into a {@link LogEntryBuilder}. Confined to one thread.
+ *
+ * <p>Parsing has three phases. {@link #open} removes an outer JSON or container wrapper. {@link #read} tries the known
+ * formats; other lines go to the {@link LogPrefixLearner}, under a key that describes how they start. {@link #finish}
+ * runs after the whole batch, applies the learned layout and searches for a missing time or level.
+ *
+ * <p>The header is the time, level and logger before the message. A bare line has neither a time nor a leading level. A
+ * late time is one that follows other columns.
  */
 final class LogFormatDetector {
+    /** A syslog priority is the facility times this number, plus the severity. */
+    private static final int SYSLOG_SEVERITIES = 8;
+
     /** The nesting limit for formats, such as klog in syslog in Docker's JSON. */
     private static final int DEPTH_MAX = 3;
 
@@ -50,7 +59,7 @@ final class LogFormatDetector {
         entryBuilder.projectFormats = projectFormats;
         LogFormat format = projectFormats.find(entryBuilder.message, -1, matcher);
         if ((format == null || format.firstLine == null)
-                && !JsonLineParser.read(plain, 0, entryBuilder, timestampParser, true)) {
+                && !JsonLineParser.read(plain, 0, entryBuilder, timestampParser, /* takesMessage= */ true)) {
             containers.unwrap(entryBuilder);
         }
         return entryBuilder;
@@ -64,7 +73,10 @@ final class LogFormatDetector {
                         || LogFormatTable.FORMATS.find(line, -1, matcher) != null);
     }
 
-    /** Whether the line is JSON or has a time in its header, other than the one that an entry of a block format still lacks. */
+    /**
+     * Whether the line starts another entry, because it is JSON or has a timestamp in its header. A leading timestamp
+     * does not count while the open multi-line entry has neither time nor level, because it may belong to that entry.
+     */
     boolean startsWithHeader(String line, LogEntryBuilder open) {
         boolean lacksTime = open.timeNanos == 0 && open.level == LogEntryLevel.UNKNOWN;
         return line.equals("{}")
@@ -97,14 +109,14 @@ final class LogFormatDetector {
     /** Parses the message with the first matching format, and returns whether that format has a first-line pattern. */
     private boolean readDefined(LogFormats formats, int timeEnd, LogEntryBuilder entryBuilder) {
         LogFormat format = formats.find(entryBuilder.message, timeEnd, matcher);
-        boolean isLine = entryBuilder.isUnparsedLine();
-        if (format == null || (format.isBuiltIn && format.isMultiline() && !isLine)) {
+        boolean isUnparsedLine = entryBuilder.isUnparsedLine();
+        if (format == null || (format.isBuiltIn && format.isMultiline() && !isUnparsedLine)) {
             return false;
         }
         LogFormatValues values = new LogFormatValues(format, entryBuilder, timestampParser);
         if (format.firstLine != null) {
             int length = entryBuilder.message.length();
-            entryBuilder.format(format.name);
+            entryBuilder.setFormatIfAbsent(format.name);
             entryBuilder.matchesDefinedFormat = true;
             matcher.applyTo(values);
             values.complete();
@@ -115,7 +127,7 @@ final class LogFormatDetector {
         } else {
             matcher.applyTo(values);
         }
-        if (format.isMultiline() && isLine && entryBuilder.multilineValues == null) {
+        if (format.isMultiline() && isUnparsedLine && entryBuilder.multilineValues == null) {
             values.awaitMessage();
             entryBuilder.multilineValues = values;
         }
@@ -124,16 +136,18 @@ final class LogFormatDetector {
 
     /** Parses the first line of an entry. A header whose layout is still being learned is left for {@link #finish}. */
     void read(LogEntryBuilder entryBuilder) {
-        boolean isLine = entryBuilder.isUnparsedLine();
+        boolean isUnparsedLine = entryBuilder.isUnparsedLine();
         int key = -1;
-        boolean isUnknown = !readKnownFormat(entryBuilder) && isLine;
-        // The message of another format has a header only if it starts with a date.
-        if (isUnknown ? columns.has(0) : entryBuilder.multilineValues == null && startsWithDate(entryBuilder.message)) {
+        boolean isUnknownFormat = !readKnownFormat(entryBuilder) && isUnparsedLine;
+        // A message that a known format has extracted is checked for a second header only if it starts with a date.
+        if (isUnknownFormat
+                ? columns.has(0)
+                : entryBuilder.multilineValues == null && startsWithDate(entryBuilder.message)) {
             key = LogPrefixLearner.key(columns);
-            entryBuilder.unknownLine = isUnknown ? entryBuilder.message : "";
+            entryBuilder.unknownLine = isUnknownFormat ? entryBuilder.message : "";
             entryBuilder.hasNoHeader = key <= LogPrefixLearner.LATE_TIME && entryBuilder.multilineValues == null;
             entryBuilder.isBare = key == LogPrefixLearner.NO_TIME;
-            // The class of an exception looks like that of a logger.
+            // Do not treat "com.x.FooException: text" as a header, although its class looks like a logger name.
             boolean isException = entryBuilder.isBare && MultilineDetector.isException(entryBuilder.message);
             if (!isException && prefixLearner.learn(key, columns)) {
                 entryBuilder.headerKey = key;
@@ -158,11 +172,14 @@ final class LogFormatDetector {
             columns.reset(entryBuilder.message, ' ');
             readHeader(entryBuilder.headerKey, entryBuilder);
         }
+        // A level at the start of the message begins with a bracket or the initial of DEBUG, ERROR, FATAL, INFO,
+        // NOTICE, TRACE or WARN.
         if (entryBuilder.level == LogEntryLevel.UNKNOWN
                 && "[DEFINTW".indexOf(CharScanner.at(entryBuilder.message, 0)) >= 0) {
             columns.reset(entryBuilder.message, ' ');
             columns.applyTo(entryBuilder, columns.is(0, Kind.LEVEL) && columns.isClearlyHeader(0) ? 1 : 0);
         }
+        // The level may only reflect stdout or stderr, so prefer a level or a failure found in the text.
         if (entryBuilder.isLevelFromOutputStream) {
             LogEntryLevel outputStreamLevel = entryBuilder.level;
             if (LogHeaderSearch.level(entryBuilder.message, entryBuilder) == 0) {
@@ -171,38 +188,41 @@ final class LogFormatDetector {
             }
         }
         boolean hadLevel = entryBuilder.level != LogEntryLevel.UNKNOWN;
-        LogEntryLevel failure =
+        LogEntryLevel failureLevel =
                 hadLevel ? LogEntryLevel.UNKNOWN : MultilineDetector.levelOfFailure(entryBuilder.message);
-        if (!entryBuilder.hasSyntheticMessage && !(entryBuilder.isBare && failure != LogEntryLevel.UNKNOWN)) {
-            search(entryBuilder, failure);
+        if (!entryBuilder.hasSyntheticMessage && !(entryBuilder.isBare && failureLevel != LogEntryLevel.UNKNOWN)) {
+            searchMissingProperties(entryBuilder, failureLevel);
         }
         if (entryBuilder.level == LogEntryLevel.UNKNOWN) {
             boolean hasTrace =
-                    failure == LogEntryLevel.UNKNOWN && MultilineDetector.startsTrace(entryBuilder.secondLine);
-            entryBuilder.level = hasTrace ? LogEntryLevel.ERROR : failure;
+                    failureLevel == LogEntryLevel.UNKNOWN && MultilineDetector.startsTrace(entryBuilder.secondLine);
+            entryBuilder.level = hasTrace ? LogEntryLevel.ERROR : failureLevel;
         }
     }
 
     /** Searches the line for a level, request or timestamp that neither its format nor its learned header supplied. */
-    private void search(LogEntryBuilder entryBuilder, LogEntryLevel failure) {
-        boolean isUnknown = !entryBuilder.unknownLine.isEmpty();
-        String line = isUnknown ? entryBuilder.unknownLine : entryBuilder.message;
+    private void searchMissingProperties(LogEntryBuilder entryBuilder, LogEntryLevel failureLevel) {
+        boolean isUnknownFormat = !entryBuilder.unknownLine.isEmpty();
+        String line = isUnknownFormat ? entryBuilder.unknownLine : entryBuilder.message;
         int headerEnd = 0;
-        if (entryBuilder.level == LogEntryLevel.UNKNOWN && (isUnknown || failure == LogEntryLevel.UNKNOWN)) {
+        if (entryBuilder.level == LogEntryLevel.UNKNOWN && (isUnknownFormat || failureLevel == LogEntryLevel.UNKNOWN)) {
             headerEnd = LogHeaderSearch.level(line, entryBuilder);
         }
         boolean hasLevel = entryBuilder.level != LogEntryLevel.UNKNOWN;
         if (!(hasLevel && entryBuilder.isOneLine)
                 && entryBuilder.field("status").isEmpty()) {
-            LogEntryLevel statusLevel = HttpRequestFields.find(hasLevel ? entryBuilder.message : line, entryBuilder);
+            LogEntryLevel statusLevel =
+                    HttpRequestFields.extractRequest(hasLevel ? entryBuilder.message : line, entryBuilder);
             if (!hasLevel && statusLevel != LogEntryLevel.UNKNOWN) {
                 entryBuilder.level = statusLevel;
                 entryBuilder.isOneLine = true;
             }
         }
-        if (!isUnknown) {
+        if (!isUnknownFormat) {
             return;
         }
+        // The line has a header if it starts like one, names a level, or has a late time in a stream where that is
+        // usual.
         boolean hasHeader = !entryBuilder.hasNoHeader
                 || entryBuilder.level != LogEntryLevel.UNKNOWN
                 || (!entryBuilder.isBare && prefixLearner.hasLateTimes());
@@ -213,7 +233,7 @@ final class LogFormatDetector {
             boolean isTimeInMessage = !hasHeader || (timeEnd == 0 && !entryBuilder.hasNoHeader);
             entryBuilder.timeNanos = isTimeInMessage ? 0 : entryBuilder.timeNanos;
             if (timeEnd == 0 && line.contains("time")) {
-                entryBuilder.time(LogHeaderSearch.namedTime(line, timestampParser), true);
+                entryBuilder.time(LogHeaderSearch.namedTime(line, timestampParser), /* isExact= */ true);
             }
             headerEnd = Math.max(headerEnd, timeEnd);
         } else {
@@ -222,11 +242,11 @@ final class LogFormatDetector {
             }
             hasHeader |= prefixLearner.hasOnlyLateHeaders();
             // Leave a failure message untrimmed, because stored patterns depend on it.
-            headerEnd = failure == LogEntryLevel.UNKNOWN ? headerEnd : 0;
+            headerEnd = failureLevel == LogEntryLevel.UNKNOWN ? headerEnd : 0;
         }
         entryBuilder.hasNoHeader = !hasHeader && !LogHeaderSearch.hasLateDate(line, timestampParser);
         if (hasHeader && (entryBuilder.timeNanos != 0 || entryBuilder.level != LogEntryLevel.UNKNOWN)) {
-            entryBuilder.format(LogPrefixLayout.FORMAT);
+            entryBuilder.setFormatIfAbsent(LogPrefixLayout.FORMAT);
             LogHeaderSearch.stripHeader(line, entryBuilder.isOneLine ? 0 : headerEnd, entryBuilder);
         }
     }
@@ -244,15 +264,17 @@ final class LogFormatDetector {
         if (entryBuilder.message.length() < length && !readFields(entryBuilder)) {
             // zap appends its fields after a tab.
             int tab = entryBuilder.message.indexOf("\t{");
-            if (tab >= 0 && JsonLineParser.read(entryBuilder.message, tab + 1, entryBuilder, timestampParser, false)) {
+            if (tab >= 0
+                    && JsonLineParser.read(
+                            entryBuilder.message, tab + 1, entryBuilder, timestampParser, /* takesMessage= */ false)) {
                 entryBuilder.message = entryBuilder.message.substring(0, tab);
             }
         }
     }
 
     private boolean readFields(LogEntryBuilder entryBuilder) {
-        return JsonLineParser.read(entryBuilder.message, 0, entryBuilder, timestampParser, true)
-                || LogfmtParser.read(entryBuilder.message, 0, entryBuilder, timestampParser, true);
+        return JsonLineParser.read(entryBuilder.message, 0, entryBuilder, timestampParser, /* takesMessage= */ true)
+                || LogfmtParser.read(entryBuilder.message, 0, entryBuilder, timestampParser, /* takesMessage= */ true);
     }
 
     /** Parses the message if its format is known. Otherwise returns false, with {@link #columns} set to the message. */
@@ -271,11 +293,11 @@ final class LogFormatDetector {
                     && readDefined(LogFormatTable.FORMATS, -1, entryBuilder)) {
                 return true;
             }
-            if (LogfmtParser.read(line, 0, entryBuilder, timestampParser, true)) {
+            if (LogfmtParser.read(line, 0, entryBuilder, timestampParser, /* takesMessage= */ true)) {
                 // Do not descend further: the message can be the same key=value pairs.
                 return true;
             }
-            if (JsonLineParser.read(line, 0, entryBuilder, timestampParser, true)
+            if (JsonLineParser.read(line, 0, entryBuilder, timestampParser, /* takesMessage= */ true)
                     || (entryBuilder.isUnparsedLine()
                             && applySyslog(SyslogMessage.ofProtocol(line, timestampParser), entryBuilder))) {
                 continue;
@@ -286,7 +308,8 @@ final class LogFormatDetector {
                     && applySyslog(SyslogMessage.ofFile(line, timestampParser, columns.end(0), host), entryBuilder)) {
                 continue;
             }
-            // Access logs are the largest, so they skip the table unless a header can stand before the client.
+            // Access logs have the highest volume, so try them before the built-in format table, unless the line may
+            // start with a header instead of the client address.
             boolean mayHaveHeader = line.startsWith("[") || CharScanner.isUpper(CharScanner.at(line, 0));
             boolean mayBeAccess = !columns.is(0, Kind.TIME);
             if ((mayBeAccess && !mayHaveHeader && AccessLogParser.read(line, entryBuilder, timestampParser))
@@ -303,7 +326,10 @@ final class LogFormatDetector {
         return true;
     }
 
-    /** Most messages start with two words, and no nested format does. */
+    /**
+     * Whether the message is a single word or starts with two plain words. No nested format starts that way, so
+     * detection can stop early.
+     */
     private static boolean isSentence(String message) {
         int first = CharScanner.lettersEnd(message, 0);
         if (first == 0 || CharScanner.at(message, first) != ' ') {
@@ -325,17 +351,18 @@ final class LogFormatDetector {
         entryBuilder.syslog = syslog;
         boolean isTagLevel = LogEntryLevel.ofWord(syslog.app(), 0, syslog.app().length()) != LogEntryLevel.UNKNOWN;
         entryBuilder.isOneLine = !isTagLevel;
-        entryBuilder.format("syslog");
+        entryBuilder.setFormatIfAbsent("syslog");
         entryBuilder.message = syslog.message().stripLeading();
         entryBuilder.logger = syslog.app();
         if (!syslog.time().isEmpty()) {
             entryBuilder.time(timestampParser.nanos(), timestampParser.isExact());
         }
         if (syslog.priority() >= 0) {
-            entryBuilder.syslogSeverity(syslog.priority() % 8);
-            entryBuilder.field("facility", FACILITIES.get(syslog.priority() / 8));
+            entryBuilder.syslogSeverity(syslog.priority() % SYSLOG_SEVERITIES);
+            entryBuilder.field("facility", FACILITIES.get(syslog.priority() / SYSLOG_SEVERITIES));
         } else if (syslog.app().startsWith("%") || syslog.app().contains(" ") || isTagLevel) {
-            // Cisco has the severity in its tag, BusyBox before it, and some programs instead of it.
+            // Without a priority, look for the level in the tag: Cisco embeds it (%LINK-3-UPDOWN), BusyBox writes it
+            // before the program name, and some programs write only the level.
             LogHeaderSearch.level(syslog.app() + ":", entryBuilder);
         }
         entryBuilder.fieldIfPresent("host", syslog.host());

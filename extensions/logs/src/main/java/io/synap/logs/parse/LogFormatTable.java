@@ -15,11 +15,14 @@ import java.util.Objects;
 /** Loads the built-in formats from {@code formats.txt}, which describes its own syntax. Thread-safe. */
 final class LogFormatTable {
     static final List<LogFormatDefinition> DEFINITIONS = definitions();
-    static final LogFormats FORMATS = new LogFormats(DEFINITIONS, true);
+    static final LogFormats FORMATS = new LogFormats(DEFINITIONS, /* isBuiltIn= */ true);
 
     private LogFormatTable() {}
 
-    /** The console replaces a call of this method by its result. */
+    /**
+     * Returns the resource's text. When this parser is compiled for the web console, calls to this method are replaced
+     * by that text.
+     */
     static String text() {
         try (InputStream in = Objects.requireNonNull(LogFormatTable.class.getResourceAsStream("formats.txt"))) {
             return new String(in.readAllBytes(), UTF_8).replace("\r", "");

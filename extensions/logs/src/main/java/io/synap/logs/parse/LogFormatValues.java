@@ -47,7 +47,7 @@ final class LogFormatValues {
             case "span_id" -> entryBuilder.spanId = TraceIdExtractor.id(value);
             case "caller" -> caller(value.substring(0, CharScanner.wordEnd(value, 0)));
             case "continues" -> entryBuilder.detail = value.toLowerCase(Locale.ROOT);
-            case "pairs" -> LogfmtParser.read(value, 0, entryBuilder, times, false);
+            case "pairs" -> LogfmtParser.read(value, 0, entryBuilder, times, /* takesMessage= */ false);
             case "request_line" -> HttpRequestFields.addRequestLine(value, 0, value.length(), entryBuilder);
             case "duration_s", "duration_ms", "duration_us", "duration_ns" ->
                 HttpRequestFields.addDuration(value, name.substring("duration_".length()), entryBuilder);

@@ -13,7 +13,7 @@ public final class LogFormats {
     /** The most formats per project. */
     public static final int COUNT_MAX = 32;
 
-    public static final LogFormats NONE = new LogFormats(List.of(), false);
+    public static final LogFormats NONE = new LogFormats(List.of(), /* isBuiltIn= */ false);
 
     private final List<LogFormat> textual = new ArrayList<>();
     private final List<LogFormat> structured = new ArrayList<>();
@@ -73,7 +73,7 @@ public final class LogFormats {
                 throw new IllegalArgumentException("two formats have the name '" + each.name() + "'");
             }
         }
-        return definitions.isEmpty() ? NONE : new LogFormats(definitions, false);
+        return definitions.isEmpty() ? NONE : new LogFormats(definitions, /* isBuiltIn= */ false);
     }
 
     /** The rows of the built-in table. Several can have one name. */

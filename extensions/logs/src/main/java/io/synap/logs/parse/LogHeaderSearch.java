@@ -1,6 +1,12 @@
 package io.synap.logs.parse;
 
-/** Finds the time and the level in a header whose parts are not separated by blanks, or stand in an unusual order. */
+/**
+ * Heuristic fallback that finds the timestamp and level in a log header whose parts are not separated by spaces or come
+ * in an unusual order.
+ *
+ * <p>The searches scan from the left and count plain words: space-delimited words that are not in upper case. The more
+ * plain words precede a candidate, the likelier it is message text, and the stronger the evidence it needs.
+ */
 final class LogHeaderSearch {
     private static final int HEADER_CHARS_MAX = 200;
     /** The maximum length of a date with weekday and month names, including the hour. */
@@ -8,7 +14,9 @@ final class LogHeaderSearch {
     /** After this many plain words, the message is assumed to have started. */
     private static final int WORDS_MAX = 4;
 
+    /** Delimiters that can enclose a level. Each pairs with the character at the same index of {@link #CLOSING}. */
     private static final String OPENING = "[<({|\t\",;*:>#";
+
     private static final String CLOSING = "]>)}|\t\",;*:<#";
     private static final KeywordSet LEVEL_KEYS = new KeywordSet("level lvl severity sev loglevel priority pri");
     private static final KeywordSet FACILITIES =
@@ -37,34 +45,39 @@ final class LogHeaderSearch {
             for (TimeLayout each : RARE_LAYOUTS) {
                 long nanos = each.nanos(line, first, timestampParser);
                 if (nanos != 0) {
-                    entryBuilder.time(nanos, true);
+                    entryBuilder.time(nanos, /* isExact= */ true);
                     return each.end(line, first);
                 }
             }
         }
         int limit = Math.min(line.length(), 2 * HEADER_CHARS_MAX);
-        int words = 0;
-        for (int at = 0; at < limit && words < 2 * WORDS_MAX; ) {
+        int plainWordsBefore = 0;
+        for (int at = 0; at < limit && plainWordsBefore < 2 * WORDS_MAX; ) {
             boolean isNumber = CharScanner.isDigit(line.charAt(at));
             int next = isNumber ? CharScanner.digitsEnd(line, at) : CharScanner.lettersEnd(line, at);
             int end = next == at ? -1 : timestampParser.scan(line, at);
             boolean hasDate = timestampParser.shape() != TimestampParser.Shape.NO_DATE;
-            if (end > 0 && (hasDate || (words < 2 && at < DATE_CHARS_MAX && isTimeOfDay(line, at, end)))) {
-                entryBuilder.time(timestampParser.nanos(), true);
-                return words < 2 ? end : 0;
+            if (end > 0 && (hasDate || (plainWordsBefore < 2 && at < DATE_CHARS_MAX && isTimeOfDay(line, at, end)))) {
+                entryBuilder.time(timestampParser.nanos(), /* isExact= */ true);
+                return plainWordsBefore < 2 ? end : 0;
             }
-            end = isNumber && words == 0 && !CharScanner.isLetter(before(line, at)) ? EpochTime.end(line, at) : -1;
+            end = isNumber && plainWordsBefore == 0 && !CharScanner.isLetter(before(line, at))
+                    ? EpochTime.end(line, at)
+                    : -1;
             if (end > 0 && at < DATE_CHARS_MAX && timestampParser.isRecent(EpochTime.nanos(line, at, end))) {
-                entryBuilder.time(EpochTime.nanos(line, at, end), true);
+                entryBuilder.time(EpochTime.nanos(line, at, end), /* isExact= */ true);
                 return end;
             }
-            words += !isNumber && isPlainWord(line, at, next) ? 1 : 0;
+            plainWordsBefore += !isNumber && isPlainWord(line, at, next) ? 1 : 0;
             at = Math.max(next, at + 1);
         }
         return 0;
     }
 
-    /** Whether a date and a time follow a few columns of a header, and not a key or the start of a sentence. */
+    /**
+     * Whether a full timestamp is the second, third or fourth column, and the columns before it look like header fields
+     * rather than keys or prose.
+     */
     static boolean hasLateDate(String line, TimestampParser timestampParser) {
         if (CharScanner.at(line, 0) <= ' ' || !LogPrefixLearner.showsTime(line)) {
             return false;
@@ -112,22 +125,22 @@ final class LogHeaderSearch {
      */
     static int level(String line, LogEntryBuilder entryBuilder) {
         int limit = Math.min(line.length(), HEADER_CHARS_MAX);
-        int words = 0;
-        for (int at = 0; at < limit && words < WORDS_MAX; at++) {
+        int plainWordsBefore = 0;
+        for (int at = 0; at < limit && plainWordsBefore < WORDS_MAX; at++) {
             int end = CharScanner.lettersEnd(line, at);
             if (end == at) {
                 continue;
             }
             LogEntryLevel level = LogEntryLevel.ofAnyWord(line, at, end);
-            if (level != LogEntryLevel.UNKNOWN && isUnambiguousLevel(line, at, end, words)) {
+            if (level != LogEntryLevel.UNKNOWN && isUnambiguousLevel(line, at, end, plainWordsBefore)) {
                 entryBuilder.level = level;
-                return words == 0 ? end : 0;
+                return plainWordsBefore == 0 ? end : 0;
             }
-            LogEntryLevel ofId = CharScanner.isUpper(line.charAt(end - 1)) && words <= 2
+            LogEntryLevel messageIdLevel = CharScanner.isUpper(line.charAt(end - 1)) && plainWordsBefore <= 2
                     ? levelFromMessageId(line, at, end)
                     : LogEntryLevel.UNKNOWN;
-            if (ofId != LogEntryLevel.UNKNOWN) {
-                entryBuilder.level = ofId;
+            if (messageIdLevel != LogEntryLevel.UNKNOWN) {
+                entryBuilder.level = messageIdLevel;
                 return 0;
             }
             if ("=:\"'".indexOf(CharScanner.at(line, end)) >= 0 && LEVEL_KEYS.contains(line, at, end)) {
@@ -138,7 +151,7 @@ final class LogHeaderSearch {
                 entryBuilder.level(LogEntryLevel.ofAnyWord(line, value, CharScanner.lettersEnd(line, value)));
                 return 0;
             }
-            words += isPlainWord(line, at, end) && !KeywordSet.DATES.contains(line, at, end) ? 1 : 0;
+            plainWordsBefore += isPlainWord(line, at, end) && !KeywordSet.DATES.contains(line, at, end) ? 1 : 0;
             at = end;
         }
         return 0;
@@ -153,6 +166,7 @@ final class LogHeaderSearch {
             return hasSeverity ? LogEntryLevel.of(line.substring(dash + 1, dash + 2)) : LogEntryLevel.UNKNOWN;
         }
         int end = CharScanner.digitsEnd(line, to);
+        // An IBM id has at least three letters, four digits, and I, W or E for the level.
         return to - from >= 3 && end - to == 4 && line.startsWith(": ", end + 1) && "IWE".indexOf(line.charAt(end)) >= 0
                 ? LogEntryLevel.ofWord(line, end, end + 1)
                 : LogEntryLevel.UNKNOWN;
@@ -169,7 +183,11 @@ final class LogHeaderSearch {
         return index == 0 ? ' ' : line.charAt(index - 1);
     }
 
-    private static boolean isUnambiguousLevel(String line, int from, int to, int words) {
+    /**
+     * Whether the level word in the range is the entry's level rather than message text, judging by its case and its
+     * surroundings.
+     */
+    private static boolean isUnambiguousLevel(String line, int from, int to, int plainWordsBefore) {
         char before = before(line, from);
         char after = CharScanner.at(line, to);
         int start = from;
@@ -179,10 +197,13 @@ final class LogHeaderSearch {
         char opening = before(line, start);
         char closing = after == ' ' ? CharScanner.at(line, CharScanner.blanksEnd(line, to)) : after;
         int pair = OPENING.indexOf(opening);
+        // Enclosed forms are "[INFO]" and similar pairs, "INFO |" at the start of the line, and "- INFO -".
         boolean isEnclosed = pair >= 0
                 ? CLOSING.charAt(pair) == closing && (start == from || ",:;".indexOf(opening) < 0)
                 : start == 0 ? "|\t;".indexOf(closing) >= 0 : opening == '-' && closing == '-' && start < from;
         boolean isUpper = CharScanner.isUpper(line.charAt(to - 1));
+        // A single letter must be a capital that is enclosed, leads the line as in "E0301", or forms a column as in "
+        // W: ".
         if (to - from == 1) {
             boolean isColumn = before == ' '
                     && from > 0
@@ -194,27 +215,31 @@ final class LogHeaderSearch {
             boolean leads = from <= 2
                     && !CharScanner.isAlphanumeric(before)
                     && (CharScanner.isDigit(closing) || closing == '[');
-            return isUpper && words <= 1 && (isEnclosed || leads || isColumn);
+            return isUpper && plainWordsBefore <= 1 && (isEnclosed || leads || isColumn);
         }
+        // Words that are also ordinary English, such as "config" or "success", count only before any plain word.
         if (AMBIGUOUS.contains(line, from, to) || LogEntryLevel.ofWord(line, from, to) == LogEntryLevel.UNKNOWN) {
-            boolean isApart = before == ' '
+            boolean isSeparateWord = before == ' '
                     && !(CharScanner.isLetter(opening) && line.startsWith("ALERT", from))
                     && (after == ' ' || after == ':' || after == '[');
-            return words == 0 && (isUpper ? isEnclosed || isApart : isEnclosed && !AMBIGUOUS.contains(line, from, to));
+            return plainWordsBefore == 0
+                    && (isUpper ? isEnclosed || isSeparateWord : isEnclosed && !AMBIGUOUS.contains(line, from, to));
         }
         if (isEnclosed) {
-            return words <= 2;
+            return plainWordsBefore <= 2;
         }
         if (isUpper) {
+            // An upper-case level counts unless it is part of an identifier, a key=value pair or quoted text.
             return before != '_'
                     && after != '_'
                     && before != '='
                     && before != '\''
                     && after != '='
-                    && (words <= 1 || after == ':');
+                    && (plainWordsBefore <= 1 || after == ':');
         }
-        boolean endsHeader = after == ':' && words == 0 && before == ' ';
-        boolean isInBrackets = words == 0
+        // Other spellings need a context such as " error:", "[error/main]" or "daemon.err".
+        boolean endsHeader = after == ':' && plainWordsBefore == 0 && before == ' ';
+        boolean isInBrackets = plainWordsBefore == 0
                 && ((before == '[' && " :/,".indexOf(after) >= 0)
                         || (before != '_' && CharScanner.at(line, CharScanner.digitsEnd(line, to)) == ']')
                         || (before == ':' && after == ','));
@@ -285,6 +310,7 @@ final class LogHeaderSearch {
                 hasOther |= !isInfo;
             }
             if (lines >= LINES_MIN) {
+                // Require both INFO and another level, and a vote margin of at least 75 % of the sampled lines.
                 learnedDelimiter = hasInfo && hasOther && voteMargin * 4 >= lines * 3 ? majorityCandidate : 0;
             }
         }

@@ -49,7 +49,7 @@ public final class LogLineReader {
     /** Reads the start of the input, to find its format. */
     public LogLineReader(InputStream input) throws IOException {
         in = decompressed(input);
-        buffer = start(in);
+        buffer = readHead(in);
         limit = buffer.length;
         charset = charsetOf(buffer, limit);
         String start = string(buffer, 0, limit, charset);
@@ -63,7 +63,7 @@ public final class LogLineReader {
         return Arrays.equals(start, new byte[] {0x1f, (byte) 0x8b}) ? new GZIPInputStream(in, GZIP_BYTES) : in;
     }
 
-    static byte[] start(InputStream in) throws IOException {
+    static byte[] readHead(InputStream in) throws IOException {
         byte[] start = new byte[0];
         int length = 0;
         while (length == start.length && length < LINE_BYTES_MAX) {
@@ -107,6 +107,7 @@ public final class LogLineReader {
                 appendToLine((int) length, (int) Math.min(end - position, LINE_BYTES_MAX - length));
             }
             length += end - position;
+            // Track the length of the current run of NUL bytes; any text in between resets it.
             zeros = (stop == position ? zeros : 0) + end - stop;
             ended = isZero ? zeros == HOLE_BYTES : stop < limit;
             position = Math.min(limit, stop + lineFeed.length);
@@ -146,7 +147,8 @@ public final class LogLineReader {
 
     private int lineFeedOrZero() {
         int last = lineFeed.length - 1;
-        // In UTF-16 a line feed has one byte that is 0, and eight bytes are four characters.
+        // Skip eight bytes at a time, which keeps UTF-16 aligned. The OR yields the terminator's nonzero byte in either
+        // byte order.
         int from = SwarByteSearch.skipWithout(buffer, position, limit, lineFeed[0] | lineFeed[last]);
         for (int i = from; i + last < limit; i += lineFeed.length) {
             if ((buffer[i] == lineFeed[0] && buffer[i + last] == lineFeed[last]) || isZero(i)) {
@@ -186,7 +188,9 @@ public final class LogLineReader {
         return validMinusInvalid >= 0;
     }
 
-    /** The console replaces this method by the decoders of the browser. */
+    /**
+     * Decodes bytes. This is a separate method so that the web console's build can substitute the browser's decoders.
+     */
     private static String string(byte[] bytes, int from, int length, Charset charset) {
         return new String(bytes, from, length, charset);
     }

@@ -27,8 +27,9 @@ record LogPrefixLayout(char separator, int columns, char closing) {
         }
         int count = closing == ' ' || closing == separator ? columns : untilClosing(line);
         if (count == 0 || !line.has(count - 1)) {
+            // The layout does not fit. Still use a leading time and a level that follows it.
             line.applyTo(entryBuilder, line.is(0, Kind.TIME) ? line.is(1, Kind.LEVEL) ? 2 : 1 : 0);
-            entryBuilder.format(entryBuilder.timeNanos == 0 ? ParsedLogEntry.UNPARSED : FORMAT);
+            entryBuilder.setFormatIfAbsent(entryBuilder.timeNanos == 0 ? ParsedLogEntry.UNPARSED : FORMAT);
             return;
         }
         line.applyTo(entryBuilder, count);
@@ -40,7 +41,7 @@ record LogPrefixLayout(char separator, int columns, char closing) {
             entryBuilder.logger = line.text(count++);
         }
         boolean isGoFormat = count == 1 && line.kind(0) == Kind.TIME && line.shape() == TimestampParser.Shape.SLASHES;
-        entryBuilder.format(isGoFormat ? "go" : FORMAT);
+        entryBuilder.setFormatIfAbsent(isGoFormat ? "go" : FORMAT);
         entryBuilder.message = line.rest(count - 1);
         if (entryBuilder.message.isEmpty()
                 && line.is(count - 1, Kind.BRACKETED)
@@ -55,6 +56,10 @@ record LogPrefixLayout(char separator, int columns, char closing) {
         }
     }
 
+    /**
+     * Returns the header's column count up to the closing character, which can come late if a name contains spaces.
+     * Without that character, the last column is left out.
+     */
     private int untilClosing(LineColumnSplitter line) {
         for (int i = columns - 1; i < columns + TAG_BLANKS_MAX && line.has(i); i++) {
             if (line.lastChar(i) == closing) {

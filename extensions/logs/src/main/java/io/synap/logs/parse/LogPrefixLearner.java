@@ -10,11 +10,17 @@ import org.jspecify.annotations.Nullable;
  * group, so several programs can share a stream. Confined to one thread.
  */
 final class LogPrefixLearner {
+    /** The saved state starts with three counters of two digits each. */
+    private static final int SAVED_COUNTERS_CHARS = 6;
+
+    private static final int SEPARATOR_COUNT = 3;
+
     /** The number of sampled lines after which a layout is final. */
     static final int SAMPLE_LINES = 500;
 
     /**
-     * The group keys. Keys from {@link #TIME_FIRST} up encode the timestamp's shape and whether a bracket precedes it.
+     * The group keys, by how a line starts. LATE_TIME means that a time appears only after other columns. Keys from
+     * {@link #TIME_FIRST} up encode the leading timestamp's shape and whether a bracket precedes it.
      */
     static final int NO_TIME = 0;
 
@@ -28,12 +34,23 @@ final class LogPrefixLearner {
     private static final int TIME_INDEX_MAX = 128;
 
     private static final int RECENT_ENTRIES_MAX = 1_024;
+
     /** After this many consecutive lines without the expected level, the layout is relearned. */
     private static final int MISSES_MAX = 100;
 
     private static final int GROUP_BYTES = 128;
     private static final int RADIX = Character.MAX_RADIX;
+
+    /**
+     * The characters that a layout can contain, saved by index. The first three are column separators; all can end a
+     * header.
+     */
     private static final String MARKS = " |\t:-";
+
+    /**
+     * A saved group has one digit each for key, separator, column count and closing character, two for the sample size,
+     * and one for the level flag.
+     */
     private static final int SAVED_GROUP_CHARS = 7;
 
     /** The learning state for the lines with one key. */
@@ -75,9 +92,9 @@ final class LogPrefixLearner {
         entries = decodeDigits(saved, 0, 2);
         withoutTime = decodeDigits(saved, 2, 2);
         withLateTime = decodeDigits(saved, 4, 2);
-        for (int i = 6; i + SAVED_GROUP_CHARS <= saved.length(); i += SAVED_GROUP_CHARS) {
+        for (int i = SAVED_COUNTERS_CHARS; i + SAVED_GROUP_CHARS <= saved.length(); i += SAVED_GROUP_CHARS) {
             Group group = new Group();
-            char separator = MARKS.charAt(decodeDigits(saved, i + 1, 1) % 3);
+            char separator = MARKS.charAt(decodeDigits(saved, i + 1, 1) % SEPARATOR_COUNT);
             int columns = Math.min(decodeDigits(saved, i + 2, 1), LogPrefixStatistics.COLUMNS_MAX);
             char closing = MARKS.charAt(decodeDigits(saved, i + 3, 1) % MARKS.length());
             group.header = new LogPrefixLayout(
@@ -105,6 +122,7 @@ final class LogPrefixLearner {
     }
 
     private static String encodeTwoDigits(int number) {
+        // Adding a leading 1 and dropping it again pads the number to two digits.
         return Integer.toString(RADIX * RADIX + number, RADIX).substring(1);
     }
 
@@ -158,12 +176,15 @@ final class LogPrefixLearner {
         }
     }
 
-    /** Whether enough lines have a time that is not their first column; else such a time is part of a message. */
+    /**
+     * Whether times after the first column are usual enough to be header fields rather than message text. Such lines
+     * must outnumber those with a regular header, and be at least a quarter as many as those without a time.
+     */
     boolean hasLateTimes() {
         return withLateTime > entries - withoutTime - withLateTime && withLateTime * 4 >= withoutTime;
     }
 
-    /** Whether almost no line starts with a time or a level, or has a known format. */
+    /** Whether fewer than 1 in 16 recent entries have a known format or start with a time or a level. */
     boolean hasOnlyLateHeaders() {
         return (withoutTime + withLateTime) * 16 > entries * 15;
     }
@@ -189,7 +210,7 @@ final class LogPrefixLearner {
         // If most lines have no timestamp, a late timestamp is part of the message.
         int effectiveKey = key == LATE_TIME && withLateTime < withoutTime ? NO_TIME : key;
         Group group = groups.get(effectiveKey);
-        // If most lines have a timestamp, the others are banners and similar headerless lines.
+        // If under a quarter of the lines lack a timestamp, those are banners and similar headerless lines.
         if (group == null || (effectiveKey == NO_TIME && withoutTime * 4 < entries)) {
             return;
         }

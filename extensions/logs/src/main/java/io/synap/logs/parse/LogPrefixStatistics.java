@@ -4,16 +4,25 @@ import io.synap.logs.parse.LineColumnSplitter.Kind;
 import java.util.Arrays;
 
 /**
- * Collects per-column statistics over a program's first lines, and infers the header layout from them. A layout change
- * splits patterns, so an ambiguous column joins the header only after enough lines. Confined to one thread.
+ * Collects per-column statistics over a program's first log lines, and infers which leading columns are the header
+ * (time, level, host, logger) and where the message starts. Confined to one thread.
+ *
+ * <p>A feature is dominant if at least 95 % of the lines have it. A tag is a column that ends in a colon, such as
+ * "sshd:". Changing the layout changes the messages and therefore their mined patterns, so an ambiguous column joins
+ * the header only after enough lines.
  */
 final class LogPrefixStatistics {
+    /** The estimated heap size of an instance. */
     static final int BYTES = 1_750;
+
     static final int COLUMNS_MAX = 12;
 
     private static final String SEPARATORS = "|\t";
     private static final int FIELDS_MAX = 8;
+
+    /** The most consecutive word columns that can lie inside a header. */
     private static final int WORDS_MAX = 3;
+
     private static final int SAMPLE_LINES_MIN = 16;
     private static final double DOMINANT_RATIO = 0.95;
     private static final double TAG_RATIO_MIN = 0.75;
@@ -23,8 +32,8 @@ final class LogPrefixStatistics {
     private static final class Counts {
         private final short[] kinds = new short[Kind.values().length];
         private int lines;
-        private int evident;
-        private int quotes;
+        private int clearlyHeaderLines;
+        private int openingQuoteLines;
         private int dashes;
         /** The lines with a dash in this column or one of the next few. */
         private int nearDashes;
@@ -37,9 +46,9 @@ final class LogPrefixStatistics {
         void add(LineColumnSplitter line, int index) {
             lines++;
             kinds[line.kind(index).ordinal()]++;
-            evident += line.isClearlyHeader(index) ? 1 : 0;
+            clearlyHeaderLines += line.isClearlyHeader(index) ? 1 : 0;
             String text = line.text(index);
-            quotes += text.lastIndexOf('"') == 0 ? 1 : 0;
+            openingQuoteLines += text.lastIndexOf('"') == 0 ? 1 : 0;
             dashes += text.equals("-") ? 1 : 0;
             boolean isDashNear = false;
             for (int i = index; i <= index + LogPrefixLayout.TAG_BLANKS_MAX; i++) {
@@ -117,6 +126,7 @@ final class LogPrefixStatistics {
     /** The message is the last field, unless an earlier one has far more words, as in ActiveMQ's log. */
     private LogPrefixLayout inferDelimitedLayout(char separator, int count, int[] byField) {
         int message = count;
+        // An earlier field needs more than twice the words of the last one, plus one per line.
         int most = 2 * Arrays.stream(byField).skip(count).sum() + lines;
         for (int field = 1; field < count; field++) {
             if (byField[field] > most) {
@@ -152,6 +162,7 @@ final class LogPrefixStatistics {
         }
         LogPrefixLayout header = inferWhitespaceLayout();
         int count = header.columns();
+        // Extend the header over a logger name that ends with a dash, as in "INFO shop - message".
         boolean endsWithDash = header.closing() == ' '
                 && count > 0
                 && count < COLUMNS_MAX
@@ -168,7 +179,7 @@ final class LogPrefixStatistics {
         for (int index = 0; index < COLUMNS_MAX && index - header.columns() <= wordsMax; index++) {
             Counts column = columns[index];
             // An access log's message starts at the quoted request.
-            if (!isDominant(column.lines) || isDominant(column.quotes)) {
+            if (!isDominant(column.lines) || isDominant(column.openingQuoteLines)) {
                 break;
             }
             boolean isTagged = wordsMax == 0;
@@ -179,6 +190,8 @@ final class LogPrefixStatistics {
                 header = new LogPrefixLayout(
                         ' ', index + 1, isTag ? ':' : isDominant(column.dashes) && index > 0 ? '-' : ' ');
                 hasLevel |= isDominant(column.of(Kind.LEVEL));
+                // After a tag only punctuation can extend the header, and after the level at most one word can
+                // intervene.
                 wordsMax = isTagged || isTag ? 0 : hasLevel ? 1 : wordsMax;
             }
         }
@@ -188,18 +201,22 @@ final class LogPrefixStatistics {
     /** Whether a column belongs to the header. @param accepted the number of header columns accepted so far */
     private boolean isHeaderColumn(int index, int accepted, boolean isTag, boolean hasLevel) {
         Counts column = columns[index];
-        boolean isEvident = column.evident * 3 >= lines;
-        int words = column.of(Kind.WORD) + column.of(Kind.NAME) + (hasLevel && !isEvident ? column.of(Kind.LEVEL) : 0);
+        boolean isClearlyHeader = column.clearlyHeaderLines * 3 >= lines;
+        int words = column.of(Kind.WORD)
+                + column.of(Kind.NAME)
+                + (hasLevel && !isClearlyHeader ? column.of(Kind.LEVEL) : 0);
         if (!isTag && !isDominant(column.lines - words)) {
             return false;
         }
         boolean isTime = isDominant(column.of(Kind.TIME));
         if (column.of(Kind.NUMBER) * 2 > lines) {
-            // A number that stays in the message becomes a variable, which does no harm.
+            // A numeric column counts only if it directly extends the header before the level. Leaving it in the
+            // message is harmless, because it is masked as a variable.
             return index == accepted && !hasLevel;
         }
-        if (isEvident) {
-            // A number of seconds since 1970 can be in a message too.
+        if (isClearlyHeader) {
+            // An epoch timestamp can also be message text. If words separate it from the header, reject it after a
+            // sentence start, after the level, or as a second time that no level follows.
             boolean isSentence = accepted == 0 && columns[0].of(Kind.WORD) * 2 > lines && !varies(index);
             return !isTime
                     || index == accepted
@@ -207,6 +224,7 @@ final class LogPrefixStatistics {
                             || hasLevel
                             || (isDominant(columns[0].of(Kind.TIME)) && !precedesLevel(index, accepted)));
         }
+        // A constant first tag or level may just start one repeated message, so it must vary or precede a time.
         if (index == 0 && (isTag || isDominant(column.of(Kind.LEVEL)))) {
             return varies(0) || isDominant(columns[1].of(Kind.TIME));
         }
@@ -216,18 +234,22 @@ final class LogPrefixStatistics {
         return followsNames(index, accepted) || varies(accepted) || (isTime && index == 1 && lines >= SAMPLE_LINES_MIN);
     }
 
+    /** Whether all columns between the accepted header and this one are names or numbers. */
     private boolean followsNames(int index, int accepted) {
         return Arrays.stream(columns, accepted, index)
                 .allMatch(column -> isDominant(column.of(Kind.NAME) + column.of(Kind.NUMBER)));
     }
 
-    /** Whether a column stands between names and an evident level. Then the message has not started yet. */
+    /**
+     * Whether this column follows only names or numbers and shortly precedes a clear level column, which places it
+     * inside the header.
+     */
     private boolean precedesLevel(int index, int accepted) {
         return followsNames(index, accepted)
                 && Arrays.stream(columns)
                         .skip(index + 1L)
                         .limit(WORDS_MAX + 1L)
-                        .anyMatch(column -> isDominant(column.of(Kind.LEVEL)) && isDominant(column.evident));
+                        .anyMatch(column -> isDominant(column.of(Kind.LEVEL)) && isDominant(column.clearlyHeaderLines));
     }
 
     /**
@@ -235,6 +257,7 @@ final class LogPrefixStatistics {
      * statement.
      */
     private boolean varies(int index) {
+        // A text with share p of the lines has a vote margin of at least (2p - 1) * lines.
         return lines >= SAMPLE_LINES_MIN && columns[index].voteMargin < lines * (2 * DOMINANT_RATIO - 1);
     }
 

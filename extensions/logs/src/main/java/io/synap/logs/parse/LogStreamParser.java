@@ -21,9 +21,16 @@ public final class LogStreamParser {
     /** The line limit for a multiline message whose lines are not indented. */
     private static final int MESSAGE_LINES_MAX = 100;
 
-    /** An entry and the index of its first line. */
+    /**
+     * An entry that starts in the current batch.
+     *
+     * @param line the index of its first line
+     * @param isWhole whether the sender delivered it as a complete entry, which is never joined with other lines
+     * @param isContinuation whether it is the rest of an entry from an earlier batch, or of one that another output
+     *     interrupted
+     */
     private record Started(
-            LogEntryBuilder entryBuilder, int line, boolean isWhole, ProgramOutput output, boolean isRest) {}
+            LogEntryBuilder entryBuilder, int line, boolean isWhole, ProgramOutput output, boolean isContinuation) {}
 
     private final ProgramOutput stdout;
     private final ProgramOutput stderr;
@@ -49,10 +56,11 @@ public final class LogStreamParser {
         formats = new LogFormatDetector(timestampParser, prefixLearner, projectFormats);
         stdout = new ProgramOutput(formats);
         stderr = new ProgramOutput(formats);
-        char order = CharScanner.at(saved, 1);
-        output = CharScanner.isUpper(order) ? stderr : stdout;
+        // See save() for the layout of the saved state.
+        char savedDateOrder = CharScanner.at(saved, 1);
+        output = CharScanner.isUpper(savedDateOrder) ? stderr : stdout;
         output.multilineDetector.restore(CharScanner.at(saved, 0));
-        timestampParser.setDayFirst(order == 'd' || order == 'D');
+        timestampParser.setDayFirst(savedDateOrder == 'd' || savedDateOrder == 'D');
     }
 
     /** Strips the container runtime or syslog wrapper from each line of an entry's body. Thread-safe. */
@@ -64,6 +72,7 @@ public final class LogStreamParser {
         for (String line : body.split("\n", -1)) {
             LogEntryBuilder opened = formats.open(line);
             SyslogMessage syslog = opened.isWrapped ? null : SyslogMessage.parse(line);
+            // rsyslog escapes a tab as #011.
             plain.append(separator)
                     .append(
                             opened.isWrapped
@@ -81,7 +90,7 @@ public final class LogStreamParser {
      * @param nowMillis the receive time, used for timestamps without a year
      */
     public List<ParsedLogEntry> parse(List<RawLogLine> lines, ZoneId zone, long nowMillis) {
-        timestampParser.at(zone, nowMillis);
+        timestampParser.setZoneAndNow(zone, nowMillis);
         List<Started> started = new ArrayList<>(lines.size());
         // The index of the last entry that names an exception and still awaits its stack frames.
         int exceptionIndex = -1;
@@ -89,21 +98,21 @@ public final class LogStreamParser {
             RawLogLine line = lines.get(i);
             LogEntryBuilder entryBuilder = formats.open(line.whole() ? withoutBlankStart(line.text()) : line.text());
             ProgramOutput lineOutput = outputOf(entryBuilder);
-            boolean follows = i > 0 && lineOutput == output;
+            boolean followsSameOutput = i > 0 && lineOutput == output;
             output = lineOutput;
             String text = entryBuilder.isUnparsedLine() ? entryBuilder.message : "";
             if (entryBuilder.isPartial && !line.whole() && !output.multilineDetector.isAwaiting()) {
                 joinParts(entryBuilder, lines.subList(i + 1, lines.size()));
             }
             boolean continues = output.read(entryBuilder, line);
-            if (!continues || !follows) {
+            if (!continues || !followsSameOutput) {
                 started.add(new Started(entryBuilder, i, line.whole(), output, continues));
             }
-            exceptionIndex = follows ? exceptionIndex : -1;
+            exceptionIndex = followsSameOutput ? exceptionIndex : -1;
             if (continues && !entryBuilder.detail.isEmpty()) {
                 started.getLast().entryBuilder.field(entryBuilder.detail, entryBuilder.message);
             } else if (continues
-                    && follows
+                    && followsSameOutput
                     && started.getLast().entryBuilder.secondLine.isEmpty()) {
                 started.getLast().entryBuilder.secondLine = text;
             }
@@ -137,7 +146,7 @@ public final class LogStreamParser {
 
     private List<ParsedLogEntry> entries(List<Started> started, List<RawLogLine> lines) {
         for (Started each : started) {
-            if (!each.isRest) {
+            if (!each.isContinuation) {
                 each.output.formats.finish(each.entryBuilder);
                 each.output.count(each.entryBuilder);
                 if (lacksLevel(each)) {
@@ -152,7 +161,7 @@ public final class LogStreamParser {
             if (lacksLevel(head)) {
                 entryBuilder.level = head.output.levels.level(programLine(head, lines));
             }
-            int next = afterMessage(started, i);
+            int next = endOfMultilineMessage(started, i);
             if (entryBuilder.message.isEmpty()) {
                 boolean isJoined = entryBuilder.secondLine.isEmpty() && next > i + 1;
                 entryBuilder.message =
@@ -167,7 +176,9 @@ public final class LogStreamParser {
     }
 
     private static boolean lacksLevel(Started entry) {
-        return entry.entryBuilder.level == LogEntryLevel.UNKNOWN && !entry.isRest && !entry.entryBuilder.hasNoHeader;
+        return entry.entryBuilder.level == LogEntryLevel.UNKNOWN
+                && !entry.isContinuation
+                && !entry.entryBuilder.hasNoHeader;
     }
 
     private static String programLine(Started entry, List<RawLogLine> lines) {
@@ -178,10 +189,10 @@ public final class LogStreamParser {
      * Returns the index after the headerless lines that continue an entry's message. A line with its own level is never
      * folded into an entry below WARN.
      */
-    private static int afterMessage(List<Started> started, int index) {
+    private static int endOfMultilineMessage(List<Started> started, int index) {
         Started head = started.get(index);
         int next = index + 1;
-        LogEntryBuilder first = head.isRest ? head.output.last : head.entryBuilder;
+        LogEntryBuilder first = head.isContinuation ? head.output.last : head.entryBuilder;
         if (head.isWhole
                 || head.entryBuilder.hasNoHeader
                 || head.entryBuilder.isOneLine
@@ -251,11 +262,11 @@ public final class LogStreamParser {
     private ParsedLogEntry entry(Started start, List<RawLogLine> lines, int end) {
         LogEntryBuilder entryBuilder = start.entryBuilder;
         RawLogLine first = lines.get(start.line);
-        if (start.isRest) {
+        if (start.isContinuation) {
             entryBuilder.format = CONTINUATION;
             long lineTimeNanos = entryBuilder.timeNanos;
             inherit(start.output.last, entryBuilder);
-            entryBuilder.time(lineTimeNanos, true);
+            entryBuilder.time(lineTimeNanos, /* isExact= */ true);
         } else {
             TraceIdExtractor.find(first.text(), entryBuilder);
         }
@@ -267,7 +278,7 @@ public final class LogStreamParser {
                     .forEach(line -> joined.append('\n').append(line.text()));
             body = joined.toString();
         }
-        return entryBuilder.toEntry(first, body, end - start.line, start.isRest);
+        return entryBuilder.toEntry(first, body, end - start.line, start.isContinuation);
     }
 
     private static void inherit(LogEntryBuilder from, LogEntryBuilder to) {
@@ -279,9 +290,13 @@ public final class LogStreamParser {
         to.spanId = from.spanId;
     }
 
-    /** The learned state, in at most 256 characters. */
+    /**
+     * Serializes the learned state in at most 256 characters: one for the multiline state, one for the date order, and
+     * then the header layouts.
+     */
     public String save() {
-        // An upper-case letter means that the last line came from stderr.
+        // The letter is d for day-first dates and m for month-first. Upper case means that the last line came from
+        // stderr.
         String orders = output == stderr ? "DM" : "dm";
         return "" + output.multilineDetector.save() + orders.charAt(timestampParser.isDayFirst() ? 0 : 1)
                 + prefixLearner.save();

@@ -31,11 +31,13 @@ final class LogfmtParser {
             pairs++;
             next = CharScanner.blanksEnd(text, end + 1);
         }
+        // Without a quoted message, the text must consist only of pairs. A single pair counts only if it is the message
+        // or no message is wanted.
         if (!hasQuotedMessage && (next < text.length() || (pairs < 2 && takesMessage && !fields.hasMessage()))) {
             return false;
         }
-        fields.applyTo(entryBuilder, times, takesMessage, false);
-        entryBuilder.format("logfmt");
+        fields.applyTo(entryBuilder, times, takesMessage, /* searchesMessage= */ false);
+        entryBuilder.setFormatIfAbsent("logfmt");
         return true;
     }
 

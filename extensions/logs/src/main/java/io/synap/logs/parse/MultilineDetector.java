@@ -8,7 +8,9 @@ import java.util.List;
  */
 public final class MultilineDetector {
     private enum State {
-        /** There is no entry, or it starts with blanks itself, as in a log with padded numbers. */
+        /**
+         * No entry can be continued by indentation: none has started, or its first line is itself blank or indented.
+         */
         NONE,
         FIRST_LINE,
         CONTINUED,
@@ -16,7 +18,10 @@ public final class MultilineDetector {
         PYTHON_FRAMES,
         /** Inside a Go stack trace, whose function lines are not indented. */
         GO_FRAMES,
-        /** Another traceback starts an entry, unless a line has chained it to this one. */
+        /**
+         * A Python traceback has ended. Another one starts a separate entry, unless a line such as "During handling of
+         * the above exception" chains them.
+         */
         PYTHON_ENDED
     }
 
@@ -49,11 +54,17 @@ public final class MultilineDetector {
     };
 
     private static final List<State> STATES = List.of(State.values());
+
+    /** For batching, about this many lines without a timestamp are assumed to continue the last line that had one. */
     private static final int UNTIMED_LINES_MAX = 50;
+
     private static final int CLASS_CHARS_MAX = 256;
     private static final int LEVEL_CHARS_MIN = "INFO".length();
     private static final int LEVEL_CHARS_MAX = "CRITICAL".length();
-    /** Python names a class in a function {@code take.<locals>.Closed}. */
+    /**
+     * The punctuation allowed in a class name. Angle brackets occur in Python's local classes, such as
+     * {@code take.<locals>.Closed}.
+     */
     private static final String NAME_MARKS = ".<>";
 
     private State state = State.NONE;
@@ -65,7 +76,10 @@ public final class MultilineDetector {
      */
     private boolean awaitsMessage;
 
-    /** The state as one digit or letter. */
+    /**
+     * Encodes the state as one base-36 digit: bit 0 is {@link #awaitsMessage}, bit 1 is {@link #started}, and the
+     * higher bits are the {@link State}.
+     */
     char save() {
         return Character.forDigit(
                 STATES.indexOf(state) << 2 | (started ? 2 : 0) | (awaitsMessage ? 1 : 0), Character.MAX_RADIX);

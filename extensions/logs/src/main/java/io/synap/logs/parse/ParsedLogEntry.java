@@ -54,6 +54,18 @@ public record ParsedLogEntry(
 
     /** Creates an entry whose message is the whole unparsed line. */
     public static ParsedLogEntry unparsed(String text) {
-        return new ParsedLogEntry(text, text, 0, LogEntryLevel.UNKNOWN, "", "", "", "", Map.of(), UNPARSED, 1, false);
+        return new ParsedLogEntry(
+                text,
+                text,
+                /* timeNanos= */ 0,
+                LogEntryLevel.UNKNOWN,
+                "",
+                "",
+                "",
+                "",
+                Map.of(),
+                UNPARSED,
+                /* lines= */ 1,
+                /* continuation= */ false);
     }
 }

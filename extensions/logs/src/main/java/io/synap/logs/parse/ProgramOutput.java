@@ -25,7 +25,7 @@ final class ProgramOutput {
     /** Detects continuations inside syslog messages, where each line of a stack trace has its own header. */
     private final MultilineDetector syslogMultilineDetector = new MultilineDetector();
 
-    private String process = "";
+    private String lastSyslogProcessId = "";
     /** The current multiline entry, whose format decides whether the next lines continue it. */
     private @Nullable LogFormatValues openEntry;
 
@@ -86,8 +86,9 @@ final class ProgramOutput {
             LogHeaderSearch.level(unfinishedLine, probe);
             wasInfo = probe.level == LogEntryLevel.INFO;
             wasOneLine |= probe.level == LogEntryLevel.UNKNOWN
-                    && HttpRequestFields.find(unfinishedLine, probe) != LogEntryLevel.UNKNOWN;
+                    && HttpRequestFields.extractRequest(unfinishedLine, probe) != LogEntryLevel.UNKNOWN;
         }
+        // A single-line format cannot own a stack trace, and a Python traceback is not attributed to an INFO entry.
         return wasOneLine || (wasInfo && line.startsWith("Traceback ("));
     }
 
@@ -95,14 +96,14 @@ final class ProgramOutput {
         if (openEntry != null) {
             String[] lines = CharScanner.withoutColours(text).split("\n", OPEN_LINES_MAX);
             for (int i = 1; i < lines.length; i++) {
-                continuesOpen(lines[i].stripTrailing());
+                continuesOpenEntry(lines[i].stripTrailing());
             }
             openEntry = null;
         }
     }
 
     private boolean continues(String line) {
-        if (continuesOpen(line)) {
+        if (continuesOpenEntry(line)) {
             multilineDetector.onLineJoined();
             return true;
         }
@@ -112,7 +113,7 @@ final class ProgramOutput {
         return multilineDetector.continuesEntry(line);
     }
 
-    private boolean continuesOpen(String line) {
+    private boolean continuesOpenEntry(String line) {
         LogFormatValues values = openEntry;
         if (values == null) {
             return false;
@@ -139,17 +140,17 @@ final class ProgramOutput {
     private boolean continuesInSyslog(LogEntryBuilder entryBuilder) {
         SyslogMessage syslog = entryBuilder.syslog;
         if (syslog == null || syslog.processId().isEmpty()) {
-            process = "";
+            lastSyslogProcessId = "";
             return false;
         }
-        // rsyslog escapes a tab.
+        // rsyslog escapes a tab as its octal code, #011.
         String message =
                 syslog.message().startsWith("#011") ? "\t" + syslog.message().substring(4) : syslog.message();
         boolean isFrame = message.startsWith("at ", CharScanner.blanksEnd(message, 0));
-        if (!process.equals(syslog.processId()) || (syslogMultilineDetector.isAtFirstLine() && !isFrame)) {
+        if (!lastSyslogProcessId.equals(syslog.processId()) || (syslogMultilineDetector.isAtFirstLine() && !isFrame)) {
             syslogMultilineDetector.end();
         }
-        process = syslog.processId();
+        lastSyslogProcessId = syslog.processId();
         return syslogMultilineDetector.continuesEntry(message);
     }
 
@@ -166,8 +167,10 @@ final class ProgramOutput {
 
     /** Whether the program starts its entries with a header, so that a line without one continues a message. */
     boolean writesHeaders(LogEntryBuilder head) {
-        // Many programs without headers start a few lines with a level.
+        // A leading level without a timestamp is weak evidence, because programs without headers also print such lines.
+        // It gets a stricter ratio.
         int ratio = head.timeNanos == 0 ? 1 : HEADERLESS_RATIO_MAX;
+        // Tolerate three times as many headerless lines after an error.
         ratio *= head.level.compareTo(LogEntryLevel.ERROR) >= 0 ? 3 : 1;
         return entriesWithHeader >= ENTRIES_WITH_HEADER_MIN && entriesWithoutHeader <= ratio * entriesWithHeader;
     }

@@ -15,6 +15,6 @@ import java.util.Map;
 public record RawLogLine(String text, String stream, long timeNanos, Map<String, String> attributes, boolean whole) {
     /** A line of plain text. */
     public static RawLogLine of(String text) {
-        return new RawLogLine(text, "", 0, Map.of(), false);
+        return new RawLogLine(text, "", 0, Map.of(), /* whole= */ false);
     }
 }

@@ -3,26 +3,39 @@ package io.synap.logs.parse;
 import java.util.Map;
 
 /**
- * Finds the time, the level, the message and an HTTP request among fields with unknown names, by the last word of a name and by its
- * value. Confined to one thread.
+ * Guesses the time, level, message and HTTP request of a JSON or logfmt line whose field names are not well known. The
+ * last word of a field's name gives its role, and its value must fit that role. Each candidate has a rank, and the
+ * highest rank wins. Confined to one thread.
  */
 final class StructuredFieldSearch {
+    /** Added to the rank of a field whose name has the wanted role. It outweighs the nesting depth. */
+    private static final int NAME_MATCH_BONUS = 2;
+
     private static final int TIME = 0;
     private static final int LEVEL = 1;
+
+    /** The role of names such as "type" or "category", whose value may be a level. */
     private static final int KIND = 2;
+
     private static final int MESSAGE = 3;
+
+    /** The role of names such as "text" or "body", whose value may be the message. */
     private static final int TEXT = 4;
+
     private static final int STATUS = 5;
     private static final int PATH = 6;
+
     /** The role of a word that only qualifies the preceding word, like "local" in time_local. */
     private static final int SUFFIX = 7;
 
+    /** The name words of each role. The comma-separated groups are in the order of the role constants above. */
     private static final KeywordSet WORDS = new KeywordSet(
             "time timestamp ts date datetime eventtime logtime stamp epoch when created generated logged occurred t dt"
                     + " start msec, level lvl lv severity sev loglevel levelname priority prio pri, type kind l s class"
                     + " category, message msg, text txt m raw content line summary body log desc detail details, status"
                     + " code response, path uri url, name label local utc iso ms millis us micros ns nano nanos unix at"
                     + " str string value seconds");
+
     private static final int VALUE_CHARS_MAX = 48;
 
     private final TimestampParser times;
@@ -46,7 +59,7 @@ final class StructuredFieldSearch {
         for (Map.Entry<String, String> each : entryBuilder.fields().entrySet()) {
             search.add(each.getKey(), each.getValue(), entryBuilder.timeNanos == 0);
         }
-        entryBuilder.time(search.nanos, false);
+        entryBuilder.time(search.nanos, /* isExact= */ false);
         boolean isRequest = !search.status.isEmpty() && !(search.request.isEmpty() && search.path.isEmpty());
         if (entryBuilder.level == LogEntryLevel.UNKNOWN) {
             entryBuilder.level(isRequest ? HttpRequestFields.level(search.status) : LogEntryLevel.UNKNOWN);
@@ -73,21 +86,25 @@ final class StructuredFieldSearch {
         // A top-level field outranks a nested one.
         int rank = key.indexOf('.') < 0 ? 2 : 1;
         if (value.length() <= VALUE_CHARS_MAX) {
-            int rankAsTime = role == TIME ? rank + 2 : rank;
+            int rankAsTime = role == TIME ? rank + NAME_MATCH_BONUS : rank;
+            // A field with another name is tried only if its value is long enough for a date with a time.
             if (needsTime
                     && rankAsTime > timeRank
                     && (role == TIME || (value.length() > 14 && value.indexOf(':') > 0))) {
                 long parsedNanos = times.parse(value);
+                // Reject a date without a time of day.
                 boolean isTime = parsedNanos != 0 && (value.indexOf(':') > 0 || value.indexOf('-') < 0);
                 nanos = isTime ? parsedNanos : nanos;
                 timeRank = isTime ? rankAsTime : timeRank;
             }
-            addLevel(role, value, role == LEVEL ? rank + 2 : rank);
+            addLevel(role, value, role == LEVEL ? rank + NAME_MATCH_BONUS : rank);
         }
         if (role == LEVEL && levelRank == 0 && key.contains("syslog")) {
             level = LogEntryLevel.of(value);
         }
-        int rankAsMessage = role == MESSAGE ? rank + 2 : role == TEXT || key.endsWith("escription") ? rank : 0;
+        // The suffix matches both "description" and "Description".
+        int rankAsMessage =
+                role == MESSAGE ? rank + NAME_MATCH_BONUS : role == TEXT || key.endsWith("escription") ? rank : 0;
         if (rankAsMessage > messageRank && (role == MESSAGE || value.contains(" ")) && !value.startsWith("[{")) {
             message = value;
             messageRank = rankAsMessage;
@@ -131,6 +148,7 @@ final class StructuredFieldSearch {
         }
         start -= start > 0 && CharScanner.isUpper(key.charAt(start - 1)) ? 1 : 0;
         int role = WORDS.group(key, start, end);
+        // A qualifier that is the whole name, such as "utc" or "millis", denotes a time.
         return role != SUFFIX ? role : start == 0 ? TIME : role(key, start);
     }
 }

@@ -38,6 +38,7 @@ final class StructuredLogFields {
         }
     }
 
+    /** A well-known field name with its role. A lower rank is preferred. */
     private record Known(String name, Role role, int rank) {}
 
     private record Found(Known known, String value) {}
@@ -116,8 +117,8 @@ final class StructuredLogFields {
         return message() != null;
     }
 
-    /** Whether the message is a whole line of a program. */
-    boolean wraps() {
+    /** Whether the message is Docker's "log" field, which holds a complete log line that needs further parsing. */
+    boolean wrapsLogLine() {
         Found message = message();
         return message != null && message.known.name.equals(WRAPPED);
     }
@@ -168,7 +169,7 @@ final class StructuredLogFields {
             return false;
         }
         LogFormat format = entryBuilder.projectFormats.find(this);
-        if (format == null && wraps()) {
+        if (format == null && wrapsLogLine()) {
             return true;
         }
         entryBuilder.isOneLine |= isLine;
@@ -181,14 +182,15 @@ final class StructuredLogFields {
             hasMessage |= values.hasMessage();
             if (!format.isBuiltIn) {
                 entryBuilder.matchesDefinedFormat = true;
-                entryBuilder.format(format.name);
+                entryBuilder.setFormatIfAbsent(format.name);
             }
         }
         boolean needsMessage = !hasMessage && searchesMessage;
         if (needsMessage || entryBuilder.timeNanos == 0 || entryBuilder.level == LogEntryLevel.UNKNOWN) {
             boolean lackedLevel = entryBuilder.level == LogEntryLevel.UNKNOWN;
             hasMessage |= StructuredFieldSearch.complete(entryBuilder, times, needsMessage);
-            // rsyslog names the severity, which is the same for all of a program's standard output.
+            // rsyslog reports the priority "info" for all of a program's stdout, so a level in the text may override
+            // it.
             entryBuilder.isLevelFromOutputStream |= lackedLevel && "info".equals(get("priority"));
         }
         // JSON without a time or level may be a payload quoted by the previous message.
@@ -201,7 +203,8 @@ final class StructuredLogFields {
 
     private void applyKnown(LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
         entryBuilder.takeFields(otherFields);
-        // Values such as "level=3 time=1772359200" in the message of another format are not about the entry.
+        // Pairs such as "level=3 time=1772359200" inside another format's message are application data, not the entry's
+        // own level and time.
         boolean isData = !entryBuilder.isUnparsedLine() && !(takesMessage && hasMessage());
         boolean namesLogger = false;
         for (Found each : fieldsByRole) {
@@ -220,6 +223,8 @@ final class StructuredLogFields {
                 // Serilog omits the level for INFO.
                 entryBuilder.level = LogEntryLevel.INFO;
             } else if (each.known.role == Role.LEVEL) {
+                // The key "levelname" indicates Python, and a numeric level pino or Bunyan. They all call the logger
+                // "name".
                 namesLogger = key.equals("levelname") || CharScanner.isDigit(each.value.charAt(0));
             }
         }
@@ -230,13 +235,17 @@ final class StructuredLogFields {
         }
     }
 
-    /** Whether Docker split this line. The length check has a tolerance, because a split character is replaced. */
+    /**
+     * Whether Docker split this line at 16 KiB. The length check has a tolerance, because a UTF-8 character cut in half
+     * becomes replacement characters.
+     */
     private static boolean isSplit(String line) {
         return line.length() >= SPLIT_BYTES / 4
                 && !line.endsWith("\n")
                 && Math.abs(line.getBytes(UTF_8).length - SPLIT_BYTES) <= 16;
     }
 
+    /** If the value is a bare yyyy-MM-dd date, appends the first other field that looks like HH:mm:ss. */
     private String withTimeOfDay(String date) {
         if (date.length() == "2026-03-01".length() && date.charAt(4) == '-') {
             for (String each : otherFields.fields().values()) {

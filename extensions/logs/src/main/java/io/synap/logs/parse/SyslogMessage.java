@@ -50,7 +50,7 @@ public record SyslogMessage(
         if (versioned != null || priority < 0) {
             return versioned;
         }
-        // Cisco numbers its messages, and such a number is not the name of a program.
+        // Skip Cisco's sequence number, as in "123: ", which would otherwise be taken for the program name.
         int numberEnd = CharScanner.digitsEnd(text, start);
         start = CharScanner.blanksEnd(
                 text, numberEnd > start && text.startsWith(": ", numberEnd) ? numberEnd + 1 : start);
@@ -80,7 +80,8 @@ public record SyslogMessage(
         String host = text.substring(timeEnd + 1, hostEnd);
         SyslogMessage syslog =
                 withTag(text, -1, text.substring(0, timeEnd), host, CharScanner.blanksEnd(text, hostEnd));
-        // Many programs write a time in UTC, and then a message such as "connection failed: reset".
+        // In an application's line, "connection failed: reset" also looks like a host and a tag. Without a process id
+        // or a known host, require a syslog daemon's timestamp style: month first, or ISO with a numeric offset.
         boolean hasDaemonTimestamp = !isIso || (times.isExact() && text.charAt(timeEnd - 1) != 'Z');
         return !syslog.processId.isEmpty() || (hasDaemonTimestamp && !syslog.app.isEmpty()) || host.equals(knownHost)
                 ? syslog
@@ -102,9 +103,13 @@ public record SyslogMessage(
     }
 
     private static boolean isHostChar(char each) {
+        // The range from '-' to ':' also covers '.', '/' and the digits.
         return CharScanner.isLetter(each) || (each >= '-' && each <= ':') || each == '_' || each == '@';
     }
 
+    /**
+     * Parses the tag, "app:" or "app[pid]:", and builds the message. Without a tag, all remaining text is the message.
+     */
     private static SyslogMessage withTag(String text, int priority, String time, String host, int start) {
         int end = start;
         for (int words = 0; words < TAG_WORDS_MAX && end < text.length(); words++) {
@@ -127,6 +132,7 @@ public record SyslogMessage(
     }
 
     private static @Nullable SyslogMessage ofVersion1(String text, int start, int priority, TimestampParser times) {
+        // The RFC 5424 header fields: timestamp, host, app name, process id and message id.
         String[] parts = new String[5];
         int next = start;
         for (int i = 0; i < parts.length; i++) {

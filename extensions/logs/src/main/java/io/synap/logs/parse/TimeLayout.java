@@ -2,8 +2,12 @@ package io.synap.logs.parse;
 
 /** Parses a timestamp with a strftime layout. Immutable, thread-safe. */
 final class TimeLayout {
+    /** The numeric directives: year, month, day, hour, minute, second and two-digit year. */
     private static final String NUMBERS = "YmdHMSy";
+
     private static final String OTHERS = "bafpzs%";
+
+    /** Pairs of a directive and its replacement. */
     private static final String[] SYNONYMS = {
         "%F",
         "%Y-%m-%d",
@@ -37,6 +41,7 @@ final class TimeLayout {
 
         /** Formats the parts in a form that is unambiguous to {@link TimestampParser}. */
         String text() {
+            // Two-digit years below 70 are in the 2000s.
             String year = numbers[6].isEmpty() ? numbers[0] : (numbers[6].charAt(0) < '7' ? "20" : "19") + numbers[6];
             String date = numbers[1].isEmpty()
                     ? ""

@@ -41,7 +41,10 @@ final class TimeZoneOffsets {
         return end;
     }
 
-    /** {@link #NONE} for an unknown region. The console replaces this method by the time zones of the browser. */
+    /**
+     * Returns a region's offset, or {@link #NONE} if the region is unknown. The web console's build substitutes the
+     * browser's time zone data for this method.
+     */
     static int ofRegion(String region, long localSeconds) {
         try {
             return offsetOf(ZoneId.of(region), localSeconds);
@@ -50,7 +53,10 @@ final class TimeZoneOffsets {
         }
     }
 
-    /** The console replaces this method by the time zones of the browser. */
+    /**
+     * Returns the zone's offset at a local time. The web console's build substitutes the browser's time zone data for
+     * this method.
+     */
     static int offsetOf(ZoneId zone, long localSeconds) {
         return zone.getRules()
                 .getOffset(LocalDateTime.ofEpochSecond(localSeconds, 0, ZoneOffset.UTC))

@@ -44,9 +44,13 @@ public final class TimestampParser {
     };
     private static final KeywordSet ORDINALS = new KeywordSet("st nd rd th");
     private static final int NONE = TimeZoneOffsets.NONE;
+
+    /** The group index of weekday names in {@link KeywordSet#DATES}, after the twelve months. */
     private static final int WEEKDAYS = 12;
+
     private static final int DAY_SECONDS = 86_400;
-    private static final int QUARTER_SECONDS = 900;
+    private static final int QUARTER_HOUR_SECONDS = 900;
+
     /** How far in the future a timestamp without a year may be, allowing for a wrong zone or clock. */
     private static final int AHEAD_SECONDS = 2 * DAY_SECONDS;
 
@@ -71,7 +75,7 @@ public final class TimestampParser {
 
     private ZoneId zone = ZoneOffset.UTC;
     private long nowSeconds;
-    private long cachedQuarter = NONE;
+    private long cachedQuarterHour = NONE;
     private int cachedOffsetSeconds;
 
     TimestampParser() {}
@@ -85,13 +89,13 @@ public final class TimestampParser {
      */
     public static long parse(String text, ZoneId zone, long nowMillis) {
         TimestampParser times = new TimestampParser();
-        times.at(zone, nowMillis);
+        times.setZoneAndNow(zone, nowMillis);
         return times.parse(text.strip());
     }
 
     /** Sets the zone and reference time used to complete partial timestamps. */
-    void at(ZoneId newZone, long nowMillis) {
-        cachedQuarter = newZone.equals(zone) ? cachedQuarter : NONE;
+    void setZoneAndNow(ZoneId newZone, long nowMillis) {
+        cachedQuarterHour = newZone.equals(zone) ? cachedQuarterHour : NONE;
         zone = newZone;
         nowSeconds = nowMillis / 1000;
     }
@@ -105,6 +109,7 @@ public final class TimestampParser {
         long epoch = EpochTime.nanos(value);
         if (epoch != 0) {
             start(value, 0);
+            // Set a year and an offset, so that isExact() holds for an epoch timestamp.
             year = 1970;
             offsetSeconds = 0;
             return epoch;
@@ -159,6 +164,8 @@ public final class TimestampParser {
         }
         readZone();
         int end = next;
+        // The year can follow the time, as in "Sun Mar 1 10:00:00 2026". A time with no date before it can be followed
+        // by a full date; otherwise that lookahead is undone.
         if (year == NONE && (shape == Shape.WEEKDAY || shape == Shape.MONTH_FIRST)) {
             boolean isYear = skip(' ') && readDigits() == 4 && number >= 1970;
             if (isYear
@@ -233,8 +240,8 @@ public final class TimestampParser {
         if (offsetSeconds != NONE) {
             return local - offsetSeconds;
         }
-        if (local / QUARTER_SECONDS != cachedQuarter) {
-            cachedQuarter = local / QUARTER_SECONDS;
+        if (local / QUARTER_HOUR_SECONDS != cachedQuarterHour) {
+            cachedQuarterHour = local / QUARTER_HOUR_SECONDS;
             cachedOffsetSeconds = TimeZoneOffsets.offsetOf(zone, local);
         }
         return local - cachedOffsetSeconds;
@@ -292,59 +299,74 @@ public final class TimestampParser {
     }
 
     private boolean dateFromDigits() {
-        int count = readDigits();
+        int firstDigitCount = readDigits();
         int first = number;
-        char mark = peek();
-        if (count == 14 && first / 10_000_000 == 20) {
+        char separator = peek();
+        // For yyyyMMddHHmmss in 20xx, unread the six time digits. The number holds nine digits, so dropping one leaves
+        // the date.
+        if (firstDigitCount == 14 && first / 10_000_000 == 20) {
             next -= 6;
-            count = 8;
+            firstDigitCount = 8;
             first /= 10;
         }
-        if (count == 6 || count == 8 || (count == 4 && mark == ' ' && first < 1970)) {
-            shape = count == 4 ? Shape.NO_YEAR : Shape.COMPACT;
-            return set(
-                    count == 4 ? NONE : count == 6 ? century(first / 10_000) : first / 10_000,
+        // Dates without separators: yyMMdd, yyyyMMdd and MMdd.
+        if (firstDigitCount == 6
+                || firstDigitCount == 8
+                || (firstDigitCount == 4 && separator == ' ' && first < 1970)) {
+            shape = firstDigitCount == 4 ? Shape.NO_YEAR : Shape.COMPACT;
+            return setDate(
+                    firstDigitCount == 4 ? NONE : firstDigitCount == 6 ? fullYear(first / 10_000) : first / 10_000,
                     first / 100 % 100,
                     first % 100);
         }
-        if ((count > 2 && count != 4) || (mark != '-' && mark != '/' && mark != '.' && mark != ' ')) {
+        if ((firstDigitCount > 2 && firstDigitCount != 4)
+                || (separator != '-' && separator != '/' && separator != '.' && separator != ' ')) {
             return false;
         }
         next++;
-        boolean isNamed = !CharScanner.isDigit(peek());
-        int second = isNamed ? readMonthOrWeekday() + 1 : mark != ' ' && readDigits() <= 2 ? number : 0;
+        boolean hasMonthName = !CharScanner.isDigit(peek());
+        int second = hasMonthName ? readMonthOrWeekday() + 1 : separator != ' ' && readDigits() <= 2 ? number : 0;
         int end = next;
-        next += count == 4 && text.startsWith("  ", next) ? 1 : 0;
-        int lastCount = skip(mark) ? readDigits() : 0;
-        if (count == 4) {
-            shape = mark == '/' ? Shape.SLASHES : peek() == 'T' ? Shape.ISO_WITH_T : Shape.ISO;
-            return lastCount > 0 && lastCount <= 2 && set(first, second, number);
+        next += firstDigitCount == 4 && text.startsWith("  ", next) ? 1 : 0;
+        int thirdDigitCount = skip(separator) ? readDigits() : 0;
+        if (firstDigitCount == 4) {
+            shape = separator == '/' ? Shape.SLASHES : peek() == 'T' ? Shape.ISO_WITH_T : Shape.ISO;
+            return thirdDigitCount > 0 && thirdDigitCount <= 2 && setDate(first, second, number);
         }
-        if (lastCount == 0 || (mark == ' ' && lastCount != 4)) {
+        // Only two parts: month and day, unless the second is a month name or the first exceeds 12.
+        if (thirdDigitCount == 0 || (separator == ' ' && thirdDigitCount != 4)) {
             next = end;
             shape = Shape.NO_YEAR;
-            return (isNamed || first > 12) ? set(NONE, second, first) : set(NONE, first, second);
+            return (hasMonthName || first > 12) ? setDate(NONE, second, first) : setDate(NONE, first, second);
         }
-        if (isNamed) {
+        if (hasMonthName) {
             shape = Shape.DAY_FIRST;
-            return (lastCount == 2 || lastCount == 4) && set(lastCount == 2 ? century(number) : number, second, first);
+            return (thirdDigitCount == 2 || thirdDigitCount == 4)
+                    && setDate(thirdDigitCount == 2 ? fullYear(number) : number, second, first);
         }
-        if (lastCount == 2 && count == 2 && second <= 12 && mark != '.' && !isShortYearLast(first)) {
+        if (thirdDigitCount == 2
+                && firstDigitCount == 2
+                && second <= 12
+                && separator != '.'
+                && !isShortYearLast(first)) {
             shape = Shape.SHORT_YEAR;
-            return set(century(first), second, number);
+            return setDate(fullYear(first), second, number);
         }
-        shape = lastCount == 2 ? Shape.SHORT_YEAR : Shape.YEAR_LAST;
-        return (lastCount == 2 || lastCount == 4)
-                && setYearLast(first, second, lastCount == 2 ? century(number) : number, mark);
+        shape = thirdDigitCount == 2 ? Shape.SHORT_YEAR : Shape.YEAR_LAST;
+        return (thirdDigitCount == 2 || thirdDigitCount == 4)
+                && setYearLast(first, second, thirdDigitCount == 2 ? fullYear(number) : number, separator);
     }
 
-    /** 03/01/26 is in 2026 if that is the present year, and else in 2003. */
+    /**
+     * Whether an ambiguous date such as 03/01/26 ends with its year. It does if the first number would be a future
+     * year, or if only the last number is the current year.
+     */
     private boolean isShortYearLast(int first) {
         int currentYear = LocalDate.ofEpochDay(nowSeconds / DAY_SECONDS).getYear() % 100;
         return first != currentYear && (number == currentYear || first > currentYear);
     }
 
-    private boolean setYearLast(int first, int second, int last, char mark) {
+    private boolean setYearLast(int first, int second, int last, char separator) {
         if (first > 12 || second > 12) {
             dayFirst = first > 12;
         } else if (first > 0 && second > 0 && first != second) {
@@ -352,16 +374,16 @@ public final class TimestampParser {
             long today = nowSeconds / DAY_SECONDS;
             dayFirst = Math.abs(LocalDate.of(last, second, first).toEpochDay() - today) <= 1
                     || (Math.abs(LocalDate.of(last, first, second).toEpochDay() - today) > 1
-                            && (dayFirst || mark == '.'));
+                            && (dayFirst || separator == '.'));
         }
-        return dayFirst ? set(last, second, first) : set(last, first, second);
+        return dayFirst ? setDate(last, second, first) : setDate(last, first, second);
     }
 
-    private static int century(int shortYear) {
+    private static int fullYear(int shortYear) {
         return shortYear + (shortYear < 70 ? 2000 : 1900);
     }
 
-    private boolean set(int newYear, int newMonth, int newDay) {
+    private boolean setDate(int newYear, int newMonth, int newDay) {
         year = newYear;
         month = newMonth;
         day = newDay;
@@ -388,15 +410,17 @@ public final class TimestampParser {
         int hour = number;
         int minute;
         int second = 0;
-        char mark = peek();
+        char separator = peek();
         if (count == 6 && (shape == Shape.COMPACT || shape == Shape.ISO_WITH_T)) {
             hour = number / 10_000;
             minute = number / 100 % 100;
             second = number % 100;
-        } else if ((count == 1 || count == 2) && (mark == ':' || (year != NONE && (mark == '.' || mark == '-')))) {
+        } else if ((count == 1 || count == 2)
+                && (separator == ':' || (year != NONE && (separator == '.' || separator == '-')))) {
             next++;
             minute = twoDigits();
-            second = skip(mark) ? twoDigits() : year != NONE && mark == ':' ? 0 : -1;
+            // Seconds may be omitted only in HH:mm after a date with a year; -1 fails the check below.
+            second = skip(separator) ? twoDigits() : year != NONE && separator == ':' ? 0 : -1;
         } else {
             return false;
         }
@@ -416,14 +440,14 @@ public final class TimestampParser {
     }
 
     private void readFraction() {
-        char mark = peek();
-        if ((mark == '.' || mark == ',' || (mark == ':' && shape != Shape.NO_DATE))
+        char separator = peek();
+        if ((separator == '.' || separator == ',' || (separator == ':' && shape != Shape.NO_DATE))
                 && CharScanner.isDigit(CharScanner.at(text, next + 1))) {
             next++;
             int count = readDigits();
             nanos = number;
             // A colon is followed by milliseconds, which are not always zero-padded.
-            for (int i = mark == ':' ? Math.max(3, count) : count; i < 9; i++) {
+            for (int i = separator == ':' ? Math.max(3, count) : count; i < 9; i++) {
                 nanos *= 10;
             }
         }
@@ -431,22 +455,22 @@ public final class TimestampParser {
 
     private void readZone() {
         int end = next;
-        boolean isApart = skip(' ');
+        boolean hasLeadingSpace = skip(' ');
         int start = next;
         if (CharScanner.isUpper(peek())) {
             next = CharScanner.lettersEnd(text, start);
             int name = CharScanner.isUpper(text.charAt(next - 1)) ? TimeZoneOffsets.NAMES.group(text, start, next) : -1;
-            if (name < 0 || (isApart && next - start == 1) || CharScanner.isDigit(peek())) {
+            if (name < 0 || (hasLeadingSpace && next - start == 1) || CharScanner.isDigit(peek())) {
                 next = readRegion(start) ? next : end;
                 return;
             }
             offsetSeconds = TimeZoneOffsets.ofName(name);
             end = next;
         }
-        boolean isShortAllowed = !isApart || next > start;
+        boolean isShortAllowed = !hasLeadingSpace || next > start;
         int sign = skip('+') ? 1 : skip('-') ? -1 : 0;
         int count = sign == 0 ? 0 : readDigits();
-        // Db2 writes the offset in minutes.
+        // Four digits are hhmm. Three digits are minutes, as Db2 writes them. Fewer are hours.
         int hours = count == 4 ? number / 100 : count == 3 ? number / 60 : number;
         int minutes = count == 4 ? number % 100 : count == 3 ? number % 60 : count == 2 && skip(':') ? twoDigits() : 0;
         boolean isOffset = count == 4 || count == 2 || ((count == 1 || count == 3) && isShortAllowed);

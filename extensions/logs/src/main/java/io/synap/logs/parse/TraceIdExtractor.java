@@ -26,6 +26,7 @@ final class TraceIdExtractor {
     /** Looks for a traceparent of W3C, or for trace_id and span_id in any spelling. */
     static void find(String line, LogEntryBuilder entryBuilder) {
         int end = Math.min(line.length(), SEARCHED_CHARS_MAX);
+        // Search without the first letter, to find both "trace" and "Trace". The same is done for "span" below.
         for (int at = line.indexOf("race", 0, end);
                 at >= 0 && entryBuilder.traceId.isEmpty();
                 at = line.indexOf("race", at + 4, end)) {
@@ -48,6 +49,7 @@ final class TraceIdExtractor {
                 at >= 0 && entryBuilder.spanId.isEmpty();
                 at = line.indexOf("pan", at + 3, end)) {
             boolean isSpan = at > 0 && (line.charAt(at - 1) | 0x20) == 's';
+            // Skip parentSpanId and parent_span_id.
             if (isSpan
                     && !line.regionMatches(true, at - 7, "parent", 0, 6)
                     && !line.regionMatches(true, at - 8, "parent", 0, 6)) {

@@ -24,7 +24,8 @@ public record LogProjectDefinition(
         long evictedMillis) {
 
     /**
-     * Whether old records and requests move to disk. This implies feature level 7, so they use the columnar encoding.
+     * Whether old records and requests move to disk. Such a project requires feature level (data format version) 7, so
+     * its records can use the columnar encoding of that level.
      */
     public boolean hasHistory() {
         return memoryBytes > 0;

@@ -31,12 +31,12 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Access to a project's rooms, of which three form the ingest pipeline. Methods block on the server. Immutable,
- * thread-safe.
+ * Access to the rooms (append-only streams) of a log project. Methods block on the server. Immutable, thread-safe.
  *
- * <p>The <em>input</em> room holds {@link RawLineBatch} and {@link MiningControlMessage} events until they are
- * committed. The <em>records</em> room holds each batch's {@link LogRecord}s under that batch's stream id. The
- * compacted <em>state</em> room holds the patterns, each source's {@link LogSourceProgress} and, as its last event, the
+ * <p>Three rooms form the ingest pipeline. The <em>input</em> room holds {@link RawLineBatch} and
+ * {@link MiningControlMessage} events until a worker has parsed them, mined their patterns and committed a checkpoint.
+ * The <em>records</em> room holds each batch's {@link LogRecord}s under that batch's stream id. The compacted
+ * <em>state</em> room holds the patterns, each source's {@link LogSourceProgress} and, as its last event, the
  * {@link MiningCheckpoint}.
  */
 public record LogProjectRooms(SynapClient client, String project) {
@@ -79,7 +79,7 @@ public record LogProjectRooms(SynapClient client, String project) {
         return room(ReservedNames.PREFIX + "snapshots:" + project);
     }
 
-    /** The ticket table, created with the first ticket. */
+    /** The table of issue tickets, created with the first ticket. */
     public CompactedTable tickets() {
         return table("tickets");
     }
@@ -104,7 +104,8 @@ public record LogProjectRooms(SynapClient client, String project) {
     }
 
     /**
-     * Returns the name of a window room, which is created with its first window.
+     * Returns the name of the room that holds request metrics aggregated per time window. The room is created with its
+     * first window.
      *
      * @param level {@code open}, {@code minute}, {@code hour} or {@code day}
      */
@@ -120,17 +121,18 @@ public record LogProjectRooms(SynapClient client, String project) {
         state().create();
         records().getOrCreate(RoomSettings.unchanged());
         if (input().getOrCreate(RoomSettings.unchanged())) {
-            // Start the rooms at a current stream id, which fences off workers of an earlier project with the same id.
-            // The trim removes anything such a worker has written since the rooms were created.
-            String start = "*";
+            // Publish a temporary marker to raise each room's last stream id to the current time ("*" generates the
+            // id). Stream ids must increase, so this fences off the writes of a worker that still serves a deleted
+            // project with the same id. The trim removes anything that such a worker wrote before the marker.
+            String markerStreamId = "*";
             for (RoomHandle room : List.of(input(), records(), state())) {
-                NewEvent<byte[]> mark =
-                        NewEvent.of(SnakeCaseJson.write(MiningCheckpoint.NONE)).streamId(start);
-                PublishedEvent published = room.publish(mark);
+                NewEvent<byte[]> marker =
+                        NewEvent.of(SnakeCaseJson.write(MiningCheckpoint.NONE)).streamId(markerStreamId);
+                PublishedEvent published = room.publish(marker);
                 var _ = room.trim(new Trim.BeforeOffset(published.offset()));
                 // Remove the marker instead of trimming it, because a reader from offset 0 would see a trim as a gap.
                 room.remove(published.offset());
-                start = published.streamId();
+                markerStreamId = published.streamId();
             }
         }
     }
@@ -171,7 +173,7 @@ public record LogProjectRooms(SynapClient client, String project) {
      * @throws SynapException if the worker rejected the message
      */
     public boolean sendControlMessage(MiningControlMessage kind, byte[] data, Duration timeout) {
-        return awaitCommit(append(List.of(NewEvent.of(data).type(kind.type())), true), timeout);
+        return awaitCommit(append(List.of(NewEvent.of(data).type(kind.type())), /* durable= */ true), timeout);
     }
 
     /** As {@link #sendControlMessage}, for an event that is in the input already. */
@@ -210,8 +212,8 @@ public record LogProjectRooms(SynapClient client, String project) {
     }
 
     /**
-     * Finds the latest checkpoint. A read resolves its start offset first, so if that checkpoint is replaced
-     * concurrently, the scan continues past the next checkpoint's patterns.
+     * Finds the latest checkpoint, normally the last event of the state room. Compaction can remove that event during
+     * the read, so the read continues forward to the next checkpoint. If it finds none, the whole room is scanned.
      */
     private Optional<RoomEvent<byte[]>> checkpointEvent() {
         return checkpointFrom(From.last()).or(() -> checkpointFrom(From.first()));
@@ -239,12 +241,12 @@ public record LogProjectRooms(SynapClient client, String project) {
     /** Returns the progress of each source and file that has delivered lines, by id. */
     public Map<String, LogSourceProgress> sources() {
         Map<String, LogSourceProgress> progressBySource = new LinkedHashMap<>();
-        Set<Long> tried = new HashSet<>();
+        Set<Long> visitedOffsets = new HashSet<>();
         // An event is missing if a later checkpoint replaced it. Retry with that checkpoint's offsets.
         for (boolean isMissing = true; isMissing; ) {
             isMissing = false;
             for (long offset : sourceOffsets()) {
-                if (tried.add(offset)) {
+                if (visitedOffsets.add(offset)) {
                     isMissing |= !StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> {
                         LogSourceProgress progress =
                                 SnakeCaseJson.read(state().get(offset).value(), LogSourceProgress.class);

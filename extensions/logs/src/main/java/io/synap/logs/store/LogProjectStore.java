@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
-/** The projects, shared by a server's commands and sources. Thread-safe. */
+/**
+ * Creates and looks up log projects and their rooms (streams). A project "has history" if its older records move from
+ * memory to disk. Shared by a server's commands and log sources. Thread-safe.
+ */
 public record LogProjectStore(
         SynapClient client,
         ProjectMetadataStore metadata,
@@ -105,8 +108,9 @@ public record LogProjectStore(
     public void save(LogProjectDefinition project) {
         LogProjectRooms rooms = new LogProjectRooms(client, project.id());
         RoomHandle requests = rooms.room(LogProjectRooms.REQUESTS + project.id());
-        // A rejected project must leave no room behind, so first create the room that can be rejected: the state room
-        // by the budget, or the records room by a server without history.
+        // A rejected project must leave no room behind, so the call that can fail comes first. Normally that is
+        // creating the state room, which the storage budget can reject. If the project needs history and the server has
+        // none, it is creating the records room.
         if (!project.hasHistory() || history.isAvailable()) {
             rooms.state().create();
         }
@@ -117,7 +121,8 @@ public record LogProjectStore(
             createRequestRoom(project);
         }
         for (RoomHandle room : hasRequests ? List.of(rooms.records(), requests) : List.of(rooms.records())) {
-            // Reset memory_bytes only if it was set, because sending any value, even 0, raises the feature level.
+            // Reset memory_bytes only if it was set, because sending any value, even 0, raises the feature level (the
+            // data format version).
             if (!project.hasHistory() && room.history().memoryBytesMax() > 0) {
                 room.getOrCreate(RoomSettings.unchanged(), 0);
             }

@@ -84,8 +84,8 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
     }
 
     /**
-     * Encodes records in the columnar format, which needs feature level 7. Falls back to {@link #encode} if they exceed
-     * that format's limits.
+     * Encodes records in the columnar format, which needs feature level (data format version) 7. Falls back to
+     * {@link #encode} if they exceed that format's limits.
      */
     public static byte[] encodeColumns(List<LogRecord> records) {
         return RecordColumnEncoder.encode(records).orElseGet(() -> encode(records));
@@ -157,6 +157,8 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
             if (!indexes.get(index)) {
                 continue;
             }
+            // Labels and metadata are stored only when they change, so parse the last skipped line that set each of
+            // them.
             TreeSet<Integer> labelLineStarts = new TreeSet<>();
             for (String member : List.of(",\"labels\":{", ",\"metadata\":{")) {
                 if (text.indexOf(member, skippedFrom, start) >= 0) {

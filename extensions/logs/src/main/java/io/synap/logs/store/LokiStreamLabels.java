@@ -79,7 +79,10 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
         return stream.toString();
     }
 
-    /** The labels of the line with which an entry starts. */
+    /**
+     * Decodes the labels that {@link #stream} encoded in an entry's first line. The line's remaining attributes become
+     * the metadata.
+     */
     public static LokiStreamLabels of(RawLogLine line, ParsedLogEntry entry) {
         if (line.stream().indexOf('\n') < 0) {
             return NONE;
@@ -87,7 +90,7 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
         Map<String, String> metadata = new HashMap<>(line.attributes());
         SortedMap<String, String> labels = new TreeMap<>();
         String[] parts = line.stream().split("\n", -1);
-        // The last part is empty, unless the ingester has cut it.
+        // Skip the first part, which is the id, and the last, which is empty or was truncated during ingestion.
         for (int i = 1; i < parts.length - 1; i++) {
             int tab = parts[i].indexOf('\t');
             String value = tab < 0 ? metadata.remove(parts[i]) : parts[i].substring(tab + 1);

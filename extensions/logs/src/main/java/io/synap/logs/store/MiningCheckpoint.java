@@ -45,6 +45,10 @@ public record MiningCheckpoint(
     /** @param code the name of an error */
     public record Refusal(String code, String message) {}
 
+    /**
+     * Whether an offset of the state room is in an obsolete range. Starts and ends alternate, so an odd number of
+     * bounds at or below the offset means that it is.
+     */
     public boolean isObsolete(long offset) {
         int searchResult = Collections.binarySearch(obsolete, offset);
         int boundsAtOrBelow = searchResult >= 0 ? searchResult + 1 : -searchResult - 1;

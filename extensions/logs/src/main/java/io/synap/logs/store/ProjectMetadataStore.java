@@ -60,7 +60,10 @@ public final class ProjectMetadataStore {
     private final CompactedTable table;
     private final NavigableMap<String, Item> items = new TreeMap<>();
     private String lastStreamId = "";
+
+    /** The room's epoch when the cache was loaded; 0 if the cache is not loaded or the room does not exist. */
     private long epoch;
+
     private long nextOffset;
 
     public ProjectMetadataStore(SynapClient client) {

@@ -28,10 +28,18 @@ import java.util.TreeMap;
 import java.util.function.IntPredicate;
 
 /**
- * Decodes the output of {@link RecordColumnEncoder}. A corrupt batch throws IllegalArgumentException, possibly after
- * some records were delivered. Confined to one thread.
+ * Decodes the output of {@link RecordColumnEncoder}. A record consists of a <em>shape</em> (a dictionary entry with
+ * shared fields, such as the level and attribute names), a body, and <em>slots</em> (thread, trace id, span id, then
+ * attribute values). Marker bytes in the body delimit the message and the slot values that occur in it; other values
+ * are in the values column.
+ *
+ * <p>A corrupt batch throws IllegalArgumentException, possibly after some records were delivered. Confined to one
+ * thread.
  */
 final class RecordColumnDecoder {
+    /** The length of "mm:ss". */
+    private static final int CLOCK_CHARS = 5;
+
     /** The estimated overhead per record and per attribute, excluding their strings. */
     private static final int RECORD_BYTES = 128;
 
@@ -46,6 +54,8 @@ final class RecordColumnDecoder {
     private final ColumnReader labels;
     private final List<Shape> shapes = new ArrayList<>();
     private LokiStreamLabels senderLabels = LokiStreamLabels.NONE;
+
+    /** How many more attributes and labels the batch may contain. This bounds the allocation for corrupt data. */
     private int attributesLeft = ATTRIBUTES_MAX;
 
     // Scratch state for the record being decoded.
@@ -77,16 +87,16 @@ final class RecordColumnDecoder {
      */
     static void decode(byte[] data, int endIndex, IntPredicate isSelected, LogRecord.RecordVisitor visitor) {
         RecordColumnDecoder decoder = new RecordColumnDecoder(new ColumnBatch(data));
-        long unit = decoder.times.readVarint();
+        long unitNanos = decoder.times.readVarint();
         long time = 0;
         for (int index = 0; index < endIndex && decoder.times.hasMore(); index++) {
             require(index < RECORDS_MAX);
             time += decoder.times.readZigZag();
             Shape shape = decoder.nextShape();
             decoder.nextLabels();
-            decoder.nextBody(shape, time * unit);
+            decoder.nextBody(shape, time * unitNanos);
             if (isSelected.test(index)) {
-                LogRecord record = decoder.record(shape, time * unit);
+                LogRecord record = decoder.readRecord(shape, time * unitNanos);
                 visitor.visit(index, record, decoder.estimateBytes(shape));
             } else {
                 decoder.skipValues(shape);
@@ -94,6 +104,7 @@ final class RecordColumnDecoder {
         }
     }
 
+    /** Reads a shape reference: 0 if a shape definition follows, otherwise the 1-based number of an earlier shape. */
     private Shape nextShape() {
         int number = shapeNumbers.readVarintBelow(shapes.size() + 1);
         if (number == 0) {
@@ -105,6 +116,10 @@ final class RecordColumnDecoder {
         return shape;
     }
 
+    /**
+     * Reads the labels, then the metadata. Each starts with 0 if it equals the previous record's, otherwise with its
+     * size plus 1.
+     */
     private void nextLabels() {
         int count = labels.readVarintBelow(attributesLeft + 2);
         if (count > 0) {
@@ -141,11 +156,12 @@ final class RecordColumnDecoder {
         int openSlot = -1;
         int timeMarkers = 0;
         for (int marker; (marker = bodies.copyBelow(CLOCK, body)) != END; ) {
+            // CLOCK and FRACTION, the two lowest markers, expand to timestamp digits. A body has at most two of them.
             require(marker > FRACTION || ++timeMarkers <= 2);
             switch (marker) {
                 case CLOCK -> {
                     RecordColumnFormat.clock(timeNanos, digits);
-                    body.put(digits, 0, 5);
+                    body.put(digits, 0, CLOCK_CHARS);
                 }
                 case FRACTION -> {
                     RecordColumnFormat.fraction(timeNanos, digits);
@@ -170,15 +186,15 @@ final class RecordColumnDecoder {
         require(openSlot < 0 && messageStart <= messageEnd);
     }
 
-    private LogRecord record(Shape shape, long timeNanos) {
+    private LogRecord readRecord(Shape shape, long timeNanos) {
         valueBytes = 0;
         String message = messageStart < 0 ? nextValue() : body.toText(messageStart, messageEnd);
-        String thread = slot(shape, 0);
-        String traceId = slot(shape, 1);
-        String spanId = slot(shape, 2);
+        String thread = readSlot(shape, 0);
+        String traceId = readSlot(shape, 1);
+        String spanId = readSlot(shape, 2);
         Map<String, String> fields = new LinkedHashMap<>();
         for (int i = 0; i < shape.names().size(); i++) {
-            fields.put(shape.names().get(i), slot(shape, FIXED_SLOTS + i));
+            fields.put(shape.names().get(i), readSlot(shape, FIXED_SLOTS + i));
         }
         ParsedLogEntry entry = new ParsedLogEntry(
                 body.toText(0, body.length()),
@@ -196,7 +212,7 @@ final class RecordColumnDecoder {
         return new LogRecord(entry, shape.patternId(), shape.template(), senderLabels);
     }
 
-    private String slot(Shape shape, int slot) {
+    private String readSlot(Shape shape, int slot) {
         if (!shape.has(slot)) {
             return "";
         }

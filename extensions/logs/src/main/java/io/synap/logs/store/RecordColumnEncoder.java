@@ -27,12 +27,22 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Encodes one event's records in the columnar format. Confined to one thread.
+ * Encodes a batch of log records in the columnar format. Confined to one thread.
  *
- * <p>Most of a record is parsed from its body, so the body carries markers to avoid storing it twice: they delimit the
- * message and the values, and replace digits that can be derived from the timestamp.
+ * <p>Fields that many records share, such as the level and attribute names, form a dictionary-encoded <em>shape</em>.
+ * The per-record values (thread, trace id, span id, then attributes) are numbered <em>slots</em>.
+ *
+ * <p>The message and most slot values are substrings of the body (the raw line). To avoid storing them twice, marker
+ * bytes in the body delimit them; other markers replace digits that can be derived from the timestamp. Values not found
+ * in the body go to the values column.
  */
 final class RecordColumnEncoder {
+    /** The length of "mm:ss". */
+    private static final int CLOCK_CHARS = 5;
+
+    /** The most occurrences of a value that are tried in one body. */
+    private static final int OCCURRENCES_MAX = 8;
+
     /** Bounds the search for values in a body, which would otherwise be quadratic. */
     private static final int SEARCHED_CHARS_MAX = 1 << 16;
 
@@ -51,7 +61,10 @@ final class RecordColumnEncoder {
     private final List<String> slots = new ArrayList<>();
     private final byte[] digits = new byte[FRACTION_DIGITS];
 
-    /** Each element packs a position, a marker, its argument and the number of bytes it replaces; see {@link #mark}. */
+    /**
+     * The markers to insert into the current body, packed by {@link #mark}: two per slot, two for the message and two
+     * for the timestamp.
+     */
     private final long[] marks = new long[2 * MARKED_SLOTS_MAX + 4];
 
     private int markCount;
@@ -64,22 +77,23 @@ final class RecordColumnEncoder {
 
     /** Encodes the records, or returns empty if they exceed the format's limits. */
     static Optional<byte[]> encode(List<LogRecord> records) {
-        long unit = 1_000_000_000;
+        // Timestamps are delta-encoded in the largest power of ten, up to one second, that divides all of them.
+        long unitNanos = 1_000_000_000;
         long chars = 0;
         for (LogRecord record : records) {
             chars += record.entry().body().length();
-            while (record.entry().timeNanos() % unit != 0) {
-                unit /= 10;
+            while (record.entry().timeNanos() % unitNanos != 0) {
+                unitNanos /= 10;
             }
         }
         if (records.size() > RECORDS_MAX || chars > ColumnBatch.PLAIN_BYTES_MAX) {
             return Optional.empty();
         }
         RecordColumnEncoder encoder = new RecordColumnEncoder((int) chars);
-        encoder.times.writeVarint(unit);
+        encoder.times.writeVarint(unitNanos);
         long previous = 0;
         for (LogRecord record : records) {
-            long time = record.entry().timeNanos() / unit;
+            long time = record.entry().timeNanos() / unitNanos;
             encoder.times.writeZigZag(time - previous);
             previous = time;
             encoder.add(record);
@@ -120,6 +134,7 @@ final class RecordColumnEncoder {
                 fixedSlots,
                 names);
         Integer shapeNumber = shapes.putIfAbsent(shape, shapes.size());
+        // Write 0 if the shape's definition follows, otherwise the 1-based number of the earlier shape.
         shapeNumbers.writeVarint(shapeNumber == null ? 0 : shapeNumber + 1);
         if (shapeNumber == null) {
             shape.write(shapeTexts, patternIds);
@@ -163,15 +178,16 @@ final class RecordColumnEncoder {
 
     private void markTime(String text, long timeNanos) {
         RecordColumnFormat.clock(timeNanos, digits);
-        int start = timeNanos == 0 ? -1 : text.indexOf(new String(digits, 0, 5, ISO_8859_1));
+        int start = timeNanos == 0 ? -1 : text.indexOf(new String(digits, 0, CLOCK_CHARS, ISO_8859_1));
         if (start < 0) {
             return;
         }
-        // In 07:07:07 the first match is the hour and the minute.
-        start += text.regionMatches(start + 3, text, start, 5) ? 3 : 0;
-        mark(start, CLOCK, 0, 5);
+        // If the hour, minute and second are equal, as in 07:07:07, the search for "mm:ss" finds "hh:mm". Skip "hh:" in
+        // that case.
+        start += text.regionMatches(start + 3, text, start, CLOCK_CHARS) ? 3 : 0;
+        mark(start, CLOCK, 0, CLOCK_CHARS);
         timeStart = start;
-        timeEnd = start + 5;
+        timeEnd = start + CLOCK_CHARS;
         RecordColumnFormat.fraction(timeNanos, digits);
         int from = timeEnd + 1;
         int count = 0;
@@ -186,6 +202,7 @@ final class RecordColumnEncoder {
 
     private void markMessage(String text, boolean isAscii, String message) {
         String needle = isAscii ? message : utf8AsLatin1(message);
+        // The message is usually a suffix of the body. Only short bodies are searched for it elsewhere.
         int start = text.endsWith(needle)
                 ? text.length() - needle.length()
                 : text.length() > SEARCHED_CHARS_MAX / 8 ? -1 : text.indexOf(needle);
@@ -209,16 +226,18 @@ final class RecordColumnEncoder {
     private boolean markValue(String text, boolean isAscii, int slot, int first) {
         String needle = isAscii ? slots.get(slot) : utf8AsLatin1(slots.get(slot));
         int start = needle.isEmpty() ? -1 : text.indexOf(needle);
-        for (int attempt = 0; start >= 0 && attempt < 8; attempt++, start = text.indexOf(needle, start + 1)) {
+        for (int attempt = 0;
+                start >= 0 && attempt < OCCURRENCES_MAX;
+                attempt++, start = text.indexOf(needle, start + 1)) {
             int end = start + needle.length();
-            boolean isFree = !isWordPart(text, start - 1)
+            boolean canMark = !isWordPart(text, start - 1)
                     && !isWordPart(text, end)
                     && !isInsideTimestamp(start)
                     && !isInsideTimestamp(end);
-            for (int i = first; i < markCount && isFree; i += 2) {
-                isFree = end <= position(marks[i]) || start >= position(marks[i + 1]);
+            for (int i = first; i < markCount && canMark; i += 2) {
+                canMark = end <= position(marks[i]) || start >= position(marks[i + 1]);
             }
-            if (isFree) {
+            if (canMark) {
                 mark(start, VALUE_START, slot, 0);
                 mark(end, VALUE_END, 0, 0);
                 return true;
@@ -239,7 +258,11 @@ final class RecordColumnEncoder {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
 
-    /** Adds a mark. Marks sort by position; at the same position, value ends come first and byte replacements last. */
+    /**
+     * Queues a marker for insertion. From high to low bits, it is packed as the position (32 bits), then a sort rank,
+     * the marker, its argument and the number of body bytes that it replaces (8 bits each). At the same position, value
+     * ends sort first and replacements last.
+     */
     private void mark(int position, int marker, int argument, int replaced) {
         long rank = replaced > 0 ? 2 : marker == VALUE_END ? 0 : 1;
         marks[markCount++] = (long) position << 32 | rank << 24 | (long) marker << 16 | (long) argument << 8 | replaced;
@@ -261,6 +284,7 @@ final class RecordColumnEncoder {
         senderLabels = next;
     }
 
+    /** Writes 0 if the map equals the previous record's, otherwise its size plus 1 and its entries. */
     private void addIfChanged(Map<String, String> texts, Map<String, String> previous) {
         if (texts.equals(previous)) {
             labels.writeVarint(0);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class TroubleshootingAdviceTest {
 
     @Test
-    void everyRuleWithACategoryAndEveryCategoryHasAdvice() throws IOException {
+    void adviceExistsForEveryErrorCategoryAndEveryRuleThatAssignsACategory() throws IOException {
         List<String> wanted = new ArrayList<>(LogErrorCategory.TEXTS);
         try (InputStream rules = LogErrorCategory.class.getResourceAsStream("rules.yaml")) {
             new YAMLMapper()

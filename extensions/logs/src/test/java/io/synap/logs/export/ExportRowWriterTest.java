@@ -135,7 +135,7 @@ class ExportRowWriterTest {
     }
 
     @Test
-    void timesHaveMillisecondsAlsoBefore1970() throws IOException {
+    void timestampsAreWrittenAsIso8601WithMillisecondsEvenBefore1970() throws IOException {
         ExportTableSchema.Column time = new ExportTableSchema.Column("time", "v", "", true);
         assertThat(csv(COMMA, time, 1_772_359_200_007L)).contains("2026-03-01T10:00:00.007Z");
         assertThat(csv(COMMA, time, -1L)).contains("1969-12-31T23:59:59.999Z");

@@ -148,7 +148,7 @@ class LogFileReaderTest {
     }
 
     @Test
-    void randomDamageLosesNoLaterEntry() throws IOException {
+    void entryAfterRandomlyCorruptedJsonOrCsvIsStillRead() throws IOException {
         long seed = Long.getLong("synap.seed", 1);
         Random random = new Random(seed);
         for (int round = 0; round < 3_000; round++) {

@@ -100,7 +100,7 @@ class LogFormatTableTest {
     }
 
     @Test
-    void eachSampleIsReadBehindTheColouredPrefixOfDockerCompose() {
+    void everyLogFormatParsesWithAColoredDockerComposePrefix() {
         assertThat(misread(line -> line.startsWith("[pod/") ? line : "\033[36mweb-1  | \033[0m" + line))
                 .isEmpty();
     }

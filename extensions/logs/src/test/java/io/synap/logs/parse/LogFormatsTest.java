@@ -51,7 +51,7 @@ class LogFormatsTest {
     }
 
     @Test
-    void fieldConcatenationIsCappedAtTwiceTheLengthOfItsValues() {
+    void messageMappingThatRepeatsFieldsIsCappedAtTwiceTheirCombinedLength() {
         Map<String, String> fields = Map.of("message", "a+b" + "+a".repeat(900));
         LogFormats formats = LogFormats.of(List.of(new LogFormatDefinition("till", "", fields, "", "", LEVELS)));
 

@@ -48,7 +48,7 @@ class LogPrefixLayoutTest {
                 "20260301-10:00:00|Cart|3001|",
                 "2026-03-01T10:00:00Z\tinfo\tcart/add.go:7\t"
             })
-    void commonHeadersAreStrippedFromTheFirstLineOn(String start) {
+    void wellKnownLinePrefixesAreStrippedWithoutALearningPhase(String start) {
         for (int i = 0; i < 20; i++) {
             String message = MESSAGES.get(i % MESSAGES.size());
             assertThat(message(parser, start + message)).isEqualTo(message);

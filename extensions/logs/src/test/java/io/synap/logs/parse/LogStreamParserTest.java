@@ -184,7 +184,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void syslogNeedsAPriorityOrATag() {
+    void lineIsParsedAsSyslogOnlyIfItHasAPriorityOrProgramTag() {
         assertThat(SyslogMessage.parse("Mar  1 10:00:00 gate cron[7]: a\nb"))
                 .isEqualTo(new SyslogMessage(-1, "Mar  1 10:00:00", "gate", "cron", "7", "", Map.of(), "a\nb"));
         assertThat(SyslogMessage.parse("<13>disk is full"))
@@ -211,7 +211,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void entryMarkedCompleteIsNotJoinedWithAdjacentLines() {
+    void entryThatShipperMarkedCompleteIsNotJoinedWithAdjacentLines() {
         assertThat(parse(
                         RawLogLine.of("one"),
                         new RawLogLine("\tfailed\r\n\tat Shop", "", 7, Map.of(), true),
@@ -385,7 +385,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void fieldsAreBoundedAndTheMessageIsFoundAfterThem() {
+    void excessJsonFieldsAreTruncatedButTrailingMessageFieldIsStillParsed() {
         StringBuilder json = new StringBuilder("{\"long\":\"" + "x".repeat(10_000) + "\"");
         for (int i = 0; i < 1_000; i++) {
             json.append(",\"f").append(i).append("\":1");

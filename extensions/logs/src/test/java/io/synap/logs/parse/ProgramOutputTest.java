@@ -23,7 +23,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void eachServiceOfDockerComposeHasItsOwnFormatAndEntries() {
+    void interleavedDockerComposeOutputIsParsedSeparatelyPerService() {
         assertThat(entries("""
             web-1  | 2026-03-01 10:00:00,000 - shop - ERROR - failed
             web-1  | Traceback (most recent call last):
@@ -90,7 +90,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void messageIsExtractedFromSecondLineOfCompleteEntry() {
+    void twoLineDotNetEntryReceivedAsOneRecordTakesMessageFromSecondLine() {
         RawLogLine whole = new RawLogLine("fail: Shop[0]\r\n      no answer", "", 0, Map.of(), true);
         assertThat(parser.parse(List.of(whole), ZoneOffset.UTC, 0))
                 .map(ParsedLogEntry::message)
@@ -130,7 +130,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void aLaterBatchDoesNotChangeAnEntry() {
+    void continuationLineInLaterBatchDoesNotMutateAlreadyReturnedEntry() {
         ParsedLogEntry first = parse(parser, List.of("fail: Shop.Orders[0]")).getFirst();
         parse(parser, List.of("      => RequestPath:/pay"));
         assertThat(first.fields()).containsOnlyKeys("event_id");

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class LogRecordTest {
     @Test
-    void specialCharactersAtAnyPositionRoundTripInBothFormats() {
+    void specialCharactersAtAnyPositionRoundTripInJsonLinesAndColumnarFormats() {
         List<LogRecord> records = new ArrayList<>();
         for (int character = 0; character < 0x120; character++) {
             for (int position = 0; position < 18; position++) {
@@ -41,7 +41,7 @@ class LogRecordTest {
     }
 
     @Test
-    void decodingAnySubsetOfRecordsRestoresInheritedLabels() {
+    void decodingAnySubsetOfABatchRestoresLabelsSharedWithSkippedRecords() {
         List<LogRecord> records = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
             ParsedLogEntry entry = new ParsedLogEntry(

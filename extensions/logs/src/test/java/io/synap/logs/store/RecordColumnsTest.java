@@ -101,7 +101,7 @@ class RecordColumnsTest {
     }
 
     @Test
-    void recordsBeyondTheLimitsAreStoredAsJsonLines() {
+    void batchExceedingColumnarFormatLimitsFallsBackToJsonLines() {
         Map<String, String> wide = new LinkedHashMap<>();
         IntStream.range(0, 300).forEach(i -> wide.put("k" + i, "v" + i));
         ParsedLogEntry entry =

@@ -56,6 +56,7 @@ final class DemoHttpClient {
                         "traffic resumed after %.1f s of retries",
                         (System.nanoTime() - startNanos) / 1e9));
             }
+            // A 409 Conflict on a retry is taken to mean that an earlier attempt was applied.
             boolean wasApplied = isRetry && response.statusCode() == 409;
             if (response.statusCode() >= 400 && !wasApplied) {
                 throw new IOException(method + " " + path + " was refused: " + response.body());

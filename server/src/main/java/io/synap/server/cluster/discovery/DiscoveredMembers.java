@@ -15,11 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The member list that a discovered node uses in place of {@code cluster.nodes}. It is stored in the data directory, so
- * that a restart does not need the grid. Immutable.
+ * The Raft member list that a node has found through the grid (the discovery service), and uses in place of
+ * {@code cluster.nodes}. It is stored in the data directory, so that a restart does not need discovery. The file's
+ * lines are a header, the group, "bootstraps" or "joins", and the members. Immutable.
  *
  * @param group the node's {@code grid.group}
- * @param bootstraps whether these members bootstrap a shard group that group 1 has not added to the cluster yet
+ * @param bootstraps whether these members bootstrap a shard group that has not been added to the cluster yet
  */
 public record DiscoveredMembers(String group, boolean bootstraps, List<ClusterMember> members) {
     private static final Logger LOG = LoggerFactory.getLogger(DiscoveredMembers.class);

@@ -88,9 +88,11 @@ public final class DiscoveryMaintenance {
     }
 
     private void storeMembers() throws IOException {
+        // A shard group has the default number FIRST until it is added to the cluster.
         boolean bootstraps = storedMembers != null
                 && storedMembers.bootstraps()
                 && ShardGroupNameRegistry.storedGroupNumber(node) == ShardGroupTopology.FIRST;
+        // No member has the empty name, so otherMembers("") returns all members.
         DiscoveredMembers current =
                 new DiscoveredMembers(groupName, bootstraps, raftClient.otherMembers("")).including(self);
         if (!current.equals(storedMembers)) {

@@ -9,7 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a node that is listed in {@code cluster.nodes} find the nodes that joined its group by discovery. Thread-safe.
+ * Lets a founder, a node that is listed in {@code cluster.nodes}, find the nodes that joined its Raft group later
+ * through the grid (the discovery service). A founder that restarts with an empty data directory then joins them
+ * instead of bootstrapping a second cluster. Thread-safe.
  *
  * @param data the data directory
  */
@@ -38,6 +40,6 @@ public record FounderDirectory(SignedGrid grid, Path data) implements BootstrapG
 
     @Override
     public void store(List<ClusterMember> members) throws IOException {
-        new DiscoveredMembers(grid.self().group(), false, members).write(data, FILE_NAME);
+        new DiscoveredMembers(grid.self().group(), /* bootstraps= */ false, members).write(data, FILE_NAME);
     }
 }

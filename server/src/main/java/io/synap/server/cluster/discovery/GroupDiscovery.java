@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds the members of a node's group before its first start. Confined to one thread, which blocks. */
+/**
+ * Finds the members of a node's shard group before its first start. It uses the grid (the discovery service) to locate
+ * the leader of shard group 1, which keeps the registry of all groups. Confined to one thread, which blocks.
+ */
 public final class GroupDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(GroupDiscovery.class);
 
@@ -93,7 +96,7 @@ public final class GroupDiscovery {
         checkGridDirectory();
         ShardGroupNameClient registry = registry(grid, raftClient);
         Placement placement = config.group().equals(GridConfig.FIRST_GROUP)
-                ? new Placement(registry.firstGroup(), false)
+                ? new Placement(registry.firstGroup(), /* bootstraps= */ false)
                 : registry.requestPlacement(config.group(), self);
         for (ClusterMember member : placement.members()) {
             if (member.address().equals(self.address()) && !member.equals(self)) {
@@ -124,6 +127,8 @@ public final class GroupDiscovery {
         for (GridNode other : others) {
             boolean sameName =
                     other.group().equals(config.group()) && other.name().equals(self.name());
+            // A node conflicts if only its name or only its address matches. If both match, the entry describes this
+            // node.
             if (sameName != other.address().equals(self.address())) {
                 throw new IOException("the node %s@%s runs; give this one another %s"
                         .formatted(other.name(), other.address(), sameName ? "cluster.node" : "grid.raft_address"));

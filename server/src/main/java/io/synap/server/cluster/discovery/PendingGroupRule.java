@@ -34,6 +34,7 @@ public final class PendingGroupRule implements AccessControl.Rule {
 
     @Override
     public boolean isOpen() {
+        // A shard group has the default number FIRST until it is added to the cluster.
         if (!isAdded && ShardGroupNameRegistry.storedGroupNumber(node) != ShardGroupTopology.FIRST) {
             isAdded = true;
         }

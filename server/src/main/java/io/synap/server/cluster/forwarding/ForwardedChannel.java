@@ -10,10 +10,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * Binds a connection from another member to its ticket, on any transport. Confined to the connection's event loop.
+ * The leader's side of a connection on which another member forwards client requests. Confined to the connection's
+ * event loop.
  *
- * <p>When the ticket becomes invalid, the socket is closed. Each transport then drops the parked requests, waits and
- * consumers as it does for any client that disconnects, so no request has to check an epoch.
+ * <p>The connection is bound to a ticket: a fencing token of the forwarding member's session, which becomes invalid
+ * when that member abandons its requests or its session ends. The socket is then closed, so that no late request
+ * executes. Each transport drops the blocked requests and consumers as it does for any client that disconnects.
  */
 public final class ForwardedChannel {
     private static final AttributeKey<ForwardedChannel> KEY = AttributeKey.valueOf(ForwardedChannel.class, "ticket");

@@ -82,8 +82,8 @@ public final class LeaderRouter {
     private static final long SWEEP_MILLIS = 250;
 
     /**
-     * Requests to a group are aborted after it has had no leader for this long. One late response from a leader must
-     * not be enough.
+     * Requests to a group are aborted after it has had no known leader for this long. The delay keeps one slow status
+     * response from aborting them.
      */
     private static final long LEADERLESS_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
 
@@ -166,7 +166,8 @@ public final class LeaderRouter {
     }
 
     private void sweepSessions(LeaderTracker leaderTracker) {
-        // The leader has closed the connections of an ended session, but a partition can hide that.
+        // Abort the requests whose session has ended. The leader has closed their connections, but during a partition
+        // this node would not notice.
         abortMatching(request -> !request.ticket.renew());
         Server leader = leaderTracker.otherLeader();
         if (leader != null) {

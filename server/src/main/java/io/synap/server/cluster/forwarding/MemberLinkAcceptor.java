@@ -12,8 +12,9 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Holds the leader's side of the member links on one event loop. The links are up while this node accepts writes.
- * Confined to that loop.
+ * Accepts member links on one event loop. A member link is the persistent connection from a follower or spare to the
+ * leader, which carries subscriptions and read fences. The links are up while this node is the leader and accepts
+ * writes. Confined to that loop.
  */
 public final class MemberLinkAcceptor {
     private final DataNode node;

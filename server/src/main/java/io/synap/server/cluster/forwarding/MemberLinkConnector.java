@@ -18,7 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the member link from this node to its leader open. Confined to one event loop, except for the methods of
+ * Keeps this node's member link open: its persistent connection to the leader, which carries subscriptions and read
+ * fences (Raft ReadIndex requests). After too long without the link or without leader contact, the node counts as cut
+ * off, and serves no subscribers or logins. Confined to one event loop, except for the methods of
  * {@link MemberLinks.Client}.
  */
 public final class MemberLinkConnector implements MemberLinks.Client {
@@ -112,7 +114,8 @@ public final class MemberLinkConnector implements MemberLinks.Client {
             LOG.warn("the HTTP port of the leader accepts no member link, so this server serves no subscribers or"
                     + " logins");
         }
-        // With slow disks, entries keep arriving, but each is some seconds old.
+        // Missing leader contact alone is not enough, because it also occurs with slow disks, when entries keep
+        // arriving some seconds late. The last applied entry must be older than the leader timeout too.
         cutOff = unlinked
                 || (nowNanos - lastContactNanos > CUT_OFF_NANOS
                         && leaderTracker.stalenessMillis() > LeaderTracker.LEADER_WAIT_MILLIS_MAX);

@@ -156,7 +156,8 @@ public final class MemberLinkSocket implements MemberLink {
     }
 
     @Override
-    @SuppressWarnings("EnumOrdinal") // Kinds are only appended.
+    @SuppressWarnings(
+            "EnumOrdinal") // Ordinals are stable on the wire, because kinds are only added at the end of the enum.
     public synchronized boolean send(Kind kind, byte[] message) {
         if (!closed && queuedBytes > QUEUED_BYTES_MAX) {
             LOG.warn("closing the member link with {}: its send queue is full", peer);

@@ -52,7 +52,7 @@ final class ReadFence implements MemberLink.Handler {
         this.loop = loop;
     }
 
-    /** See {@link MemberLinks#fence}. */
+    /** See {@code MemberLinks.fence}. */
     synchronized CompletableFuture<Long> request() {
         WaiterBatch waiters = openBatch;
         if (waiters == null) {

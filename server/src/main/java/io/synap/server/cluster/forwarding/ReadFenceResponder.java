@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 
 /**
- * The leader's side of a {@link ReadFence}. The response holds the leader's time and one sequence per shard, each as
- * i64. Thread-safe.
+ * The leader's side of a {@link ReadFence} (Raft's ReadIndex): tells a follower how far it must apply the log before it
+ * serves a read. The response holds the leader's time and one sequence per shard, each as i64. Thread-safe.
  */
 final class ReadFenceResponder implements MemberLink.Handler {
     private final DataNode node;
@@ -38,6 +38,7 @@ final class ReadFenceResponder implements MemberLink.Handler {
         // Use the executed sequences, not the committed ones: a follower can apply an entry and expose it to clients
         // before this node does.
         ShardSequenceVector executed = ShardSequenceVector.applied(node.engine());
+        // Treat the fence as a read of all shards, so that it waits until everything executed so far is committed.
         shardAccessor.observeAll();
         commitBarrier.await(shardAccessor.takeAwaitedPosition(), () -> {
             if (node.isNonLeaderMember()) {

@@ -26,8 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The grid of a node. Thread-safe. It signs what it sends, and drops entries and messages that are unsigned or replayed. A
- * background thread starts the transport, and starts it again after a failure.
+ * This node's connection to the grid: the directory of all nodes, and a best-effort message bus between them. It signs
+ * what it sends, and drops directory entries and messages that are unsigned or replayed. Replays are detected by a
+ * sequence number per incarnation, the random id of one start of a node. Thread-safe. A background thread starts the
+ * transport, and restarts it after a failure.
  */
 public final class SignedGrid implements ClusterGrid, AutoCloseable {
     /**

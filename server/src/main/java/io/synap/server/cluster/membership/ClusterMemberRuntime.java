@@ -145,7 +145,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 node,
                 log,
                 leaderTracker,
-                member -> submitRoleChange(() -> startFullSync(member, true)));
+                member -> submitRoleChange(() -> startFullSync(member, /* diverged= */ true)));
         this.capabilitiesCache = new MemberCapabilitiesCache(
                 dependencies.raftClient(), leaderTracker.self(), dependencies.capabilities());
         this.poller = new MemberStatusPoller(dependencies.raftClient(), node, capabilitiesCache);
@@ -194,8 +194,9 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     }
 
     /**
-     * Applies a committed record, with backpressure from history file writes. Sealed events leave data memory
-     * immediately, so a slow disk must slow the follower down.
+     * Applies a committed record, after waiting until few enough history files (files of older stream events) are
+     * queued for writing. Queued files do not count against the memory limit, so a slow disk must slow the follower
+     * down.
      */
     private void replay(WalRecordBuilder record) throws IOException {
         historyFiles.awaitReplayCapacity(() -> closing.getCount() == 0);
@@ -232,7 +233,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         Reason reason = diskPolicy.nextAttempt(isSlow, log.capacity() != LogCapacity.ENOUGH, isBelowReserve);
         if (reason != null) {
             diskTransfer = transferAsync(new Request(reason)).exceptionally(error -> {
-                // All members of a cluster can stay below their reserve for a long time.
+                // Log a low disk reserve only at debug level: all members can be in that state for a long time, so the
+                // transfer keeps failing.
                 LOG.atLevel(reason == Reason.DISK_RESERVE ? Level.DEBUG : Level.WARN)
                         .log(
                                 "{} still leads in term {}, although {}: {}",
@@ -245,6 +247,10 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         }
     }
 
+    /**
+     * Handles a leader that was elected with more data than its memory limit, and has suspended eviction. It transfers
+     * the leadership to a larger member, or resumes eviction if that is no longer needed.
+     */
     private void transferIfOutOfMemory() {
         if (node.role() != ReplicationRole.PRIMARY || !node.budget().isEvictionSuspended()) {
             return;
@@ -390,7 +396,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     private void becomeLeader(long term) throws InterruptedException {
         started.await();
         RaftNode currentRaftNode = Objects.requireNonNull(raftNode);
-        // A member that has just stepped down can be elected again before it restarts.
+        // A member that has just stepped down can be re-elected before it restarts. Its role is then not REPLICA, and
+        // it must not accept writes.
         if (divergenceDetector.hasDiverged()) {
             stepDown(new IllegalStateException("its data differs from that of the former leader"));
         } else if (node.role() == ReplicationRole.REPLICA) {
@@ -488,7 +495,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 throw new IOException("it accepts no replicas; replication.enabled and replication.port say why");
             }
             String host = dependencies.raftClient().member(member).host();
-            ReplicaOfState replicaState = new ReplicaOfState(host + ":" + port, "", true, ShardSequenceVector.ZERO);
+            ReplicaOfState replicaState = new ReplicaOfState(
+                    host + ":" + port, "", /* replacesUnrelatedData= */ true, ShardSequenceVector.ZERO);
             if (diverged) {
                 LOG.info(
                         "this server quarantines its data in a folder damaged-…, and starts a full sync from {}"
@@ -560,7 +568,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
         @Override
         public void onFullSyncNeeded(String member) {
-            submitRoleChange(() -> startFullSync(member, false));
+            submitRoleChange(() -> startFullSync(member, /* diverged= */ false));
         }
 
         @Override

@@ -42,6 +42,8 @@ final class DiskHandoverPolicy {
             return null;
         }
         nextAttemptNanos = now + RETRY_NANOS;
+        // Between DISK_FULL attempts, a full disk is treated as DISK_RESERVE, which requires a successor with free
+        // space.
         return isSlow ? Reason.SLOW_DISK : Reason.DISK_RESERVE;
     }
 }

@@ -27,8 +27,11 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Transfers the leadership to another voter without reloading the data. Confined to the role change thread. Clients
- * wait for a few milliseconds; without member links they must reconnect.
+ * Transfers the Raft leadership to another voter. Confined to the role change thread.
+ *
+ * <p>A leader executes writes before they are committed, so it normally has to reload its data when it steps down. A
+ * transfer avoids that by stopping writes and committing all executed operations first. Clients wait for a few
+ * milliseconds; they must reconnect only if this node cannot serve them as a follower.
  *
  * <p>If the leader's own disk keeps its last operations from being committed, it transfers the leadership without that
  * commit, and reloads.
@@ -37,8 +40,8 @@ final class LeadershipTransfer {
     /** Why the leadership is transferred, which decides what the successor needs. */
     enum Reason {
         /**
-         * The successor must have enough memory for the data, or about the same limit as this member, which covers a
-         * full cache.
+         * An operator drains this member. The successor must have enough memory for the data, or about the same limit
+         * as this member; the latter applies to a cache that is always at its limit.
          */
         DRAIN("it is drained"),
         /**
@@ -132,7 +135,8 @@ final class LeadershipTransfer {
         MemberDiskLatencies diskLatencies = raftNode.diskLatencies();
         List<String> successors = selectSuccessors(status, request, diskLatencies);
         stopWrites(request);
-        // The successor must not fence the requests that this member still has in flight to other shard groups.
+        // Other shard groups fence (reject) the requests of a leader once its successor contacts them. Stop reporting
+        // as the leader, so that this member's in-flight requests can complete.
         MemberSessionClient sessions = Objects.requireNonNull(node.leadership()).sessionClient();
         sessions.setLeadingTerm(SessionHeartbeat.NOT_LEADING);
         long startNanos = System.nanoTime();
@@ -144,8 +148,9 @@ final class LeadershipTransfer {
                         String.join(" or ", successors),
                         request.reason().description(),
                         diskLatencies.ownMillis());
-        awaitDependents(startNanos + NOTIFY_TIMEOUT_NANOS);
-        // The commit needs the flush that is running and at least one more.
+        awaitStepDownAcks(startNanos + NOTIFY_TIMEOUT_NANOS);
+        // The commit takes at least two flushes: the running one and the next. If they would exceed even the long
+        // timeout, give up early.
         boolean useShortTimeout =
                 request.reason() == Reason.SHUTDOWN || 2 * diskLatencies.ownMillis() > SLOW_COMMIT_TIMEOUT_MILLIS;
         boolean committed = log.prepareTransfer(useShortTimeout ? COMMIT_TIMEOUT_MILLIS : SLOW_COMMIT_TIMEOUT_MILLIS);
@@ -180,6 +185,7 @@ final class LeadershipTransfer {
         node.become(ReplicationRole.REPLICA);
         sessions.setLeadingTerm(status.term());
         node.become(ReplicationRole.PRIMARY);
+        // The transfer has failed, and this member has resumed as the leader.
         throw new IOException(committed ? "no other member takes over" : "the last entries were not committed in time");
     }
 
@@ -187,7 +193,7 @@ final class LeadershipTransfer {
      * Waits until the linked members have acknowledged the step-down. A member that first learned of the successor
      * would consider this leader failed, and abort its in-flight requests.
      */
-    private void awaitDependents(long deadlineNanos) {
+    private void awaitStepDownAcks(long deadlineNanos) {
         AtomicInteger dependents =
                 Objects.requireNonNull(node.leadership()).links().dependents();
         while (dependents.get() > 0 && System.nanoTime() - deadlineNanos < 0) {

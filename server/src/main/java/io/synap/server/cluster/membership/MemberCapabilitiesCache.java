@@ -79,6 +79,8 @@ final class MemberCapabilitiesCache {
     boolean isFromLargerMember(long usedBytes) {
         capabilitiesByMember.keySet().retainAll(otherNames());
         long ownLimitBytes = own().memoryBytesMax();
+        // Either a member is known to have more memory, or some member's limit is unknown and the data clearly exceeds
+        // this member's.
         return capabilitiesByMember.values().stream()
                         .anyMatch(capabilities ->
                                 MemberCapabilities.isMoreMemory(capabilities.memoryBytesMax(), ownLimitBytes))

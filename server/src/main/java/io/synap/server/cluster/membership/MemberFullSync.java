@@ -29,9 +29,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Supervises a non-voting server while it replicates from a member, its source. Once the server has caught up to a
- * member's applied index, it restarts as a voter at that index. If the group has no vacancy, it stays a spare.
- * Thread-safe.
+ * Supervises the full sync of a server that is joining the cluster, lags too far, or has diverged. Thread-safe.
+ *
+ * <p>Meanwhile the server runs without Raft, as an ordinary replica of one member, its source. This class polls a
+ * member's status as the catch-up target: an applied Raft index and the matching shard sequences (per-shard operation
+ * counts). When the local data has reached those sequences, the server restarts as a voter at that index. If the group
+ * needs no further voter, the server stays a spare: a standby replica that keeps polling. If the source is lost,
+ * another member takes its place.
  */
 public final class MemberFullSync implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberFullSync.class);
@@ -112,13 +116,14 @@ public final class MemberFullSync implements AutoCloseable {
                 isAccepted |= isStreamingFromMember();
                 SpareLeaderTracker.LeaderView view =
                         leaderTracker.poll(storage().sequences(), isAccepted);
-                if (isStale(view)
+                if (isReplicationStalled(view)
                         || System.nanoTime() - lastCheckNanos > TimeUnit.MILLISECONDS.toNanos(SOURCE_CHECK_MILLIS)) {
                     switchSourceIfLost(view);
                     lastCheckNanos = System.nanoTime();
                 }
                 if (!clusterId.equals(raftClient.id())) {
-                    // A recovered cluster continues the sequences, but its Raft log begins again.
+                    // The cluster was recovered from quorum loss and has started another Raft log, so the target's
+                    // index is no longer valid.
                     clusterId = raftClient.id();
                     catchUpTarget = null;
                     continue;
@@ -157,8 +162,9 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     /**
-     * Sleeps until the next poll, and returns false once closed. It polls faster after the member link is lost, because
-     * the next leader holds back publishers only briefly.
+     * Sleeps until the next poll, and returns false once closed. After the connection to the leader is lost, it polls
+     * faster to find the next leader, which delays publishes only briefly for this server's subscribers to register
+     * again.
      */
     private boolean awaitPoll() throws InterruptedException {
         for (long waitedMillis = 0; waitedMillis < POLL_MILLIS; waitedMillis += LeaderTracker.LEADER_POLL_MILLIS) {
@@ -176,9 +182,9 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     /**
-     * Whether this server is a voter and the group has no leader. The lost leader may be the only member that applied
-     * the catch-up target, and the others may need this vote to make progress. An earlier target is then safe, because
-     * the Raft log keeps all entries that this voter has acknowledged.
+     * Whether this server is a voter and the group has no leader. The catch-up target may then be unreachable, because
+     * only the lost leader had applied it, while the others need this server's vote to elect a leader. Resuming at an
+     * earlier target is safe, because the local Raft log keeps all entries that this voter has acknowledged.
      */
     private boolean isNeededForElection() throws IOException {
         ClusterStatus status = RaftNode.hasRaftLog(storage(), raftClient.id()) ? fetchClusterStatus() : null;
@@ -186,7 +192,7 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     /** Whether a leader exists but replication from the source has stalled, so that subscribers get no events. */
-    private boolean isStale(SpareLeaderTracker.@Nullable LeaderView view) {
+    private boolean isReplicationStalled(SpareLeaderTracker.@Nullable LeaderView view) {
         return view != null
                 && node.role() == ReplicationRole.REPLICA
                 && (!replication.isConnected()
@@ -194,9 +200,9 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     /**
-     * Whether the local data belongs to this cluster. High sequences do not prove that; only a member that accepts this
-     * replica has compared the histories. Without a leader, a Raft log of this cluster suffices, because a voter must
-     * rejoin even if its source is lost.
+     * Whether the local data belongs to this cluster. Sequence numbers cannot prove that, but a member that streams to
+     * this replica has compared the replication history ids. Without a leader, a Raft log of this cluster suffices,
+     * because a voter must rejoin even if its source is lost.
      */
     private boolean hasClusterData(ClusterStatus status) throws IOException {
         return isStreamingFromMember()
@@ -295,7 +301,7 @@ public final class MemberFullSync implements AutoCloseable {
         if (failedSourceChecks == FAILED_CHECKS_BEFORE_WARNING && view != null && !isAccepted) {
             LOG.warn("no member has all data of this server; if its data directory is from another cluster, empty it");
         }
-        if (candidateAddress == null || (failedSourceChecks < FAILED_CHECKS_MAX && !isStale(view))) {
+        if (candidateAddress == null || (failedSourceChecks < FAILED_CHECKS_MAX && !isReplicationStalled(view))) {
             return;
         }
         LOG.info(
@@ -304,7 +310,7 @@ public final class MemberFullSync implements AutoCloseable {
                 candidateAddress);
         failedSourceChecks = 0;
         replication.setSourceToken(token);
-        replication.switchSource(persistence.replicaOfState().withPrimary(candidateAddress, true));
+        replication.switchSource(persistence.replicaOfState().withPrimary(candidateAddress, /* replaceData= */ true));
         isSourceMember = true;
     }
 
@@ -358,7 +364,8 @@ public final class MemberFullSync implements AutoCloseable {
         }
         // Sync first: the stored applied index must cover only data that is on disk.
         storage().log().awaitSynced(storage().log().appended());
-        // Without a leader the index can be that of a member that lags, and precede the Raft log of this voter.
+        // Do not move a voter's stored applied index backwards. Without a leader, the target can come from a lagging
+        // member, and lie before the start of the local Raft log.
         if (status.member(self).isEmpty()
                 || !RaftNode.hasAppliedAfter(storage(), raftClient.id(), appliedIndex.index())) {
             RaftNode.installConfiguration(storage(), raftClient.id(), self, appliedIndex, status);
@@ -369,7 +376,7 @@ public final class MemberFullSync implements AutoCloseable {
                 self,
                 node.groups().ownGroup(),
                 status.term());
-        storeAndRestart(persistence.replicaOfState().withPrimary("", false));
+        storeAndRestart(persistence.replicaOfState().withPrimary("", /* replaceData= */ false));
     }
 
     /**

@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * Polls the status of the other members, and tracks which are up and have disk space. Thread-safe.
  *
  * <p>A follower keeps its clock in sync with the leader's in preparation for a failover, and warns if their limits
- * differ. The leader raises the feature level once all members support a higher one.
+ * differ. The leader raises the feature level (the cluster-wide format version) once all voters and spares (standby
+ * servers) support a higher one.
  */
 final class MemberStatusPoller implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberStatusPoller.class);
@@ -74,6 +75,10 @@ final class MemberStatusPoller implements AutoCloseable {
         bootstrapLevel = node.featureLevel().get();
     }
 
+    /**
+     * Whether the cluster is still at the feature level with which it was bootstrapped, and no member is known to run
+     * an older version.
+     */
     private boolean isBootstrapping() {
         return node.featureLevel().get() == bootstrapLevel && !capabilitiesCache.isAnyBelow(FeatureLevel.MAX);
     }
@@ -98,6 +103,8 @@ final class MemberStatusPoller implements AutoCloseable {
                     !closing.await(FAST_INTERVAL_SECONDS, TimeUnit.SECONDS);
                     seconds += FAST_INTERVAL_SECONDS) {
                 List<ClusterMember> others = raftClient.otherMembers(leaderTracker.self());
+                // Poll at the fast interval while a member is missing, or while this leader stores stream history on
+                // disk and must know the members' free space.
                 if (seconds % INTERVAL_SECONDS == 0
                         || leaderTracker.servers().size() <= others.size()
                         || (node.role() == ReplicationRole.PRIMARY
@@ -127,6 +134,7 @@ final class MemberStatusPoller implements AutoCloseable {
                 LOG.debug("{} does not answer", member.name(), e);
             }
         }
+        // Report a member with a full disk only if no majority has space; "" means none.
         node.history().setFullMember(2 * membersWithSpace > others.size() + 1 ? "" : fullMember);
         return liveMembers;
     }

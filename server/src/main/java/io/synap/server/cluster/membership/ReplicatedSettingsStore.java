@@ -75,7 +75,9 @@ public final class ReplicatedSettingsStore {
         sync.onPull(RECORD, () -> pull(sync));
         sync.schedulePeriodic("pending settings", () -> {
             Map<String, TimedValue> pending = liveSettings.pending();
-            if (sync.isEnabled() && !pending.isEmpty() && !send(sync, pending, false, System.nanoTime())) {
+            if (sync.isEnabled()
+                    && !pending.isEmpty()
+                    && !send(sync, pending, /* direct= */ false, System.nanoTime())) {
                 throw new SynapException(ErrorCode.FEATURE_NOT_READY);
             }
         });
@@ -88,7 +90,7 @@ public final class ReplicatedSettingsStore {
     private boolean commit(GlobalStateSync sync, Map<String, String> changes, long beginNanos)
             throws IOException, InterruptedException {
         boolean committed = (sync.isFirstGroup() || sync.isEnabled())
-                && send(sync, liveSettings.withTimestamps(changes), true, beginNanos);
+                && send(sync, liveSettings.withTimestamps(changes), /* direct= */ true, beginNanos);
         if (!committed) {
             LOG.warn(
                     "{} holds only on this member until the cluster has feature level {}",
@@ -120,7 +122,9 @@ public final class ReplicatedSettingsStore {
                     }));
             sync.notifyGroups(RECORD);
             // A follower applies the commit a moment later, and its client must read its own write.
-            await(LeaderTracker.STALENESS_MILLIS_MAX, () -> storedValues().equals(mergeWithStored(committed, false)));
+            await(
+                    LeaderTracker.STALENESS_MILLIS_MAX,
+                    () -> storedValues().equals(mergeWithStored(committed, /* direct= */ false)));
             recordChanged(RECORD);
             return true;
         } catch (SynapException e) {
@@ -149,7 +153,7 @@ public final class ReplicatedSettingsStore {
 
     private Body handleWrite(GlobalStateSync sync, DataInputStream in) throws IOException, InterruptedException {
         await(FEATURE_LEVEL_TIMEOUT_MILLIS, sync::isEnabled);
-        node.featureLevel().use(FeatureLevel.SHARED_STATE, true);
+        node.featureLevel().use(FeatureLevel.SHARED_STATE, /* isMember= */ true);
         writeLock.lockInterruptibly();
         try {
             boolean direct = in.readBoolean();

@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the leader on behalf of a spare, which receives no Raft entries but must forward requests. It also sends the
- * spare's heartbeats. Confined to one thread.
+ * Tracks the leader on behalf of a spare, a non-voting standby replica that receives no Raft entries but must forward
+ * requests. It also sends the spare's heartbeats, and measures its staleness: it remembers the leader's position at one
+ * poll, and checks at later polls whether the local data has reached it. Confined to one thread.
  */
 final class SpareLeaderTracker implements Closeable {
     /**
@@ -48,8 +49,8 @@ final class SpareLeaderTracker implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(SpareLeaderTracker.class);
     private static final long AGE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.STALENESS_MILLIS_MAX);
     /**
-     * How long a name conflict is tolerated. It is longer than the leader lists a stopped spare as running, so that a
-     * spare can restart at another address.
+     * How long another spare may use this spare's name. The leader lists a stopped spare for a few seconds, so a spare
+     * that restarts at another address briefly conflicts with its own former entry.
      */
     private static final long NAME_CONFLICT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -111,7 +112,8 @@ final class SpareLeaderTracker implements Closeable {
             SpareToLeaderConnection leaderConnection = connection == null ? connect() : connection;
             view = fetchView(leaderConnection);
             long lag = reachedIndex < 0 ? -1 : Math.max(0, view.index - reachedIndex);
-            spares = leaderConnection.heartbeat(new SpareNodeStatus(self, true, lag, capabilities.get()));
+            spares = leaderConnection.heartbeat(
+                    new SpareNodeStatus(self, /* reachable= */ true, lag, capabilities.get()));
         } catch (IOException | IllegalArgumentException e) {
             LOG.debug("no leader answers", e);
             disconnect();

@@ -35,7 +35,8 @@ public record Rebalance(
         CANCELLED
     }
 
-    static final Rebalance NONE = new Rebalance(0, State.NONE, false, List.of(), List.of(), RebalancePlan.EMPTY, "");
+    static final Rebalance NONE =
+            new Rebalance(0, State.NONE, /* isAutomatic= */ false, List.of(), List.of(), RebalancePlan.EMPTY, "");
 
     /** Whether the groups are as balanced as their shard sizes allow, or will be after the plan. */
     public boolean isEven() {

@@ -98,7 +98,7 @@ public final class RebalanceCoordinator {
         List<Integer> drainedGroups =
                 RebalanceCodec.readNumbers(in).stream().distinct().sorted().toList();
         boolean isDryRun = in.readBoolean();
-        node.featureLevel().use(FeatureLevel.REBALANCE, true);
+        node.featureLevel().use(FeatureLevel.REBALANCE, /* isMember= */ true);
         List<Integer> groupNumbers = allGroups();
         if (!groupNumbers.containsAll(drainedGroups) || drainedGroups.containsAll(groupNumbers)) {
             throw new SynapException(
@@ -112,14 +112,16 @@ public final class RebalanceCoordinator {
         }
         RebalancePlan plan = RebalancePlanner.plan(distribution, drainedGroups);
         if (isDryRun) {
-            return respond(new Rebalance(0, State.PLANNED, false, groupNumbers, drainedGroups, plan, ""));
+            return respond(
+                    new Rebalance(0, State.PLANNED, /* isAutomatic= */ false, groupNumbers, drainedGroups, plan, ""));
         }
         State state = plan.moves().isEmpty() && !distribution.isMigrating() ? State.DONE : State.RUNNING;
         return respond(store.change(last -> last.isRunning()
                         && last.groups().equals(groupNumbers)
                         && last.without().equals(drainedGroups)
                 ? last
-                : new Rebalance(last.id() + 1, state, false, groupNumbers, drainedGroups, plan, "")));
+                : new Rebalance(
+                        last.id() + 1, state, /* isAutomatic= */ false, groupNumbers, drainedGroups, plan, "")));
     }
 
     private Body respond(Rebalance rebalance) throws IOException, InterruptedException {
@@ -209,7 +211,7 @@ public final class RebalanceCoordinator {
                 : new Rebalance(
                         last.id() + 1,
                         State.RUNNING,
-                        true,
+                        /* isAutomatic= */ true,
                         last.groups(),
                         last.state() == State.CANCELLED ? List.of() : last.without(),
                         RebalancePlan.EMPTY,

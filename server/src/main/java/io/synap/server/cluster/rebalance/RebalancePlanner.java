@@ -83,7 +83,10 @@ final class RebalancePlanner {
     /** The planned group of each shard, by shard index. */
     private final int[] placement = new int[HashSlots.SHARDS];
 
-    /** Whether pins, feature levels and the limits of memory and disk apply. */
+    /**
+     * Whether moves must respect pinned (unmovable) shards, the groups' feature levels, and their memory and disk
+     * limits.
+     */
     private final boolean isConstrained;
 
     private RebalancePlanner(ShardDistribution distribution, Collection<Integer> drainedGroups, boolean isConstrained) {
@@ -110,9 +113,9 @@ final class RebalancePlanner {
      * @param drainedGroups the groups that must end up with no shards
      */
     static RebalancePlan plan(ShardDistribution distribution, Collection<Integer> drainedGroups) {
-        RebalancePlanner planner = new RebalancePlanner(distribution, drainedGroups, true);
+        RebalancePlanner planner = new RebalancePlanner(distribution, drainedGroups, /* isConstrained= */ true);
         planner.computePlacement();
-        RebalancePlanner unconstrained = new RebalancePlanner(distribution, drainedGroups, false);
+        RebalancePlanner unconstrained = new RebalancePlanner(distribution, drainedGroups, /* isConstrained= */ false);
         System.arraycopy(planner.placement, 0, unconstrained.placement, 0, HashSlots.SHARDS);
         unconstrained.computePlacement();
         return new RebalancePlan(planner.moves(), planner.shares(), planner.obstaclesTo(unconstrained));
@@ -157,6 +160,7 @@ final class RebalancePlanner {
             long sourceLoad = loads.getOrDefault(groupOf(shard), 0L);
             for (Map.Entry<Integer, Long> to : loads.entrySet()) {
                 long difference = sourceLoad - to.getValue();
+                // Moving weight w between groups whose loads differ by d lowers the sum of squares by 2w(d - w).
                 double gain = (double) shard.weight() * (difference - shard.weight());
                 if (difference > GOAL_SPREAD * sourceLoad
                         && shard.weight() <= MOVE_FRACTION_MAX * difference
@@ -213,13 +217,13 @@ final class RebalancePlanner {
                 .sorted(Comparator.comparingInt(this::shardCount))
                 .toList();
         for (int to : byCount) {
-            boolean isFull = load(to) - lowestLoad > GOAL_SPREAD * load(to);
+            boolean isOverloaded = load(to) - lowestLoad > GOAL_SPREAD * load(to);
             for (int from : byCount.reversed()) {
                 if (shardCount(from) - shardCount(to) <= 1) {
                     break;
                 }
                 for (Shard shard : smallShards) {
-                    if (groupOf(shard) == from && !(isFull && shard.weight() > 0) && canMove(shard, to)) {
+                    if (groupOf(shard) == from && !(isOverloaded && shard.weight() > 0) && canMove(shard, to)) {
                         placement[shard.index()] = to;
                         return true;
                     }

@@ -65,7 +65,8 @@ record ShardDistribution(List<Group> groups, List<Shard> shards, boolean isMigra
                     sizes.spareDiskBytes()));
             isMigrating |= status.leaving() != 0;
             for (int index : status.moves().keySet()) {
-                // During a cutover both groups report the shard.
+                // During a migration's cutover both groups report the shard, so count it only for the group whose
+                // ownership bitmask has it.
                 if ((group.shards() & 1L << index) != 0) {
                     boolean isPinned = (sizes.pinned() & 1L << index) != 0 || failed.contains(index);
                     shards.add(new Shard(

@@ -31,6 +31,9 @@ import org.slf4j.LoggerFactory;
  * one second while a read waits.
  */
 final class HistoryFileRepair {
+    /** Keeps the shifted backoff from overflowing. */
+    private static final int DOUBLINGS_MAX = 16;
+
     /**
      * The failed attempts for one history file.
      *
@@ -162,11 +165,12 @@ final class HistoryFileRepair {
         if (fileFailures == null) {
             return true;
         }
-        int doublings = waitingReads.containsKey(fileId) ? 0 : Math.min(fileFailures.count() - 1, 16);
+        int doublings = waitingReads.containsKey(fileId) ? 0 : Math.min(fileFailures.count() - 1, DOUBLINGS_MAX);
         return System.nanoTime() - fileFailures.lastNanos()
                 >= Math.min(BACKOFF_NANOS_MIN << doublings, BACKOFF_NANOS_MAX);
     }
 
+    /** Asks the sources in order for the files that are still missing. */
     private Attempt tryRepair(HistoryFileSources fileSources, List<String> names, List<HistoryFileId> batch) {
         List<HistoryFileId> missing = new ArrayList<>(batch);
         missing.removeIf(store::isStored);
@@ -183,7 +187,9 @@ final class HistoryFileRepair {
                 fetch(endpoint, missing);
                 responded++;
                 problems.add(name + ": it has no intact file either");
-            } catch (IOException | IllegalArgumentException e) { // the latter if a member was removed
+            } catch (IOException
+                    | IllegalArgumentException
+                            e) { // An IllegalArgumentException means that the member was removed from the cluster.
                 problems.add(name + ": " + e.getMessage());
             }
             missing.removeIf(fileId -> recordIfRepaired(fileId, name));

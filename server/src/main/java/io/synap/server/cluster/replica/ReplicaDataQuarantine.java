@@ -35,7 +35,8 @@ public record ReplicaDataQuarantine(Vertx vertx, PeerTls tls, ReplicationSecret 
      * @param damage the cause of the failed start
      * @return whether the replica can start
      */
-    public boolean repair(Path directory, ReplicaOfState replicaOf, Throwable damage) throws IOException {
+    public boolean quarantineIfPrimaryHasCopy(Path directory, ReplicaOfState replicaOf, Throwable damage)
+            throws IOException {
         FileStore files = new DiskFileStore();
         try (Closeable _ = DataDirectory.lock(directory, files)) {
             ShardSequenceVector primarySequences;

@@ -227,8 +227,20 @@ public final class ReplicationService implements ReplicationAdmin {
         }
         String address = node.primary();
         return address == null
-                ? new PrimaryStatus("", PrimaryStatus.Stage.CONNECTING, "the leader is not known", 0, 0, -1)
-                : new PrimaryStatus(address, PrimaryStatus.Stage.STREAMING, "", 0, 0, 0);
+                ? new PrimaryStatus(
+                        "",
+                        PrimaryStatus.Stage.CONNECTING,
+                        "the leader is not known",
+                        /* copiedBytes= */ 0,
+                        /* copyBytes= */ 0,
+                        /* silentMillis= */ -1)
+                : new PrimaryStatus(
+                        address,
+                        PrimaryStatus.Stage.STREAMING,
+                        "",
+                        /* copiedBytes= */ 0,
+                        /* copyBytes= */ 0,
+                        /* silentMillis= */ 0);
     }
 
     /** Whether this server receives data from a primary. */
@@ -253,7 +265,10 @@ public final class ReplicationService implements ReplicationAdmin {
         return listener.port();
     }
 
-    /** Whether only the members of the cluster can copy the data, see {@link ReplicationSecret#orToken}. */
+    /**
+     * Whether a replica must authenticate with the token that only cluster members know; see
+     * {@link ReplicationSecret#orToken}.
+     */
     public boolean requiresToken() {
         return dependencies.needsSecret().getAsBoolean();
     }
@@ -271,21 +286,22 @@ public final class ReplicationService implements ReplicationAdmin {
     @Override
     public CompletionStage<Boolean> follow(String address, boolean replace) {
         PeerAddress primaryAddress = PeerAddress.parse(address);
-        return runAsync(true, storage -> followNow(storage, primaryAddress, replace));
+        return runAsync(/* restarts= */ true, storage -> followNow(storage, primaryAddress, replace));
     }
 
     @Override
     public CompletionStage<Boolean> followRedisPort(String host, int port) {
         PeerAddress respAddress = new PeerAddress(host, port);
-        return runAsync(true, storage -> {
-            PeerAddress replicationAddress;
-            try {
-                replicationAddress = ReplicationPortLookup.lookUp(respAddress);
-            } catch (IOException e) {
-                throw cannotFollow(respAddress, e);
-            }
-            return followNow(storage, replicationAddress, false);
-        });
+        return runAsync(
+                /* restarts= */ true, storage -> {
+                    PeerAddress replicationAddress;
+                    try {
+                        replicationAddress = ReplicationPortLookup.lookUp(respAddress);
+                    } catch (IOException e) {
+                        throw cannotFollow(respAddress, e);
+                    }
+                    return followNow(storage, replicationAddress, /* replace= */ false);
+                });
     }
 
     private boolean followNow(ReplicationStorage storage, PeerAddress address, boolean replace) throws IOException {
@@ -345,7 +361,7 @@ public final class ReplicationService implements ReplicationAdmin {
     public CompletionStage<Boolean> promote() {
         return node.role() == ReplicationRole.PRIMARY
                 ? CompletableFuture.completedFuture(false)
-                : runAsync(false, storage -> promoteNow());
+                : runAsync(/* restarts= */ false, storage -> promoteNow());
     }
 
     private synchronized boolean promoteNow() throws IOException {
@@ -373,7 +389,7 @@ public final class ReplicationService implements ReplicationAdmin {
                     persistence.promote().id());
             // This is the commit point: after an earlier crash the server restarts as a replica, after a later one as a
             // primary.
-            storePrimary("", false);
+            storePrimary("", /* replace= */ false);
             node.setPrimaryAddress(null);
             node.time().promote();
             node.become(ReplicationRole.PRIMARY);

@@ -29,7 +29,10 @@ public record ClusterTopology(
         return record.isEmpty() ? SINGLE_GROUP : parse(record);
     }
 
-    /** Whether a record lacks the group that keeps it, because that group was removed or is still being added. */
+    /**
+     * Whether an encoded topology does not list its own group ({@code self}), because that group was removed or is
+     * still being added.
+     */
     static boolean omitsOwnGroup(String record) {
         ClusterTopology topology = of(record);
         return !record.isEmpty() && !topology.members.containsKey(topology.self);
@@ -79,7 +82,10 @@ public record ClusterTopology(
                 .collect(Collectors.joining(", ", others().size() == 1 ? "group " : "the groups ", ""));
     }
 
-    /** Returns the message with which a copy of this group explains itself to clients and operators. */
+    /**
+     * Returns the error message of a server that runs on a copy of this group's data, such as a restored backup,
+     * outside the original cluster.
+     */
     String describeCopy(String evidence) {
         return "this server has a copy of shard group " + self + " (" + evidence + "). It lacks the data of "
                 + describeOthers() + ", and forwards nothing; see docs/operations/backup.md";

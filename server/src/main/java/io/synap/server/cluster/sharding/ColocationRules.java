@@ -20,10 +20,12 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Decides whether a shard can migrate. Stateless.
+ * Decides whether a shard can migrate to another shard group, given the objects that span several shards. Stateless.
  *
- * <p>A room and its exclusive consumer groups are updated atomically, so they must stay in one shard group. The same
- * holds for a topic, its partitions and its consumer groups, until the topic becomes a {@link SharedTopic}.
+ * <p>A room (an event stream) and its exclusive consumer groups are updated atomically, so their shards must stay in
+ * one shard group. The same holds for a topic, its partitions and its consumer groups, until the topic is
+ * <em>shared</em>: shard group 1 then turns it into a {@link SharedTopic}, whose definition other groups have a copy
+ * of, so that its partitions can be in different groups.
  */
 public final class ColocationRules {
 
@@ -121,8 +123,8 @@ public final class ColocationRules {
             ShardTopicStore store = node.engine().shard(index).topics();
             for (Bytes topic : store.topicNames(null, Integer.MAX_VALUE)) {
                 if (!isShared(node, topic)) {
-                    constraints.add(
-                            new Constraint(SharedTopic.shards(topic, store.partitionCount(topic)), true, topic));
+                    constraints.add(new Constraint(
+                            SharedTopic.shards(topic, store.partitionCount(topic)), /* isTopic= */ true, topic));
                 }
             }
             for (Bytes groupName : store.groupNames(null, Integer.MAX_VALUE)) {

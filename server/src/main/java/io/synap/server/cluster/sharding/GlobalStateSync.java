@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
  * Distributes cluster-wide state that belongs to no shard, such as settings. Each kind of state is a <em>subject</em>.
  * Thread-safe.
  *
- * <p>Group 1 commits each change. The leaders of the other groups pull it when they are notified, and once a second
- * unless hints confirm that nothing has changed. One thread runs all periodic tasks.
+ * <p>Shard group 1 commits each change. The leaders of the other groups pull it when they are notified, and also once a
+ * second, unless group 1's broadcasts ({@link ShardGroupHints}) show that nothing has changed. One thread runs all
+ * periodic tasks.
  */
 public final class GlobalStateSync {
     /** Work that may block on RPCs and commits. */

@@ -33,6 +33,9 @@ final class GroupCopyGuard {
         }
     }
 
+    /**
+     * The system record that holds the Raft group ID and the numbers of the recognizing groups, separated by spaces.
+     */
     static final String RECORD = "recognized-by";
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupCopyGuard.class);
@@ -57,11 +60,12 @@ final class GroupCopyGuard {
                 || group == clientFactory.topology().self()) {
             return;
         }
-        if (isStored(group)) {
+        if (isRecognitionStored(group)) {
             recognition.markRecognizedBy(group);
             return;
         }
-        // Only status polls repeat the check. Its result changes if an operator adds the copy in place of the original.
+        // A group that is known to be a copy still sends status polls, and so repeats the check. The result changes if
+        // an operator adds the copy in place of the original.
         boolean isPoll = rpcName.equals(ShardGroupStatus.REQUEST);
         if (recognition.isCopy() && !isPoll) {
             throw new RpcRefusedException(recognition.notice());
@@ -119,18 +123,19 @@ final class GroupCopyGuard {
     void store(ShardMigrationCommitter committer) throws IOException, InterruptedException {
         List<Integer> others = node.groups().others();
         if (node.role() == ReplicationRole.PRIMARY
-                && others.stream().anyMatch(group -> recognition.isRecognizedBy(group) && !isStored(group))) {
+                && others.stream()
+                        .anyMatch(group -> recognition.isRecognizedBy(group) && !isRecognitionStored(group))) {
             committer.storeRecord(
                     RECORD,
                     others.stream()
-                            .filter(group -> recognition.isRecognizedBy(group) || isStored(group))
+                            .filter(group -> recognition.isRecognizedBy(group) || isRecognitionStored(group))
                             .map(String::valueOf)
                             .collect(Collectors.joining(
                                     " ", clientFactory.raftClient().id() + " ", "")));
         }
     }
 
-    private boolean isStored(int group) {
+    private boolean isRecognitionStored(int group) {
         List<String> fields =
                 List.of(ShardGroupNameRegistry.readRecord(node, RECORD).split(" ", -1));
         return fields.getFirst().equals(clientFactory.raftClient().id()) && fields.contains(String.valueOf(group));

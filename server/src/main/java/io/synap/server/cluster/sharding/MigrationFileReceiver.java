@@ -17,7 +17,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Stores the history files of arriving shards, on every voter. Thread-safe. {@link MigrationFileSender} is the other side. */
+/**
+ * Receives the history files (immutable files of older stream events) of shards that are migrating to this group. It
+ * runs on every voter, because the files bypass the Raft log. Thread-safe. {@link MigrationFileSender} is the other
+ * side.
+ */
 final class MigrationFileReceiver implements AutoCloseable {
     static final String MISSING_FILES_RPC = "missing history files";
     static final String CHUNK_RPC = "piece of history file";
@@ -25,7 +29,10 @@ final class MigrationFileReceiver implements AutoCloseable {
     /** The RPCs that followers serve too. */
     static final Set<String> FOLLOWER_RPCS = Set.of(MISSING_FILES_RPC, CHUNK_RPC);
 
-    /** A migration step that needs no waiting; used to estimate the disk space before the migration begins. */
+    /**
+     * The migration step (the sequence of the last migration operation) that every member has applied already. It is
+     * sent to query the disk space before the migration begins.
+     */
     static final long ANY_STEP = 0;
 
     private static final Logger LOG = LoggerFactory.getLogger(MigrationFileReceiver.class);
@@ -47,7 +54,7 @@ final class MigrationFileReceiver implements AutoCloseable {
 
     /**
      * Responds with the spare disk space and the requested files that this member lacks. It first waits until the
-     * member has applied the hold on the files, because until then it could still delete one.
+     * member has applied the operation that protects these files from deletion, so that none disappears afterwards.
      */
     Body listMissingFiles(DataInputStream in) throws IOException, InterruptedException {
         committer.awaitApplied(in.readInt(), in.readLong());
@@ -68,7 +75,8 @@ final class MigrationFileReceiver implements AutoCloseable {
         boolean isLeaving = in.readBoolean();
         long size = in.readLong();
         long position = in.readLong();
-        // No other group can serve a shard that is leaving its source, so its files may use the disk reserve.
+        // During the cutover the source no longer serves the shard, so the migration must finish, and its files may use
+        // the disk reserve.
         if (position == 0 && !isLeaving && size > store().spareDiskBytes()) {
             throw noSpace(size);
         }

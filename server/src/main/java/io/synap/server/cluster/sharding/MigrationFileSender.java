@@ -30,12 +30,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the history files of a migrating shard to the target group's voters, in parallel. Confined to the thread of
- * its {@link MigrationSource}. A voter gets only the files that it lacks, so a retry resumes the copy. Nothing is sent
- * for a shard without history files.
+ * Copies the history files (immutable files of older stream events) of a migrating shard to the target group's voters,
+ * in parallel. Confined to the thread of its {@link MigrationSource}. A voter gets only the files that it lacks, so a
+ * retry resumes the copy. Nothing is sent for a shard without history files.
  *
  * <p>While the source still serves the shard, every voter must store the files, or the attempt fails. During the
- * cutover client requests are waiting, so a quorum is enough; the other voters fetch the files from it later.
+ * cutover client requests are waiting, so a quorum is enough; the other voters fetch the files from their peers later.
  *
  * <p>A file that no voter of this group has is skipped. A damaged file is not skipped, because its other blocks are
  * readable.
@@ -43,8 +43,9 @@ import org.slf4j.LoggerFactory;
 final class MigrationFileSender {
 
     /**
-     * Makes the target commit a hold, which keeps it from deleting these files, and returns the target's migration
-     * step. With no files, the call is only a heartbeat.
+     * Makes the target commit a hold, which keeps it from deleting these files. Returns the migration step: the
+     * sequence of the target's last migration operation, which a voter must apply before it lists its files. With no
+     * files, the call is only a heartbeat.
      */
     @FunctionalInterface
     interface Holder {
@@ -107,21 +108,22 @@ final class MigrationFileSender {
         if (pages.isEmpty()) {
             return;
         }
-        var _ = runOnVoters(false, voter -> {
-            long neededBytes = 0;
-            long spareBytes = 0;
-            for (List<HistoryFileId> page : pages) {
-                Inventory inventory = inventory(voter, MigrationFileReceiver.ANY_STEP, page);
-                neededBytes += inventory.missing().stream()
-                        .mapToLong(store()::fileBytes)
-                        .sum();
-                spareBytes = inventory.spareBytes();
-            }
-            if (neededBytes > Math.max(0, spareBytes)) {
-                throw MigrationFileReceiver.noSpace(neededBytes);
-            }
-            return 0;
-        });
+        var _ = runOnVoters(
+                /* sendsHeartbeats= */ false, voter -> {
+                    long neededBytes = 0;
+                    long spareBytes = 0;
+                    for (List<HistoryFileId> page : pages) {
+                        Inventory inventory = inventory(voter, MigrationFileReceiver.ANY_STEP, page);
+                        neededBytes += inventory.missing().stream()
+                                .mapToLong(store()::fileBytes)
+                                .sum();
+                        spareBytes = inventory.spareBytes();
+                    }
+                    if (neededBytes > Math.max(0, spareBytes)) {
+                        throw MigrationFileReceiver.noSpace(neededBytes);
+                    }
+                    return 0;
+                });
     }
 
     /**
@@ -162,13 +164,15 @@ final class MigrationFileSender {
         int sent = 0;
         for (List<HistoryFileId> page : pages) {
             long step = holder.hold(page);
-            sent += runOnVoters(true, voter -> {
-                List<HistoryFileId> missing = inventory(voter, step, page).missing();
-                for (HistoryFileId fileId : missing) {
-                    send(voter, fileId);
-                }
-                return missing.size();
-            });
+            sent += runOnVoters(
+                    /* sendsHeartbeats= */ true, voter -> {
+                        List<HistoryFileId> missing =
+                                inventory(voter, step, page).missing();
+                        for (HistoryFileId fileId : missing) {
+                            send(voter, fileId);
+                        }
+                        return missing.size();
+                    });
             copied.addAll(page);
             LOG.info(
                     "group {} has {} history files of shard {}, which has {}",

@@ -32,28 +32,32 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One attempt to migrate a shard to a target group. It runs on the leader of the source group, confined to one thread.
+ * Each group stores a <em>placement</em> for the shard: its state there, the other group involved, and a migration
+ * count ({@code moves}) that acts as the ownership epoch.
  *
  * <ol>
- *   <li>While clients still use the shard, the source sends its history files, an image of the shard, and then the
- *       shard's operations from the log.
- *   <li>When the target has almost caught up, the source commits the placement {@code LEAVING}. This starts the
- *       cutover, during which requests for the shard wait.
- *   <li>The target receives the last operations, and commits the placement {@code SERVED}.
- *   <li>The source commits {@code AWAY}, removes its data, and routes clients to the target.
+ * <li>While clients still use the shard, the source sends its history files (files of older stream events), an image
+ * (snapshot) of the shard, and then the shard's operations from the log.
+ * <li>When the target has almost caught up, the source commits the placement {@code LEAVING}. This starts the cutover,
+ * during which requests for the shard wait.
+ * <li>The target receives the last operations, and commits the placement {@code SERVED}.
+ * <li>The source commits {@code AWAY}, removes its data, and routes clients to the target.
  * </ol>
  *
- * <p>Sealing continues meanwhile: the target writes later history files itself when it executes the seal operations.
+ * <p>History files that are created after the image are not sent: the target writes them itself when it replays the
+ * operations.
  *
  * <p>A failure in the first step changes nothing for clients. After the second step the migration cannot be rolled
  * back, because the target may already serve the shard. Every leader of the source group then retries until the target
- * confirms the migration or is declared lost.
+ * confirms the migration or is declared lost. If the current owner may lack the data, the source keeps a
+ * <em>superseded</em> copy, which it does not serve.
  */
 final class MigrationSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(MigrationSource.class);
 
     /** The cutover starts once a catch-up round has sent at most this many bytes, or the round limit is reached. */
-    private static final long FREEZE_BYTES_MAX = 64 << 10;
+    private static final long CUTOVER_BYTES_MAX = 64 << 10;
 
     private static final int ROUNDS_MAX = 20;
     private static final long LOG_WAIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -73,10 +77,16 @@ final class MigrationSource {
     private final MigrationFileSender fileSender;
     private int chunkBytes;
 
-    /** Whether an operation since the last load may have copied a room, with its history files, from another shard. */
+    /**
+     * Whether an operation since the last {@link #sendAndLoad} may have copied a stream from another shard. Its history
+     * files must then be sent first.
+     */
     private boolean hasCopiedRoom;
 
-    /** The migration step that the target last reported; the next request must carry it. */
+    /**
+     * The fencing token of this attempt: the sequence of the target's last migration operation. Each response updates
+     * it, and the next request must carry it.
+     */
     private long step;
 
     /** The feature level that the target has accepted. */
@@ -112,6 +122,7 @@ final class MigrationSource {
         if (!isLeaving) {
             fileSender.ensureFits();
             Set<Bytes> topics = new LinkedHashSet<>();
+            // The first argument is a bit mask of the shards to lock; -1L locks all.
             committer.commit(-1L, operations -> topics.addAll(ColocationRules.topicsToShare(node, shardIndex)));
             ColocationRules.share(node, topics, shardIndex, targetGroup);
         }
@@ -128,17 +139,20 @@ final class MigrationSource {
         if (step == MigrationTarget.ALREADY_MIGRATED
                 && beginResponse.available() > 0
                 && MigrationTarget.isAfterTakeOver(beginResponse.readLong(), leaving)) {
+            // The target's migration count shows a forced take-over, so the target may lack the data.
             committer.supersede(shardIndex, leaving, targetGroup);
             return;
         }
         if (step == MigrationTarget.ALREADY_MIGRATED && beginResponse.available() > 0 && beginResponse.readBoolean()) {
             if (!node.featureLevel().allows(FeatureLevel.SUPERSEDED_SHARDS)) {
-                // An earlier version would serve the copy, and then remove it with the writes that it has accepted.
+                // An older Synap version does not know superseded copies. It would serve this one, and later delete it
+                // with the writes that it had accepted.
                 throw new IOException("the shard has left that group again; upgrade all members of this group");
             }
-            // Keep the data as a superseded copy. If this group was restored from a backup taken during the cutover,
-            // the shard may have migrated back since, and this copy may be the only one. Otherwise the next poll of the
-            // shard's owner removes it.
+            // The target received the shard, but has passed it on. Keep the data as a superseded copy (SERVED with
+            // another group's number): if this group was restored from a backup taken during the cutover, the shard may
+            // have migrated back after that backup, so that no other copy exists. Otherwise the copy is removed when
+            // the owner is next polled.
             committer.setPlacement(shardIndex, leaving, new ShardPlacement(State.SERVED, targetGroup, leaving.moves()));
             LOG.warn(
                     "shard {} has left group {} again, so this group keeps its copy until the owner answers; if the"
@@ -151,7 +165,8 @@ final class MigrationSource {
         if (step != MigrationTarget.ALREADY_MIGRATED) {
             if (isLeaving) {
                 sendImage();
-                // A status poll may have removed the local copy, and a restored target must not serve an empty image.
+                // Check the placement again. ShardGroupPoller may have deleted the local data meanwhile, and the target
+                // must not serve the resulting empty image.
                 ensureMovable(initialPlacement);
                 sendAndLoad(MigrationTarget.THEN_SERVE);
             } else {
@@ -172,7 +187,7 @@ final class MigrationSource {
             throw new IOException("shard " + shardIndex + " has moved meanwhile");
         }
         if (shard.isServed() && !ColocationRules.topicsToShare(node, shardIndex).isEmpty()) {
-            // The next attempt shares the topic.
+            // The next attempt first makes the topic a SharedTopic, which may span shard groups.
             throw new IOException("a topic has begun to use shard " + shardIndex + " and others");
         }
     }
@@ -216,12 +231,12 @@ final class MigrationSource {
             sendImage();
             sendAndLoad(MigrationTarget.THEN_LOAD);
             long sentBytes = Long.MAX_VALUE;
-            for (int round = 0; round < ROUNDS_MAX && sentBytes > FREEZE_BYTES_MAX; round++) {
+            for (int round = 0; round < ROUNDS_MAX && sentBytes > CUTOVER_BYTES_MAX; round++) {
                 sentBytes = addOperations(tailer, Long.MAX_VALUE);
                 sendAndLoad(MigrationTarget.THEN_LOAD);
             }
             long cutoverStartNanos = System.nanoTime();
-            addOperationsUntil(tailer, freeze(initialPlacement, leaving));
+            addOperationsUntil(tailer, startCutover(initialPlacement, leaving));
             sendAndLoad(MigrationTarget.THEN_SERVE);
             LOG.info(
                     "shard {} has moved to group {}; its requests waited for {} ms",
@@ -234,7 +249,7 @@ final class MigrationSource {
     }
 
     /** Starts the cutover by committing {@code LEAVING}, and returns the shard's final sequence. */
-    private long freeze(ShardPlacement initialPlacement, ShardPlacement leaving)
+    private long startCutover(ShardPlacement initialPlacement, ShardPlacement leaving)
             throws IOException, InterruptedException {
         Shard shard = node.engine().shard(shardIndex);
         long[] lastSequence = new long[1];
@@ -271,6 +286,7 @@ final class MigrationSource {
             }
             sequence = image.sequence();
             time = image.time();
+            // An empty frame ends the image, and carries its sequence and time.
             addFrame(sequence, 0, 0);
         } catch (ShardImageOverrunException e) {
             throw new IOException("shard " + shardIndex + " changes faster than it is copied", e);
@@ -339,6 +355,7 @@ final class MigrationSource {
         }
     }
 
+    /** Asks the target not to delete these history files, and returns its migration step. */
     private long hold(List<HistoryFileId> fileIds) throws IOException {
         // Copying files can take longer than this leader's term.
         if (node.role() != ReplicationRole.PRIMARY) {

@@ -31,6 +31,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each response carries the <em>step</em>, which is the sequence of the shard's last migration operation, and the
  * next request must echo it. This fences off late requests and those of earlier attempts.
+ *
+ * <p>A shard's <em>placement</em> is its state in this group, with a migration count ({@code moves}) that acts as the
+ * ownership epoch: the highest count wins. In a <em>take-over</em>, an operator assigns the shards of a lost group to
+ * this group without their data. If the lost group returns, its copies are <em>superseded</em>: kept, but not served.
+ * Sets of shards are bit masks, in which -1L means all shards.
  */
 final class MigrationTarget {
 
@@ -41,7 +46,10 @@ final class MigrationTarget {
     static final String TAKE_OVER = "take over shards";
     static final String DISCARD = "discard superseded shards";
 
-    /** A take-over raises a shard's migration count by at least this much above any count that a group knows. */
+    /**
+     * The minimum jump of a shard's migration count in a take-over. A normal migration adds only 1, so a jump of this
+     * size identifies a take-over.
+     */
     private static final long TAKEN_OVER_MOVES = 1 << 16;
 
     /**
@@ -113,6 +121,7 @@ final class MigrationTarget {
             ShardPlacement current = shard.placement();
             moves[0] = current.moves();
             hasLeft[0] = current.state() == State.AWAY || current.state() == State.ARRIVING;
+            // A higher local count means that this migration has already completed.
             if (shard.placement().moves() <= arriving.moves()) {
                 if (shard.placement().state() == State.SERVED) {
                     throw new RpcRefusedException(
@@ -120,7 +129,8 @@ final class MigrationTarget {
                                     ? node.groups().describeSuperseded(index)
                                     : "group " + node.groups().ownGroup() + " serves shard " + index + " too");
                 }
-                // The next poll of the source marks this copy as superseded.
+                // Do not overwrite a local copy from before a take-over, which may hold the only version of its data.
+                // It is marked as superseded when this group next polls the source.
                 if (shard.placement().isOwned() && isAfterTakeOver(arriving.moves(), shard.placement())) {
                     throw new IOException("group " + node.groups().ownGroup() + " has a copy of shard " + index
                             + " from before its take-over");
@@ -170,7 +180,7 @@ final class MigrationTarget {
         List<HistoryFileId> fileIds = ShardGroupRpcCodec.readHistoryFileIds(in);
         Shard shard = node.engine().shard(index);
         long[] step = new long[1];
-        node.featureLevel().use(FeatureLevel.HISTORY, true);
+        node.featureLevel().use(FeatureLevel.HISTORY, /* isMember= */ true);
         committer.commit(1L << index, operations -> {
             var _ = requireArrivingAtStep(shard, expectedStep);
             if (!fileIds.isEmpty()) {
@@ -201,7 +211,8 @@ final class MigrationTarget {
         int action = in.readByte();
         long sequence = in.readLong();
         Bytes chunk = Bytes.of(in.readNBytes(ShardMigrationCommitter.CHUNK_BYTES_MAX));
-        // Any other chunk may belong to the cutover, which is allowed to use the log's disk reserve.
+        // Check the disk space only for chunks that are known to precede the cutover. The cutover must finish, so it
+        // may use the log's disk reserve.
         if (action == THEN_LOAD || (action == THEN_NOTHING && beforeFirstLoad.contains(index))) {
             committer.ensureDiskSpace();
         }
@@ -234,8 +245,8 @@ final class MigrationTarget {
     }
 
     /**
-     * Returns the placement of a shard after a take-over. Its migration count is derived from the time, because only a
-     * lost group may know the highest count.
+     * Returns the placement of a shard after a take-over. Its migration count must exceed all earlier ones, including
+     * those that only a lost group knows, so it is derived from the current time.
      */
     static ShardPlacement takeOverPlacement(DataNode node) {
         return new ShardPlacement(State.SERVED, 0, node.time().now() * TAKEN_OVER_MOVES);
@@ -250,9 +261,11 @@ final class MigrationTarget {
     }
 
     /**
-     * Starts serving the shards of lost groups as empty shards. A fenced shard keeps its data, but is marked as taken
-     * over too: a lost group may have received it after the backup, and that group's return must not discard later
-     * writes.
+     * Starts serving the shards of lost groups as empty shards.
+     *
+     * <p>If this group was restored from a backup, its own shards are still fenced (not served). They keep their data,
+     * but are marked as taken over too: a lost group may have acquired one after the backup, and if that group returns,
+     * its higher migration count must not discard the writes made here.
      */
     Body takeOver(DataInputStream in, RestoredGroupFence fence) throws IOException, InterruptedException {
         long shards = in.readLong();

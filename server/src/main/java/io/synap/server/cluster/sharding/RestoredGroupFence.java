@@ -15,12 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prevents the leader of a restored shard group from serving its shards until it knows which of them have migrated away
- * since the backup. Thread-safe; its methods block.
+ * Prevents the leader of a shard group that was restored from a backup from serving its shards, until it knows which of
+ * them have migrated away since that backup. Thread-safe; its methods block.
  *
- * <p>A system record holds the ID of the Raft group whose shard placements are up to date. A restore or a quorum
- * recovery bootstraps a Raft group with a different ID, so every member sees a mismatch, even after a restart. A leader
- * rewrites the record once each other group has been polled, or declared lost or down.
+ * <p>A system record holds the ID of the Raft group whose placements (its shard ownership records) are up to date. A
+ * restore or a quorum recovery bootstraps a Raft group with a different ID, so every member sees a mismatch, even after
+ * a restart. The leader rewrites the record once every other group is reconciled: polled for its shards, or declared
+ * lost or down by an operator.
  */
 final class RestoredGroupFence {
     private static final String RECORD = "placements";

@@ -23,7 +23,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The admin operations on shard groups, on any member. Thread-safe; its methods block. */
+/**
+ * The admin operations on shard groups: list, add, remove, migrate a shard, and recover from a lost group. It runs on
+ * any member. Thread-safe; its methods block.
+ *
+ * <p>Sets of shards are bit masks. A group's {@code moves()} maps each shard that it owns to the shard's migration
+ * count, an ownership epoch in which the highest value wins.
+ */
 public final class ShardGroupAdmin {
 
     /**
@@ -139,6 +145,7 @@ public final class ShardGroupAdmin {
                 leavingShardsByGroup.put(overview.number(), state.leaving());
             }
             for (int shard : state == null ? Set.<Integer>of() : state.moves().keySet()) {
+                // A shard that two groups report is in the cutover of a migration.
                 isInCutover |= (unownedShards & 1L << shard) == 0;
                 unownedShards &= ~(1L << shard);
                 shardsOwnedElsewhere |= overview.number() == targetGroup ? 0 : 1L << shard;
@@ -153,6 +160,8 @@ public final class ShardGroupAdmin {
         if (!lostGroups.isEmpty()) {
             ensureNoOlderCopy(overviews, targetGroup);
         }
+        // If groups are lost, include the target's own shards. A target that was restored from a backup must claim them
+        // against the lost groups.
         call(
                 targetGroup,
                 MigrationTarget.TAKE_OVER,
@@ -162,9 +171,9 @@ public final class ShardGroupAdmin {
     }
 
     /**
-     * Refuses the take-over while another group still lists an outdated copy of one of the target's shards, as a
-     * restored group does until its first poll. The target would not mark that shard as taken over, so the return of a
-     * lost group could discard its writes.
+     * Refuses the take-over while another group reports one of the target's shards with a lower migration count, as a
+     * restored group does until its first poll. That shard would count as owned elsewhere and be left out of the
+     * take-over, so a returning lost group could later displace it and discard its writes.
      */
     private static void ensureNoOlderCopy(List<GroupOverview> overviews, int targetGroup) throws RpcRefusedException {
         Map<Integer, Map<Integer, Long>> moves = new TreeMap<>();

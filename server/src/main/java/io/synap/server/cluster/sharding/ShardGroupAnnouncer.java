@@ -27,12 +27,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Announces this shard group's revision while this member is the leader, and passes the revisions of other groups to
- * {@link ShardGroupHints}. Thread-safe.
+ * {@link ShardGroupHints}, so that unchanged groups need not be polled. Thread-safe.
  *
- * <p>A revision is a random number that changes whenever any state that other groups poll changes. It is published on
- * the grid as a hint, immediately and then periodically. The other leaders are also notified of each change by RPC,
- * until they acknowledge it. Revoked accounts, shard owners and clock changes therefore reach their logs even if the
- * grid loses the hint.
+ * <p>A revision is a random number that changes whenever any state that other groups poll changes, like an ETag. It is
+ * broadcast as a <em>hint</em> on the grid (a best-effort message bus), immediately and then periodically. The other
+ * leaders are also notified of each change by RPC, until they acknowledge it, so a lost hint does not delay changes to
+ * accounts, shard owners or the clock.
  */
 final class ShardGroupAnnouncer {
     /** The grid topic for hints. A hint consists of an i32 group number and an i64 revision. */
@@ -146,6 +146,7 @@ final class ShardGroupAnnouncer {
         }
         boolean changed = detectChange();
         if (changed) {
+            // Setting the low bit avoids 0, which means NO_REVISION.
             revision = random.nextLong() | 1;
             // Poll the other groups again, because a leader's reaction to a poll depends on its own state.
             others.forEach(rpc.hints()::invalidate);

@@ -8,9 +8,10 @@ import java.util.function.LongSupplier;
 /**
  * Decides when a member has to poll another shard group. Thread-safe.
  *
- * <p>A poll is skipped while recent grid hints carry the revision that the last poll returned. A different hint, or the
- * absence of hints, makes every poll due. Callers pause between polls, so even a flood of hints cannot cause more polls
- * than without a grid.
+ * <p>Each group has a <em>revision</em>, which changes with its state like an ETag, and broadcasts it in best-effort
+ * messages called <em>hints</em>. A poll is skipped while recent hints carry the revision that the last poll returned.
+ * A different hint, or the absence of hints, makes every poll due. Callers pause between polls, so even a flood of
+ * hints cannot cause more polls than having none.
  *
  * @see ShardGroupAnnouncer
  */

@@ -101,7 +101,8 @@ public final class ShardGroupNameClient {
     /** Adds the group that this node leads to the cluster, under a name. */
     public void register(String group, DataNode node) throws IOException, InterruptedException {
         if (node.groups().ownGroup() != ShardGroupTopology.FIRST) {
-            // This fails for a copy, whose registration would replace the addresses of its original.
+            // Send a status request only to run the GroupCopyGuard check. It fails for a group that runs on copied
+            // data, whose registration would replace the addresses of the original group.
             try (ShardLeaderClient firstGroupClient =
                     new ShardLeaderClientFactory(node, raftClient).leaderClient(ShardGroupTopology.FIRST)) {
                 var _ = ShardGroupStatus.fetch(firstGroupClient);

@@ -68,7 +68,10 @@ public final class ShardGroupNameRegistry {
     /** Registers the handlers that serve {@link ShardGroupNameClient} while this node leads group 1. */
     public static void serve(ShardGroupRpcClient rpc, RaftGroupClient raftClient) {
         ShardGroupNameRegistry registry = new ShardGroupNameRegistry(rpc, raftClient);
-        rpc.on(FIRST_GROUP, _ -> placementResponse(registry.clientFactory.members(ShardGroupTopology.FIRST), false));
+        rpc.on(
+                FIRST_GROUP,
+                _ -> placementResponse(
+                        registry.clientFactory.members(ShardGroupTopology.FIRST), /* bootstraps= */ false));
         rpc.on(PLACE, in -> registry.handleUnderLock(registry::handlePlacement, in));
         rpc.on(REGISTER, in -> registry.handleUnderLock(registry::handleRegistration, in));
     }
@@ -117,15 +120,16 @@ public final class ShardGroupNameRegistry {
             reservation = new Reservation(0, chooseFounders(new Applicant(group, member)));
             store(group, reservation);
         }
-        // The record can come from a write whose commit has timed out.
+        // Wait for the commit even if the reservation already existed, because it may come from an earlier request
+        // whose commit timed out.
         rpc.awaitCommitted();
         if (reservation.number() != 0) {
-            return placementResponse(clientFactory.members(reservation.number()), false);
+            return placementResponse(clientFactory.members(reservation.number()), /* bootstraps= */ false);
         }
         if (!reservation.founders().contains(member)) {
             throw reservedFor(group, reservation);
         }
-        return placementResponse(reservation.founders(), true);
+        return placementResponse(reservation.founders(), /* bootstraps= */ true);
     }
 
     private List<ClusterMember> chooseFounders(Applicant requester) throws RpcRefusedException {

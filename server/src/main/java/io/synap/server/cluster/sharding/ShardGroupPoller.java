@@ -18,8 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls another shard group for its leader and its shards, until that group is removed. It runs on each member, on its
- * own thread. With a grid, {@link ShardGroupHints} skips the polls of a group that has not changed.
+ * Polls another shard group for its leader, shards, members and time, until that group is removed. It runs on each
+ * member, on its own thread. {@link ShardGroupHints} skips the polls of a group that is known to be unchanged.
+ *
+ * <p>If both groups have a shard, the higher migration count ({@code moves}, an ownership epoch) wins, and the leader
+ * deletes its stale copy. The exception is a take-over, in which an operator gave the shard to the other group without
+ * its data. The local copy is then marked as superseded: kept, but not served.
  */
 final class ShardGroupPoller {
 
@@ -28,7 +32,7 @@ final class ShardGroupPoller {
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupPoller.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** The clock slew per round: ten percent. */
+    /** The most that the clock is advanced per poll to catch up with another group: ten percent of the interval. */
     private static final long SLEW_MILLIS = INTERVAL_MILLIS / 10;
 
     private final DataNode node;
@@ -90,11 +94,13 @@ final class ShardGroupPoller {
         long startNanos = System.nanoTime();
         ShardGroupStatus status = ShardGroupStatus.fetch(client);
         long roundTripMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) + 1;
-        // Check again: the other group may have added this group to its topology since the guard admitted the poll.
+        // Repeat the check that this group is not a restored copy, because the other group may have added it to its
+        // topology since the check before the RPC.
         new GroupCopyGuard(clientFactory).check(group, status.topology());
         status.moves().forEach((shard, migrationCount) -> groupTopology.recordPlacement(group, shard, migrationCount));
         groupTopology.setFeatureLevel(group, status.featureLevel());
-        // Clients of a group that was removed must not reach the cluster.
+        // Publish the other group's leader only if that group still lists this one, so that a removed group forwards no
+        // clients to the cluster.
         groupTopology.leader(
                 group,
                 status.topology().others().contains(groupTopology.ownGroup())
@@ -106,6 +112,8 @@ final class ShardGroupPoller {
                 dropIfStale(entry.getKey(), entry.getValue());
             }
             var _ = topologyChanges.change(current -> {
+                // Group 1 decides which groups exist, so other groups adopt its list. Group 1 itself adopts only groups
+                // that it has forgotten in a restore.
                 ClusterTopology next = group == ShardGroupTopology.FIRST
                         ? current.withGroupsOf(status.topology())
                         : current.self() == ShardGroupTopology.FIRST
@@ -145,9 +153,9 @@ final class ShardGroupPoller {
             committer.supersede(shard, placement, group);
             return;
         }
-        // Without a take-over in between, a higher migration count means that the other group has a later state of this
-        // copy, even of a superseded one. A leaving copy already counts its own migration, so only a further migration
-        // removes it here.
+        // After normal migrations, a higher count means that the other group has a later version of this data, so the
+        // local copy can be deleted, even a superseded one. A LEAVING placement already includes the pending migration
+        // in its count, so it is deleted here only if the shard has migrated once more.
         boolean hasCopy = placement.state() == State.SERVED || placement.state() == State.LEAVING;
         if (!hasCopy
                 || placement.moves() >= migrationCount
@@ -175,6 +183,7 @@ final class ShardGroupPoller {
                 clock.follow(peerTime, ageMillisMax);
             }
             if (isLeader) {
+                // Stay this group's time source, without advancing the clock.
                 clock.lead(0);
             }
         } else if (isLeader && groupTopology.shardsOf(group) != 0) {

@@ -132,8 +132,8 @@ public final class ShardGroupRpcClient implements ScatterGather {
     }
 
     /**
-     * Returns the lock that is held while a group name is assigned, and while a group is removed: a removal takes the
-     * group out of the topology before it is final.
+     * Returns the lock that is held while a group name is assigned or a group is removed. A removal can still be rolled
+     * back after it has changed the topology, so the group's name must not be reassigned meanwhile.
      */
     ReentrantLock nameLock() {
         return nameLock;
@@ -144,7 +144,10 @@ public final class ShardGroupRpcClient implements ScatterGather {
         return clientFactory.topology().self();
     }
 
-    /** Registers the handler for one kind of RPC. */
+    /**
+     * Registers the handler for one kind of RPC. Each response starts with an error code, which is empty on success;
+     * the body or the error message follows.
+     */
     public void on(String rpcName, RpcHandler handler) {
         handlers.accept(rpcName, request -> {
             try {

@@ -169,7 +169,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     public static ShardGroupRpcServer ofSpare(DataNode node, RaftGroupClient raftClient, OperationLog log) {
         ShardGroupRpcServer server = new ShardGroupRpcServer(
                 new ShardLeaderClientFactory(node, raftClient, () -> storedTopology(node)), log);
-        server.watchTopology(server::readUnlistedGroup);
+        server.watchTopology(server::updateUnlistedGroup);
         return server;
     }
 
@@ -210,11 +210,12 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         String text = storedTopology(node);
         ClusterTopology topology = ClusterTopology.of(text);
         node.groups().setGroups(topology.self(), topology.others(), text);
-        readUnlistedGroup();
+        updateUnlistedGroup();
         topologyChanged.release();
     }
 
-    private synchronized void readUnlistedGroup() {
+    /** Publishes this group's number if the topology does not list it, as after its removal; otherwise 0. */
+    private synchronized void updateUnlistedGroup() {
         String text = storedTopology(node);
         node.groups()
                 .setUnlistedGroup(
@@ -272,7 +273,8 @@ public final class ShardGroupRpcServer implements AutoCloseable {
 
     /**
      * Handles a status request, which may carry the sender's topology. Unknown groups are adopted from it only while
-     * this group is fenced: once it has acknowledged writes, such a group must not make it drop shards.
+     * this group is fenced after a restore, and so serves no shards. Later, such a group could claim a shard for which
+     * this group has already acknowledged writes.
      */
     private Body handleStatus(DataInputStream in) throws IOException, InterruptedException {
         if (in.available() > 0) {
@@ -292,6 +294,8 @@ public final class ShardGroupRpcServer implements AutoCloseable {
             ShardPlacement placement = shard.placement();
             boolean isLeaving = placement.state() == State.LEAVING;
             if (placement.isOwned()) {
+                // A LEAVING placement already counts the pending migration. Report the count before it, so that the
+                // target wins once it serves the shard.
                 moves.put(index, placement.moves() - (isLeaving ? 1 : 0));
                 leaving |= isLeaving ? 1L << index : 0;
                 keys += shard.keyCount();

@@ -44,7 +44,10 @@ public final class ShardLeaderClient implements Closeable {
     private final Duration timeout;
     private @Nullable ShardGroupRpcConnection connection;
 
-    /** Null for the clients that add a group to the cluster. */
+    /**
+     * Blocks the requests of a group that runs on copied data, such as a restored backup. Null for the clients that add
+     * a group to the cluster.
+     */
     private @Nullable GroupCopyGuard guard;
 
     /** The member that is called instead of the leader. */
@@ -145,7 +148,9 @@ public final class ShardLeaderClient implements Closeable {
             if (groupClient.discover(member) == RaftGroupClient.BootstrapStage.EXISTS) {
                 return groupClient.connect(member.name(), timeout);
             }
-        } catch (IOException | IllegalArgumentException e) { // the latter if it is no member any more
+        } catch (IOException
+                | IllegalArgumentException
+                        e) { // An IllegalArgumentException means that the server is no longer a member.
             throw new IOException("it does not answer; start or remove it", e);
         }
         throw new IOException("it has not joined its group");
@@ -163,7 +168,9 @@ public final class ShardLeaderClient implements Closeable {
                 if (!leader.isEmpty()) {
                     return groupClient.connect(leader, timeout);
                 }
-            } catch (IOException | IllegalArgumentException e) { // the latter if it is no member any more
+            } catch (IOException
+                    | IllegalArgumentException
+                            e) { // An IllegalArgumentException means that the server is no longer a member.
                 failure.addSuppressed(e);
             }
         }

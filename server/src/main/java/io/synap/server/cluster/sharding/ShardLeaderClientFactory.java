@@ -60,7 +60,9 @@ public record ShardLeaderClientFactory(DataNode node, RaftGroupClient raftClient
                 if (groupClient.discover(member) == RaftGroupClient.BootstrapStage.EXISTS) {
                     return groupClient;
                 }
-            } catch (IOException | IllegalArgumentException e) { // the latter if it is no member any more
+            } catch (IOException
+                    | IllegalArgumentException
+                            e) { // An IllegalArgumentException means that the server is no longer a member.
                 failure.addSuppressed(e);
             }
         }

@@ -85,7 +85,10 @@ final class ShardMigrationCommitter {
         });
     }
 
-    /** Marks the local copy of a shard as superseded; see {@link ShardPlacement#isSuperseded}. */
+    /**
+     * Marks the local copy of a shard as superseded: another group has taken the shard over, so the data is kept but
+     * not served. See {@link ShardPlacement#isSuperseded}.
+     */
     void supersede(int shard, ShardPlacement expected, int byGroup) throws IOException, InterruptedException {
         setPlacement(shard, expected, new ShardPlacement(ShardPlacement.State.SERVED, byGroup, expected.moves()));
         LOG.error("{}", node.groups().describeSuperseded(shard));
@@ -109,10 +112,13 @@ final class ShardMigrationCommitter {
         awaitCommit(observeAll());
     }
 
-    /** Blocks until this member, which may be a follower, has applied a step of a shard's migration. */
+    /**
+     * Blocks until this member, which may be a follower, has applied the shard's migration operation with the sequence
+     * {@code step}.
+     */
     void awaitApplied(int index, long step) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + COMMIT_TIMEOUT_NANOS;
-        while (moveStep(index) < step) {
+        while (lastMigrationSequence(index) < step) {
             if (System.nanoTime() - deadline > 0) {
                 throw new IOException("it lags behind its leader");
             }
@@ -122,7 +128,7 @@ final class ShardMigrationCommitter {
         }
     }
 
-    private long moveStep(int index) {
+    private long lastMigrationSequence(int index) {
         Shard shard = node.engine().shard(index);
         shard.lockForInspection();
         try {
@@ -132,6 +138,7 @@ final class ShardMigrationCommitter {
         }
     }
 
+    /** Returns the log position that a read of all shards would have to wait for. */
     private synchronized long observeAll() {
         shardAccessor.observeAll();
         shardAccessor.endBatch();

@@ -44,7 +44,13 @@ public record ShardSizeReport(
             throws IOException, InterruptedException {
         if (status.featureLevel() < FeatureLevel.REBALANCE) {
             long mean = status.usedBytes() / Math.max(1, status.moves().size());
-            return new ShardSizeReport(Collections.nCopies(HashSlots.SHARDS, mean), 0, 0, false, NO_HISTORY, 0);
+            return new ShardSizeReport(
+                    Collections.nCopies(HashSlots.SHARDS, mean),
+                    /* pinned= */ 0,
+                    /* maxBytes= */ 0,
+                    /* isUnused= */ false,
+                    NO_HISTORY,
+                    /* spareDiskBytes= */ 0);
         }
         return fetch(rpc, group);
     }

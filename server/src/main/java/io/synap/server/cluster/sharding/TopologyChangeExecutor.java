@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Adds and removes shard groups, on the leaders. Thread-safe; changes are serialized. */
+/**
+ * Adds and removes shard groups. The leader of group 1 coordinates each change; the leader of a joining group handles
+ * {@link #JOIN}. Sets of shards are bit masks, in which -1L means all 64 shards. Thread-safe; changes are serialized.
+ */
 final class TopologyChangeExecutor {
 
     /** The RPC that asks group 1 to add a group. */
@@ -174,11 +177,11 @@ final class TopologyChangeExecutor {
                             ? "the first group cannot be removed"
                             : "there is no group " + removedGroup);
         }
-        ensureOthersOwnAllShards(removedGroup, false);
+        ensureOthersOwnAllShards(removedGroup, /* awaitPropagation= */ false);
         var _ = change(current -> current.without(removedGroup));
         try {
             // Check again: a migration to the group may have started before all other groups learned of its removal.
-            ensureOthersOwnAllShards(removedGroup, true);
+            ensureOthersOwnAllShards(removedGroup, /* awaitPropagation= */ true);
         } catch (IOException e) {
             var _ = change(current -> current.with(
                     removedGroup, Objects.requireNonNull(topology.members().get(removedGroup))));

@@ -53,7 +53,10 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     private final Clock clock;
     private final PasswordVerifier passwordVerifier;
     private final AccountWriter writer;
+
+    /** The identity of unauthenticated clients. */
     private final AccountIdentity guest;
+
     private volatile AccountDirectory directory;
     private volatile NamespaceResolver namespaces = NamespaceResolver.NONE;
 
@@ -91,8 +94,9 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     }
 
     /**
-     * Sets the namespaces whose guarded names are excluded from clients' permissions. Must be called before the first
-     * client connects.
+     * Sets the namespaces (name prefixes of rooms and channels). If a namespace has an authorization hook or a
+     * publisher rule, a client's own permissions do not suffice for its names. Must be called before the first client
+     * connects.
      */
     public void setNamespaces(NamespaceResolver configured) {
         namespaces = configured;
@@ -155,7 +159,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
             EffectivePermissions permissions = permissionResolver.apply(snapshot);
             return permissions == null
                     ? null
-                    : permissions.withoutRoom(auditRoom).guardedBy(namespaces, client.hasAccount());
+                    : permissions.withInternalNamesProtected(auditRoom).guardedBy(namespaces, client.hasAccount());
         };
         return new AccountIdentity(client, this::directory, restrictedResolver, clock, audit);
     }
@@ -165,6 +169,10 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return guest;
     }
 
+    /**
+     * Returns all permissions while the server is open and has no accounts; otherwise null, which means that clients
+     * must authenticate.
+     */
     private @Nullable EffectivePermissions guestPermissions(AccountDirectory snapshot) {
         return openWithoutAccounts && snapshot.isEmpty() && !snapshot.requiresAuth() ? EffectivePermissions.ALL : null;
     }
@@ -228,6 +236,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
             return identity(
                     clientOf(key), snapshot -> key.equals(snapshot.key(key.id())) ? snapshot.permissionsOf(key) : null);
         }
+        // A JWT consists of three parts, separated by two dots.
         if (credential.chars().filter(character -> character == '.').count() == 2) {
             return identityOfToken(jwtCodec.verify(credential));
         }
@@ -236,10 +245,15 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
     private Client clientOf(ApiKey key) {
         String name = key.user().isEmpty() ? "key:" + key.id() : key.user();
-        // A key may not manage its owner's account, because it could create another key with more permissions.
+        // The second argument, the account that the client may manage, is empty: otherwise a key could create another
+        // key with more permissions.
         return new Client(name, "", issuers.issuerId(key), key.expiresMillis());
     }
 
+    /**
+     * Returns the identity for a verified JWT. A token without an issuer has exactly its own grants. A session token
+     * (an issuer, but no grants) has all permissions of its issuer. Any other token has the intersection of both.
+     */
     private ClientIdentity identityOfToken(JwtCodec.Claims claims) {
         EffectivePermissions tokenPermissions = EffectivePermissions.of(claims.grants(), claims.subject());
         if (claims.issuer().isEmpty()) {
@@ -299,6 +313,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     private ClientIdentity verify(String name, String password, String address, AuditLog failures) {
         User user = directory.user(name);
         if (user == null || !user.enabled() || user.password().isEmpty()) {
+            // Hash anyway, so that the response time does not reveal whether the user exists.
             PasswordVerifier.verifyDummy(password);
         } else if (passwordVerifier.verify(user, password)) {
             audit.record("login.succeeded", name, address, Map.of());
@@ -354,16 +369,17 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
     private String sign(
             ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long ttlSeconds) {
-        String account = issuer instanceof AccountIdentity accountIdentity
+        String issuerId = issuer instanceof AccountIdentity accountIdentity
                 ? accountIdentity.client().issuer()
                 : "";
         if (issuer.equals(ClientIdentity.OPEN)) {
-            // An in-process client needs no account. Any other client is a guest while authentication is disabled.
-            account = address.isEmpty() ? "" : TokenIssuers.GUEST;
-        } else if (account.isEmpty()) {
+            // Authentication is disabled. An in-process client (empty address) signs without an issuer; a network
+            // client signs as the guest.
+            issuerId = address.isEmpty() ? "" : TokenIssuers.GUEST;
+        } else if (issuerId.isEmpty()) {
             throw new SynapException(ErrorCode.NO_PERMISSION, "only users and keys can issue tokens");
         }
-        String token = jwtCodec.sign(subject, account, grants, ttlSeconds);
+        String token = jwtCodec.sign(subject, issuerId, grants, ttlSeconds);
         audit.record("token.issued", issuer.user(), address, Map.of("subject", subject));
         return token;
     }

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * permissions detects a change by comparing directories.
  */
 public final class AccountDirectory {
-    /** The marker record that other shard groups store while group 1 requires authentication. */
+    /**
+     * The name of a marker record. In a sharded cluster, shard group 1 owns the accounts and the other groups copy
+     * them; they store this marker while group 1 requires authentication.
+     */
     static final String AUTH_REQUIRED_RECORD = "accounts required";
 
     private static final String USER_PREFIX = "user/";
@@ -36,7 +39,9 @@ public final class AccountDirectory {
     /** The hash of each record, by record name; used to compare accounts with another server. */
     private final Map<String, Long> hashes = new HashMap<>();
 
+    /** The sum of all record hashes. A sum does not depend on order, and can be updated record by record. */
     private long digest;
+
     private boolean authRequired;
 
     /** The permissions of each user, compiled on first use. */

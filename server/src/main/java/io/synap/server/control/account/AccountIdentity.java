@@ -24,7 +24,7 @@ final class AccountIdentity implements ClientIdentity {
      */
     record Client(String user, String account, String issuer, long expiresMillis, boolean hasChosenName) {
         Client(String user, String account, String issuer, long expiresMillis) {
-            this(user, account, issuer, expiresMillis, false);
+            this(user, account, issuer, expiresMillis, /* hasChosenName= */ false);
         }
 
         boolean hasAccount() {

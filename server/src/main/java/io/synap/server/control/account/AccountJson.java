@@ -19,8 +19,13 @@ final class AccountJson {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int ELEMENTS_MAX = 100_000;
     private static final String KEY_RULES = "key_rules";
+
+    /** The feature level (cluster-wide data format version) required for grants on the replay resource. */
     private static final int REPLAY_LEVEL = 3;
+
+    /** The feature level required for the actions {@code inspect} and {@code -@dangerous}. */
     private static final int INSPECT_LEVEL = 5;
+
     private static final Pattern INSPECT_LEVEL_ACTIONS = Pattern.compile(
             "\"actions\":\\[[^]]*(" + Permission.INSPECT.text() + "|" + PermissionGrant.DENY_DANGEROUS + ")");
 
@@ -34,7 +39,8 @@ final class AccountJson {
         members.put("grants", grants(user.grants()));
         members.put("created", user.createdMillis());
         if (!user.keyRules().isEmpty()) {
-            // Needs no feature level: a reader that ignores it finds the same permissions.
+            // This field needs no higher feature level: an older server ignores it and still computes the same
+            // permissions.
             members.put(KEY_RULES, user.keyRules());
         }
         return write(members);

@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Changes are serialized, which guarantees that an administrator always remains. Each completes when it is stored
  * and in effect for all clients. Errors are UNAUTHENTICATED, NO_PERMISSION, LAST_ADMINISTRATOR, ACCOUNT_NOT_FOUND,
  * ACCOUNT_EXISTS, INVALID_ARGUMENT, OVERLOADED and those of {@link AccountStore#write}.
+ *
+ * <p>In a sharded cluster, shard group 1 owns the accounts. Other groups validate a change against their copy and
+ * forward it, see {@link ShardGroupAccountSync}.
  */
 public final class AccountWriter {
     private static final int NAME_CHARS_MAX = 128;
@@ -44,7 +47,7 @@ public final class AccountWriter {
 
     private static final int KEY_ID_CHARS = 12;
 
-    /** The owner of a change that only administrators may make. */
+    /** Passed as the account owner to {@link Author#requireOwnerOrAdmin} so that only administrators pass the check. */
     private static final String NO_OWNER = "";
 
     /** The client that changes an account. The user and the address go to the audit log. */
@@ -109,7 +112,10 @@ public final class AccountWriter {
                     if (accounts.directory().user(name) != null) {
                         throw new SynapException(ErrorCode.ACCOUNT_EXISTS, "the user '" + name + "' exists");
                     }
-                    return write(author, "user.created", new User(name, hash, true, roles, grants, clock.millis()));
+                    return write(
+                            author,
+                            "user.created",
+                            new User(name, hash, /* enabled= */ true, roles, grants, clock.millis()));
                 }));
     }
 
@@ -126,7 +132,7 @@ public final class AccountWriter {
                         checkUserName(name);
                     }
                     User user = existing == null
-                            ? new User(name, "", false, List.of(), List.of(), clock.millis())
+                            ? new User(name, "", /* enabled= */ false, List.of(), List.of(), clock.millis())
                             : existing;
                     return write(
                             author,

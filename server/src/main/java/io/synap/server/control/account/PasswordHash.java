@@ -20,7 +20,7 @@ final class PasswordHash {
     private static final int LANES = 1;
     private static final int SALT_BYTES = 16;
     private static final int HASH_BYTES = 32;
-    private static final Pattern FORM =
+    private static final Pattern PHC_FORMAT =
             Pattern.compile("\\$argon2id\\$v=19\\$m=(\\d{1,7}),t=(\\d{1,3}),p=(\\d{1,2})\\$([\\w+/]+)\\$([\\w+/]+)");
 
     /** The cost with which passwords are hashed. Only tests change it; it is deliberately not a setting. */
@@ -28,21 +28,24 @@ final class PasswordHash {
 
     private PasswordHash() {}
 
-    /** The hash of no password, for users that do not exist. */
-    static String unknown() {
-        return text(cost, new byte[SALT_BYTES], new byte[HASH_BYTES]);
+    /**
+     * Returns a hash that matches no password. Logins of unknown users are checked against it, so that they take as
+     * long as real ones.
+     */
+    static String dummyHash() {
+        return toPhcString(cost, new byte[SALT_BYTES], new byte[HASH_BYTES]);
     }
 
     static String of(String password, SecureRandom random) {
         byte[] salt = new byte[SALT_BYTES];
         random.nextBytes(salt);
         Cost used = cost;
-        return text(used, salt, hash(password, used.memoryKib(), used.rounds(), LANES, salt, HASH_BYTES));
+        return toPhcString(used, salt, hash(password, used.memoryKib(), used.rounds(), LANES, salt, HASH_BYTES));
     }
 
     /** Whether this is the hash of the password. */
     static boolean matches(String hash, String password) {
-        Matcher parts = FORM.matcher(hash);
+        Matcher parts = PHC_FORMAT.matcher(hash);
         if (!parts.matches()) {
             throw new IllegalArgumentException("a stored password has an unknown form");
         }
@@ -71,7 +74,7 @@ final class PasswordHash {
         return hash;
     }
 
-    private static String text(Cost used, byte[] salt, byte[] hash) {
+    private static String toPhcString(Cost used, byte[] salt, byte[] hash) {
         Base64.Encoder encoder = Base64.getEncoder().withoutPadding();
         return "$argon2id$v=19$m=%d,t=%d,p=%d$%s$%s"
                 .formatted(

@@ -102,7 +102,7 @@ final class PasswordVerifier implements AutoCloseable {
 
     /** Takes as long as {@link #verify}, so that timing does not reveal whether a user exists. */
     static void verifyDummy(String password) {
-        var _ = PasswordHash.matches(PasswordHash.unknown(), password);
+        var _ = PasswordHash.matches(PasswordHash.dummyHash(), password);
     }
 
     void evict(String user) {

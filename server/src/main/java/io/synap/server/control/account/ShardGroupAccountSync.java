@@ -72,13 +72,14 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         return sync;
     }
 
-    // Group 1's side.
+    // Methods that run on the leader of group 1.
 
     /** Whether clients need credentials. */
     private boolean requiresAuth() {
         return authEnabled && !accounts.guest().isValid();
     }
 
+    /** Writes the authentication settings that a joining shard group must match. */
     @Override
     public void offer(DataOutputStream out) throws IOException {
         out.writeBoolean(authEnabled);
@@ -86,13 +87,18 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         out.writeBoolean(requiresAuth());
     }
 
+    /**
+     * Responds with the digest of the accounts, whether authentication is required, and the JWT signing secret (empty
+     * if the caller already has it).
+     */
     private Body handleCompare(DataInputStream in) throws IOException, InterruptedException {
         long digest = accounts.directory().digest();
         boolean authRequired = requiresAuth();
         String secret = accounts.jwtCodec().secret();
         boolean hasSecret = in.readUTF().equals(SecretHashes.fingerprint(secret));
         if (in.readBoolean() != authRequired) {
-            // A former leader must not disable authentication in the other groups.
+            // Confirm leadership before reporting a change, so that a stale leader cannot disable authentication in the
+            // other groups.
             rpcClient.awaitCommitted();
         }
         return out -> {
@@ -107,13 +113,15 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
      * hashes of that group's obsolete records.
      */
     private Body handleRead(DataInputStream in) throws IOException, InterruptedException {
-        Set<Long> surplus = readHashes(in);
+        // Start with the hashes of all the caller's records, and remove each that also exists here. The rest is
+        // obsolete.
+        Set<Long> obsoleteHashes = readHashes(in);
         Map<String, String> missing = new HashMap<>();
         long chars = 0;
         for (Map.Entry<String, Stored> entry : accounts.store().all().entrySet()) {
             String json = entry.getValue().json();
             if (AccountDirectory.isAccount(entry.getKey())
-                    && !surplus.remove(AccountDirectory.hash(entry.getKey(), json))
+                    && !obsoleteHashes.remove(AccountDirectory.hash(entry.getKey(), json))
                     && chars < RESPONSE_CHARS_MAX) {
                 missing.put(entry.getKey(), json);
                 chars += entry.getKey().length() + json.length();
@@ -124,7 +132,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         return out -> {
             ShardGroupRpcCodec.write(out, missing);
             out.writeBoolean(complete);
-            writeHashes(out, surplus);
+            writeHashes(out, obsoleteHashes);
         };
     }
 
@@ -136,7 +144,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         return Body.NONE;
     }
 
-    // The other groups' side.
+    // Methods that run on the leaders of the other groups.
 
     @Override
     public void accept(DataInputStream in, boolean joins) throws IOException, InterruptedException {
@@ -195,6 +203,8 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
             if (!secret.isEmpty()) {
                 accounts.jwtCodec().setSecret(secret);
             }
+            // Enable the authentication requirement before pulling, but disable it only afterwards, so that an
+            // incomplete copy never admits unauthenticated clients.
             storeAuthRequired(authRequired || accounts.directory().requiresAuth());
             boolean complete = digest == accounts.directory().digest();
             while (!complete) {
@@ -210,13 +220,13 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         DataInputStream response = callFirstGroup(READ, out -> writeHashes(out, localHashes.values()));
         Map<String, String> missing = ShardGroupRpcCodec.readStringMap(response);
         boolean complete = response.readBoolean();
-        Set<Long> surplus = readHashes(response);
+        Set<Long> obsoleteHashes = readHashes(response);
         // Apply removals last: a group that briefly had no accounts could admit unauthenticated clients.
         for (Map.Entry<String, String> entry : missing.entrySet()) {
             store(entry.getKey(), entry.getValue());
         }
         for (Map.Entry<String, Long> entry : localHashes.entrySet()) {
-            if (complete && surplus.contains(entry.getValue()) && !missing.containsKey(entry.getKey())) {
+            if (complete && obsoleteHashes.contains(entry.getValue()) && !missing.containsKey(entry.getKey())) {
                 store(entry.getKey(), null);
             }
         }

@@ -57,8 +57,9 @@ public final class SystemRecordAccountStore implements AccountStore {
     }
 
     /**
-     * Refuses a record whose feature level another group lacks, because all groups copy the accounts of group 1. A
-     * record that already needs that level may always change, so that its account can be disabled.
+     * Refuses a record whose feature level (data format version) another shard group does not support, because all
+     * groups copy the accounts of group 1. A record that already needs that level may always change, so that its
+     * account can be disabled.
      */
     private void ensureGroupsSupportLevel(String name, int level) {
         ShardGroupTopology topology = node.groups();

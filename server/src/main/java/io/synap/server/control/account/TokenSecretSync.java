@@ -14,7 +14,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the token secret from the leader of group 1 to this member. Confined to the thread of {@link GlobalStateSync}.
+ * Copies the JWT signing secret from the leader of shard group 1, which owns the accounts, to this cluster member.
+ * Confined to the thread of {@link GlobalStateSync}.
  *
  * <p>The secret is sent by RPC and not through the log, so snapshots, backups and replicas do not contain it. A member
  * of group 1 keeps an explicitly configured secret, so that a rolling restart can rotate it.
@@ -73,13 +74,15 @@ public final class TokenSecretSync {
         if (sync.isFirstGroup()) {
             return generatedSecretFile.isPresent() ? ownLeader : null;
         }
-        // A spare knows only the leader of its own group.
+        // A spare (standby member) does not know the leader of group 1, so it watches the leader of its own group
+        // instead.
         Server firstGroupLeader = node.groups().leader(ShardGroupTopology.FIRST);
         return firstGroupLeader == null ? ownLeader : firstGroupLeader;
     }
 
     /**
-     * Fetches the secret, or an empty string if it equals the local one. Leaders of every feature level serve this RPC.
+     * Fetches the secret, or an empty string if it equals the local one. Uses the account comparison RPC, which leaders
+     * of all versions serve.
      */
     private String fetch() throws IOException {
         DataInputStream response = sync.rpc().call(ShardGroupTopology.FIRST, ShardGroupAccountSync.COMPARE, out -> {

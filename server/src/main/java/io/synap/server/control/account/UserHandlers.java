@@ -124,13 +124,13 @@ final class UserHandlers {
     /** Enables the user in the path. */
     public void enable(CommandCall call) {
         AccountCallContext caller = new AccountCallContext(call);
-        setEnabled(caller, caller.name(0, USERNAME), true);
+        setEnabled(caller, caller.name(0, USERNAME), /* enabled= */ true);
     }
 
     /** Disables the user in the path. */
     public void disable(CommandCall call) {
         AccountCallContext caller = new AccountCallContext(call);
-        setEnabled(caller, caller.name(0, USERNAME), false);
+        setEnabled(caller, caller.name(0, USERNAME), /* enabled= */ false);
     }
 
     private void setEnabled(AccountCallContext caller, String name, boolean enabled) {
@@ -142,12 +142,12 @@ final class UserHandlers {
 
     /** Grants a role to the user named in the path. */
     public void addRole(CommandCall call) {
-        changeRole(call, call.payload().text(AccountDescriptors.ROLE), true);
+        changeRole(call, call.payload().text(AccountDescriptors.ROLE), /* granted= */ true);
     }
 
     /** Revokes a role from a user; the path names both. */
     public void revokeRole(CommandCall call) {
-        changeRole(call, new AccountCallContext(call).name(1, "role"), false);
+        changeRole(call, new AccountCallContext(call).name(1, "role"), /* granted= */ false);
     }
 
     private void changeRole(CommandCall call, String role, boolean granted) {

@@ -100,7 +100,11 @@ final class ClusterHandlers {
                 count -> call.out().beginObject().name("shards").number(count).endObject());
     }
 
-    /** Starts the take-over variant that the request selects, and completes with the number of affected shards. */
+    /**
+     * Starts the recovery from the loss of a shard group, and completes with the number of affected shards. By default
+     * the group takes over unowned shards without their data. With {@code discard} it drops its copies of shards that
+     * others have taken over; with {@code down} it stops waiting for the listed groups.
+     */
     private CompletionStage<Integer> startTakeOver(CommandCall call) {
         int group = intArgument(call, "group");
         List<Integer> lost = groupNumbers(call, ClusterDescriptors.LOST);
@@ -144,6 +148,10 @@ final class ClusterHandlers {
         return numbers;
     }
 
+    /**
+     * Reads a shard or group number. Clamping keeps an out-of-range value invalid, whereas a cast could wrap it to a
+     * valid number.
+     */
     private static int intArgument(CommandCall call, String field) {
         return Math.clamp(call.payload().integer(field), -1, Integer.MAX_VALUE);
     }
@@ -165,6 +173,7 @@ final class ClusterHandlers {
         out.endObject();
     }
 
+    /** Writes the shard numbers of a bit mask as an array. */
     private static void writeShards(ResultEncoder out, long shards) {
         out.beginArray();
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 public interface ServerAdmin {
     /** Whether the server can execute requests, and the reason if it cannot. */
     record Readiness(boolean ready, String reason) {
-        public static final Readiness READY = new Readiness(true, "");
+        public static final Readiness READY = new Readiness(/* ready= */ true, "");
     }
 
     /** Counters of key-value commands of all transports since the start. */

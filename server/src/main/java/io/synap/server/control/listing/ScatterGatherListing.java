@@ -76,6 +76,13 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
         }
     }
 
+    /**
+     * One listed resource.
+     *
+     * @param exists false if the resource was deleted between listing and describing it
+     * @param relatedName another name that the client must be allowed to use to see this item; empty for none
+     * @param json the encoded description
+     */
     private record Item(Bytes name, boolean exists, Bytes relatedName, Bytes json) {}
 
     private static final Comparator<Bytes> BY_NAME = Comparator.comparing(Bytes::toArray, Arrays::compareUnsigned);
@@ -95,6 +102,7 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
         rpcClient.onShards(kind, this::handleRpc);
     }
 
+    /** Responds with the first names after the cursor in the requested shards (a bit mask), and their descriptions. */
     private void handleRpc(ShardAccessor access, long shards, DataInputStream request, DataOutputStream out)
             throws IOException {
         byte[] after = ShardGroupRpcCodec.readBytes(request);
@@ -153,6 +161,10 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
                 : new Page(items.subList(0, limit), items.get(limit - 1).name());
     }
 
+    /**
+     * Merges the first {@code limit} names of all shard groups, then drops those that were deleted or that the client
+     * may not see.
+     */
     private Page gather(
             ScatterGather.Shards shards, ResourceAccessFilter accessFilter, @Nullable Bytes after, int limit)
             throws IOException, InterruptedException {
@@ -161,6 +173,7 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
             out.writeInt(limit);
         });
         List<Item> merged = new ArrayList<>();
+        // The bit mask -1 selects all shards.
         for (DataInputStream in : shards.query(kind, -1L, request)) {
             for (int left = in.readInt(); left > 0; left--) {
                 merged.add(new Item(

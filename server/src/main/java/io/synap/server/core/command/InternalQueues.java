@@ -46,25 +46,28 @@ public final class InternalQueues {
                         name.substring(JOB_QUEUE_PREFIX.length), key -> eventData(access, queue, key));
     }
 
-    /** Returns the data of the event with this key in the job room of the queue's shard, or an empty string. */
+    /**
+     * Returns the data of the event with this key in the job room (the stream that stores job type definitions) of the
+     * queue's shard; an empty string if there is no such event.
+     */
     private static String eventData(ShardAccessor access, NativeRange queue, String key) {
         try (Arena arena = Arena.ofConfined()) {
-            long address = arena.allocateFrom(key).address();
+            long keyAddress = arena.allocateFrom(key).address();
             StreamRoom room = access.open(queue.address(), queue.length())
                     .streams()
                     .roomIndex()
                     .of(0)
                     .find(JOB_ROOM);
-            long event = room == null ? 0 : room.eventWithKey(address, key.getBytes(UTF_8).length);
+            long eventAddress = room == null ? 0 : room.eventWithKey(keyAddress, key.getBytes(UTF_8).length);
             StreamEventFieldCursor data = new StreamEventFieldCursor();
-            if (event == 0
-                    || !(data.of(event).seek(StreamEventFieldFormat.DATA_TEXT)
-                            || data.of(event).seek(StreamEventFieldFormat.DATA))) {
+            if (eventAddress == 0
+                    || !(data.of(eventAddress).seek(StreamEventFieldFormat.DATA_TEXT)
+                            || data.of(eventAddress).seek(StreamEventFieldFormat.DATA))) {
                 return "";
             }
-            long copy = arena.allocate(data.valueLength()).address();
-            data.copyValue(0, data.valueLength(), copy);
-            return new String(RawMemory.toArray(copy, data.valueLength()), UTF_8);
+            long copyAddress = arena.allocate(data.valueLength()).address();
+            data.copyValue(0, data.valueLength(), copyAddress);
+            return new String(RawMemory.toArray(copyAddress, data.valueLength()), UTF_8);
         } finally {
             access.close();
         }

@@ -24,12 +24,15 @@ public final class LeaderForwardingPolicy {
             return false;
         }
         if (command.has(CommandTrait.SIGN_IN)) {
+            // A login runs locally only if the leader is unreachable and the client accepts stale reads.
             return leaderTracker.hasLeaderContact() || !client.allowsStaleReads();
         }
         if (client.isClusterAware() && command.redisName().equals("SCRIPT")) {
             // Cluster clients send SCRIPT to every member, because each member has its own script cache.
             return false;
         }
+        // A follower serves a stale read only if the command cannot write, its data is loaded, and it is in contact
+        // with the leader.
         boolean isStaleReadAllowed = client.allowsStaleReads()
                 && command.needsData()
                 && !command.writes()
@@ -63,7 +66,8 @@ public final class LeaderForwardingPolicy {
     }
 
     /**
-     * Whether a follower can serve this read behind a read fence. Statistics and open transactions are known only to
+     * Whether a follower can serve this read linearizably after a read fence (Raft ReadIndex). That covers key-value
+     * reads and blocking stream reads that name their keys or rooms. Statistics and open transactions are known only to
      * the leader.
      */
     public static boolean isMemberRead(DataNode node, CommandSpec command) {

@@ -82,6 +82,8 @@ public final class CommandMetrics implements RequestMetricSource {
     @Override
     public boolean isTimed(String operation) {
         String label = operation.substring(operation.indexOf('.') + 1);
+        // An unknown label maps to "other", so only a known label survives the conversion to its constant or index and
+        // back.
         return operation.equals("kv." + KvOperationLabel.ofLabel(label).label())
                 || perResource.keySet().stream()
                         .anyMatch(family ->

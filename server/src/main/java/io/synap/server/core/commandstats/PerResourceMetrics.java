@@ -24,6 +24,7 @@ final class PerResourceMetrics implements MetricSource {
     long successes(String operation) {
         int operationIndex = family.operation(operation);
         long sum = 0;
+        // An unknown operation maps to the index of "other", which must not be counted here.
         if (family.operation(operationIndex).equals(operation)) {
             for (int slot = 0; slot < names.usedSlots(); slot++) {
                 int index = slot * family.operationCount() + operationIndex;

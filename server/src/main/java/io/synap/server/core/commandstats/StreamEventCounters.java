@@ -27,7 +27,8 @@ public final class StreamEventCounters {
 
     /** Counts the events of an encoded ROOM_APPEND that was applied. */
     public void countAppended(long operation) {
-        int room = rooms.slotOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation), true);
+        int room = rooms.slotOf(
+                EncodedOperation.key(operation), EncodedOperation.keyLength(operation), /* exists= */ true);
         CounterArray row = rows.getPlain(room);
         if (row == null) {
             row = new CounterArray(typeCount);
@@ -35,7 +36,7 @@ public final class StreamEventCounters {
         }
         appendCursor.of(operation);
         while (appendCursor.next()) {
-            row.addOwned(types.slotOf(appendCursor.type(), appendCursor.typeLength(), true), 1);
+            row.addOwned(types.slotOf(appendCursor.type(), appendCursor.typeLength(), /* exists= */ true), 1);
         }
     }
 

@@ -196,8 +196,9 @@ public interface CommandCall {
     }
 
     /**
-     * Like {@link #requester}, but omits the request's notification room if the client may not write to it. That is not
-     * an error, because clients add an ID to every request.
+     * Like {@link #requester}, but checks write permission on the rooms (streams) that receive the completion event:
+     * one for the user ID, and one for the request ID. A forbidden request room is skipped without an error, because
+     * clients send a request ID even if they want no event.
      *
      * @throws SynapException NO_PERMISSION if the client names another user and may not write to that user's room
      */

@@ -116,6 +116,7 @@ public final class CommandEnvelope {
 
     /** Appends the number of replicas that acknowledged the writes to a finished response. */
     public static void addReplicaAcks(JsonResultEncoder out, int count) {
+        // Reopen the JSON object by removing its closing brace.
         out.truncate(out.size() - 1);
         out.name(DurabilityRequirement.REPLICAS.name()).number(count).endObject();
     }

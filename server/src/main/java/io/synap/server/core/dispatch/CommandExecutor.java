@@ -182,6 +182,8 @@ public final class CommandExecutor {
             throw new ReplyBackpressureException();
         }
         replyScheduler.router.route(reply, command);
+        // A handler that is restarted after a hook call, a prerequisite write or a suspension was already charged to
+        // the rate limit, so only its permissions are checked again.
         if (reply.hookResponses == null && reply.prerequisiteAttempts == 0 && reply.suspendedFor == null) {
             accessControl.check(command, reply);
         } else {
@@ -205,6 +207,8 @@ public final class CommandExecutor {
             replyScheduler.bindSession(reply, session);
             classifyNoOps(reply, command);
         } else if (!reply.attempt.retryId().isNone() && command.writes()) {
+            // All attempts of this write share a retry ID. Fencing rejects an earlier attempt that was delayed and
+            // arrives after this one.
             if (command.retry() == RetrySafety.FREELY) {
                 access.lateAttempts().fence(reply.attempt);
             } else {
@@ -222,7 +226,7 @@ public final class CommandExecutor {
      */
     public static void classifyNoOps(PendingReply reply, CommandSpec command) {
         if (reply.session != null) {
-            // A rate limiter must refuse without a log record, and a second evaluation removes no data.
+            // A denied rate limiter call must not cost a log record, and executing it twice removes no data.
             boolean isRateLimit = command.name().equals("limit.take");
             reply.session.forgetsNoOps(
                     !command.mayWrite() || (isRateLimit && reply.attempt.isFirst() && !reply.isFailoverRetry()));

@@ -11,5 +11,10 @@ package io.synap.server.core.dispatch;
  */
 public record CommandLimits(
         long logCapacityTimeoutMillis, long waitMillisMax, int batchMax, int listMax, int replyBytesMax) {
-    public static final CommandLimits DEFAULTS = new CommandLimits(10_000, 300_000, 10_000, 10_000, 32 * 1024 * 1024);
+    public static final CommandLimits DEFAULTS = new CommandLimits(
+            /* logCapacityTimeoutMillis= */ 10_000,
+            /* waitMillisMax= */ 300_000,
+            /* batchMax= */ 10_000,
+            /* listMax= */ 10_000,
+            32 * 1024 * 1024);
 }

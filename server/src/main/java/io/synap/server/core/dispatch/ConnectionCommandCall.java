@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  * be deferred. Confined to its event loop.
  */
 public abstract class ConnectionCommandCall extends PendingReply implements CommandCall {
-    /** Exceeds every wait timeout, yet does not overflow when the age of a request is added. */
+    /**
+     * Assigned to {@link #waitedMillis} to make any later long poll time out immediately. It leaves headroom, so that
+     * adding the age of a request cannot overflow.
+     */
     private static final long WAITED_MILLIS_MAX = Long.MAX_VALUE / 2;
 
     /** How long the request has already waited elsewhere; it is deducted from a long poll's timeout. */
@@ -191,6 +194,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
             result.run();
             return;
         }
+        // No hook is called here; this callback holds back later commands for any kind of suspension.
         setAwaitingHook(true);
         await(
                 ready.whenCompleteAsync(

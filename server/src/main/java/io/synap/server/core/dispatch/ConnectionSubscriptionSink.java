@@ -37,7 +37,7 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
     private final SubscriberConnection connection;
     private final @Nullable String name;
     private final String kind;
-    private final byte[] head;
+    private final byte[] eventPrefix;
     /** How many more events may be sent, or {@link #UNBOUNDED}. */
     private long credit;
 
@@ -57,7 +57,7 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         this.name = name;
         this.kind = kind;
         this.credit = credit;
-        this.head = connection.eventHead(name);
+        this.eventPrefix = connection.eventHead(name);
     }
 
     /** Attaches the opened subscription and counts it in the metrics. */
@@ -83,7 +83,7 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
      * The bytes before each of its events, see {@link SubscriberConnection#eventHead}. The caller must not change the array.
      */
     public byte[] head() {
-        return head;
+        return eventPrefix;
     }
 
     /** Starts tracking the cursor of the last sent event, if the subscription has cursors. */
@@ -164,7 +164,8 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         if (reason.code() == ErrorCode.SLOW_CONSUMER) {
             connection.metrics().slowConsumer();
         }
-        // Wherever the shard has migrated to, the client only has to resubscribe.
+        // Report a migrated shard as "moving" instead of redirecting: the client only has to resubscribe, whichever
+        // group owns the shard.
         SynapException clientError = reason instanceof ShardNotServedException notServed
                 ? ShardNotServedException.moving(notServed.shard())
                 : reason;

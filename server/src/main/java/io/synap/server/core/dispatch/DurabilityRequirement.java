@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record DurabilityRequirement(boolean onDisk, int replicas, long timeoutMillis) {
     /** The server's configured durability. */
-    public static final DurabilityRequirement DEFAULT = new DurabilityRequirement(false, 0, 0);
+    public static final DurabilityRequirement DEFAULT =
+            new DurabilityRequirement(/* onDisk= */ false, /* replicas= */ 0, /* timeoutMillis= */ 0);
 
     /** The maximum number of replicas of a server. */
     public static final int REPLICAS_MAX = 32;

@@ -2,7 +2,10 @@ package io.synap.server.core.dispatch;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Aborts a handler that has changed nothing. The handler is retried with the hook's response, or after a fence. */
+/**
+ * Aborts a command handler that has changed nothing and must wait for asynchronous work, such as an authorization
+ * webhook or a read fence (Raft ReadIndex). The handler is then restarted from the beginning.
+ */
 final class HandlerSuspendedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -30,14 +30,25 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/** Applies namespace rules, and calls the hooks that they require. Confined to one event loop. */
+/**
+ * Authorizes reads, subscriptions and publishes in namespaces. Confined to one event loop.
+ *
+ * <p>A namespace is a name prefix of rooms (streams) and channels with access rules. A hook is a webhook call that asks
+ * the application's backend to allow a request. A name is guarded if its namespace has a hook or a publisher rule.
+ *
+ * <p>Each check has two steps. First, the client's grants must cover the name, ignoring namespaces
+ * ({@code unguarded()}). Second, if the client's normal access filter excludes the name, it is guarded, and the rule or
+ * hook decides. A hook call suspends the command handler, which is restarted when the response arrives.
+ */
 public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
     /** The maximum number of hook calls per command. They are made sequentially. */
     private static final int HOOK_CALLS_MAX = 100;
 
+    /** The arguments that select a start position; they are passed to the subscribe hook. */
     private static final List<String> START_FIELDS =
             List.of("from", "time", "cursor", "epoch", "offset", "from_offset");
-    private static final Pattern FROM = Pattern.compile("first|last|next|\\d{1,18}(-\\d{1,18})?");
+
+    private static final Pattern START_POSITION = Pattern.compile("first|last|next|\\d{1,18}(-\\d{1,18})?");
     private static final Pattern WILDCARD = Pattern.compile("(^|\\.)[*>#]($|\\.)");
 
     private final CommandExecutor executor;
@@ -61,7 +72,8 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
      */
     public static void authorizeConnect(PendingReply reply, HookSession hookSession) {
         if (hookSession.needsConnectHook(reply.authState().identity())) {
-            throw new HandlerSuspendedException(hookSession.connect(reply.authState()), false);
+            throw new HandlerSuspendedException(
+                    hookSession.connect(reply.authState()), /* survivesDisconnect= */ false);
         }
     }
 
@@ -70,17 +82,18 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         call.accessFilter().unguarded().require(room);
         Namespace namespace = namespaces.of(room.address(), room.length());
         HookSession hookSession = executor.currentReply().hookSession();
-        JsonNode info = hookSession == null ? null : hookSession.info();
+        JsonNode presenceInfo = hookSession == null ? null : hookSession.info();
         if (namespace == null) {
-            return new NamespacePolicy(Namespace.Presence.ALLOWED, info, null);
+            return new NamespacePolicy(Namespace.Presence.ALLOWED, presenceInfo, null);
         }
         EffectivePermissions permissions = call.identity().permissions();
+        // An administrator who reads a room is not added to its presence list automatically.
         boolean isHiddenAdmin = namespace.presence() == Namespace.Presence.AUTOMATIC
                 && permissions.allows(PermissionDomain.STREAM, Permission.ADMIN, room.address(), room.length())
                 && call.identity().hasAccount();
         Namespace.Presence presence = isHiddenAdmin ? Namespace.Presence.ALLOWED : namespace.presence();
         if (call.accessFilter().contains(room)) {
-            return new NamespacePolicy(presence, info, null);
+            return new NamespacePolicy(presence, presenceInfo, null);
         }
         JsonObjectReader response = hookResponses(
                         HookType.SUBSCRIBE,
@@ -94,7 +107,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
                     ErrorCode.HOOK_REFUSED,
                     "the backend has set the start position, so only stream.subscribe reads this room");
         }
-        return new NamespacePolicy(presence, response.has("info") ? response.any("info") : info, from);
+        return new NamespacePolicy(presence, response.has("info") ? response.any("info") : presenceInfo, from);
     }
 
     private ObjectNode roomSubscribeRequest(CommandCall call, NativeByteString room) {
@@ -108,7 +121,8 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
 
     private static JsonObjectReader validateSubscribeResponse(JsonObjectReader response) {
         var _ = HookSession.info(response.allowOnly(Set.of("info", "from")));
-        if (response.has("from") && !FROM.matcher(response.any("from").asText()).matches()) {
+        if (response.has("from")
+                && !START_POSITION.matcher(response.any("from").asText()).matches()) {
             throw JsonObjectReader.invalid("'from' must be first, last, next, an offset or a stream id");
         }
         return response;
@@ -119,6 +133,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         List<String> guarded = new ArrayList<>();
         for (String channelName : channels) {
             byte[] name = channelName.getBytes(StandardCharsets.UTF_8);
+            // A hook can allow only exact channel names, so a pattern needs permission for every name that it matches.
             if (WILDCARD.matcher(channelName).find()) {
                 call.accessFilter().requirePattern(name);
                 continue;
@@ -150,6 +165,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         PendingReply reply = executor.currentReply();
         PermissionDomain domain = CommandCatalogue.get(reply.commandName()).domain();
         Namespace namespace = Objects.requireNonNull(namespaces.of(name.address(), name.length()));
+        // Check the publisher rule only on the handler's first run, not after the hook has responded.
         if (reply.hookResponses == null) {
             ensurePublisher(reply, namespace, domain, name);
         }

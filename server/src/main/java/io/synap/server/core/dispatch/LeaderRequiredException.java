@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Aborts a handler that has changed nothing, because it needs the leader. A request that cannot be forwarded fails with this error. */
 public final class LeaderRequiredException extends SynapException {
-    /** Requests a write from the leader that the handler needs; null if the leader has to execute the whole request. */
+    /**
+     * Asks the leader for a write that must be applied before the handler can run on this node; null if the leader has
+     * to execute the whole request.
+     */
     final transient @Nullable Consumer<MemberLink> prerequisite;
 
     public LeaderRequiredException() {

@@ -23,7 +23,10 @@ final class LongPoll {
     private final BlockedClientRegistry.Waiter waiter;
     private final PendingReply reply;
     private @Nullable Future<?> timer;
+
+    /** Completed by another request to end this poll as if it had timed out; null if no request can do so. */
     private @Nullable CompletableFuture<Void> earlyEnd;
+
     private @Nullable Set<LongPoll> registeredIn;
     private boolean ended;
 

@@ -10,8 +10,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authorizes commands that read or publish in a guarded namespace. The permissions of a non-backend client exclude
- * guarded names, so commands that do not use this interface are refused there. Confined to one event loop.
+ * Authorizes commands that read or publish in a guarded namespace: a name prefix of rooms and channels that has a
+ * publisher rule or a hook (an authorization webhook to the application's backend). The permissions of a non-backend
+ * client exclude guarded names, so commands that do not use this interface are refused there. Confined to one event
+ * loop.
  *
  * <p>A handler must call it before changing anything: if a hook has to be called, the handler is aborted and retried
  * with the hook's response. The default methods check only the client's grants.

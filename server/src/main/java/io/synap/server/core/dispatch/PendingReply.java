@@ -49,6 +49,8 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  */
 public abstract class PendingReply implements AccessControl.Client, RequestLoggingIds {
+    private static final int HTTP_UNAUTHORIZED = 401;
+
     /** The label of requests for which there is no command or route. */
     public static final String UNKNOWN = "(none)";
 
@@ -74,19 +76,33 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
 
     long retrySeconds;
 
-    /** How often the leader was asked for a write that the handler needs. */
+    /**
+     * How often this follower has asked the leader for a write that must precede the handler, see
+     * {@link LeaderRequiredException}.
+     */
     int prerequisiteAttempts;
 
     /** Whether the request was routed a second time, because the node's role had changed. */
     boolean rerouted;
 
+    /**
+     * The read fence (Raft ReadIndex) that a follower awaits before it serves this request; null until it is started.
+     */
     private @Nullable CompletableFuture<Long> fence;
+
+    /** Whether the request was routed for local execution although this node is not the leader. */
     private boolean runsOnMember;
+
     private boolean holdsLaterCommands;
-    private boolean opensLink;
+    private boolean isForwardingHandshake;
+
+    /** The cluster-wide rate limit quota charged for this request; null if none was charged. */
     private @Nullable QuotaCharge charge;
 
-    /** The hook responses for the command; null if no hook was called. */
+    /**
+     * The responses of the hooks (authorization webhooks to the application's backend) for the command; null if no hook
+     * was called.
+     */
     @Nullable
     CompletableFuture<List<JsonObjectReader>> hookResponses;
 
@@ -109,7 +125,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     private @Nullable CommandSpec command;
 
     private CommandMetricsRecorder.@Nullable Counter counter;
-    private byte @Nullable [] subject;
+    private byte @Nullable [] metricResourceName;
     /** Null if the request is not traced. */
     private @Nullable RequestSpan span;
 
@@ -183,12 +199,12 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
      * exempt from rate limits.
      */
     public final void opensLink(boolean opens) {
-        opensLink = opens;
+        isForwardingHandshake = opens;
     }
 
     @Override
     public final boolean countsInRateLimit(CommandSpec spec) {
-        return !opensLink && !isFailoverRetry();
+        return !isForwardingHandshake && !isFailoverRetry();
     }
 
     @Override
@@ -228,10 +244,13 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return false;
     }
 
-    /** Whether a request is refused with this code before its session is looked up, so an earlier attempt may have been executed. */
+    /**
+     * Whether this error can be raised before the duplicate check of the idempotency session. Such an error does not
+     * prove that an earlier attempt of the request was not executed.
+     */
     public static boolean precedesDeduplication(ErrorCode code) {
         return code.retryIsSafe()
-                || code.httpStatus() == 401
+                || code.httpStatus() == HTTP_UNAUTHORIZED
                 || code == ErrorCode.NO_PERMISSION
                 || code == ErrorCode.HOOK_REFUSED
                 || code == ErrorCode.HOOK_FAILED;
@@ -340,7 +359,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
 
     /** Tells the metrics the name of the queue, room, topic or group that the command uses. */
     public final void setMetricSubject(NativeByteString name) {
-        subject = name.toArray();
+        metricResourceName = name.toArray();
     }
 
     /** Counts the command as one that found no key, or nothing to receive. */
@@ -382,7 +401,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
             commandCounter.record(
                     hasFailed() && !cancelled ? CommandMetricsRecorder.Status.ERROR : successStatus,
                     nanos,
-                    subject,
+                    metricResourceName,
                     span);
         }
     }
@@ -440,8 +459,8 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     protected void setAwaitingLogCapacity(boolean waiting) {}
 
     /**
-     * Called when the request starts or stops waiting for sealed events to load. Only later commands of its own
-     * connection may be delayed.
+     * Called when the request starts or stops waiting for stream events to load from history files on disk. Only later
+     * commands of its own connection may be delayed.
      */
     protected void setAwaitingHistory(boolean waiting) {
         setAwaitingLogCapacity(waiting);
@@ -498,8 +517,8 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     }
 
     /**
-     * Whether the reply is large, and can be dropped without losing a delivery. That holds for reads and for commands
-     * that need no login.
+     * Whether the reply is large, and can be discarded without losing data such as a dequeued message. That holds for
+     * reads and for commands that need no login.
      */
     final boolean isLargeRead(int replyBytes) {
         CommandSpec spec = command;

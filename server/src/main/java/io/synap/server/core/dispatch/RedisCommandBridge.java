@@ -25,7 +25,7 @@ public interface RedisCommandBridge {
 
     /** The state that a connection would have after SELECT and HELLO. */
     record ConnectionState(int database, boolean resp3) {
-        public static final ConnectionState DEFAULT = new ConnectionState(0, true);
+        public static final ConnectionState DEFAULT = new ConnectionState(0, /* resp3= */ true);
     }
 
     /** Creates the bridge of an event loop. Thread-safe. */
@@ -38,8 +38,8 @@ public interface RedisCommandBridge {
      * Executes a command that access control has admitted. A blocking command replies immediately, as if it had timed
      * out.
      *
-     * @param replyCheck receives a large reply before the write that removes its content, and throws if the reply
-     *     cannot be delivered
+     * @param replyCheck called with a large reply of a destructive read, such as a pop, before the data is removed;
+     *     it throws if the reply cannot be delivered, so that no data is lost
      * @return the encoded reply. The future is already complete unless the command continues in later event loop
      *     iterations, which never happens in a shard transaction
      * @throws SynapException if the command is refused immediately
@@ -79,15 +79,16 @@ public interface RedisCommandBridge {
     static SynapException errorOf(String line) {
         String prefix = line.split(" ", 2)[0];
         String message = prefix.equals("ERR") ? line.substring(prefix.length()).strip() : line;
-        ErrorCode found = null;
+        ErrorCode codeWithSamePrefix = null;
         for (ErrorCode code : ErrorCode.values()) {
             if (line.startsWith(code.respPrefix() + " " + code.message())) {
                 return new SynapException(code, line.substring(prefix.length() + 1));
             }
-            if (found == null && !prefix.equals("ERR") && prefix.equals(code.respPrefix())) {
-                found = code;
+            if (codeWithSamePrefix == null && !prefix.equals("ERR") && prefix.equals(code.respPrefix())) {
+                codeWithSamePrefix = code;
             }
         }
-        return new SynapException(found == null ? ErrorCode.INVALID_ARGUMENT : found, message);
+        return new SynapException(
+                codeWithSamePrefix == null ? ErrorCode.INVALID_ARGUMENT : codeWithSamePrefix, message);
     }
 }

@@ -55,8 +55,11 @@ public final class ReplyScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(ReplyScheduler.class);
     private static final String LOG_FULL_MESSAGE = "the operation log had no space in time; retry later";
 
-    /** A reply of this size fits into the heap that is reserved for its connection. */
-    private static final int UNCOUNTED_BYTES = 2048;
+    /**
+     * A reply up to this size is not charged to the request heap budget, because it fits into the heap reserved for its
+     * connection.
+     */
+    private static final int UNBUDGETED_REPLY_BYTES_MAX = 2048;
 
     private final EventExecutor timers;
     private final Executor loop;
@@ -112,17 +115,19 @@ public final class ReplyScheduler {
     /** Runs the handler, and schedules a restart if it has to wait. */
     public void run(PendingReply reply) {
         if (reply.isFromMember() && reply.isClientDisconnected()) {
-            // The member may already have retried the request and responded to its client, so even a write must not run
-            // after the member has disconnected.
+            // The cluster member that forwarded this request has disconnected. It may already have retried the request
+            // and responded to its client, so this stale attempt must not run, even if it is a write.
             reply.abandon();
             return;
         }
         reply.reset();
-        tick();
+        refreshClockUnlessInBatch();
         access.beginCommand();
         try (var _ = RequestLoggingContext.of(reply)) {
             currentReply = reply;
             reply.handle();
+            // Under memory pressure, discard a large reply that can safely be recomputed, and run the handler again
+            // later.
             if (reply.isReplyMemoryLow()
                     && !reply.isDeferred()
                     && reply.isLargeRead(reply.out().size())
@@ -141,7 +146,7 @@ public final class ReplyScheduler {
                 return;
             }
         } catch (ShardBusyException e) {
-            if (tryAwaitShard(reply, e, false, this::rerunIfConnected)) {
+            if (tryAwaitShard(reply, e, /* mustComplete= */ false, this::rerunIfConnected)) {
                 return;
             }
         } catch (RuntimeException e) {
@@ -150,6 +155,7 @@ public final class ReplyScheduler {
             }
         } finally {
             currentReply = null;
+            // Clear this request's state from the accessor, which all requests of the event loop share.
             access.lateAttempts().fence(null);
             if (reply.runsOnMember()) {
                 access.tick();
@@ -219,7 +225,10 @@ public final class ReplyScheduler {
         return Objects.requireNonNull(currentReply);
     }
 
-    /** Forwards the long polls that only a leader can serve, after a leadership transfer. */
+    /**
+     * Retries all waiting long polls after a leadership transfer, so that those that need the leader are forwarded to
+     * it.
+     */
     public void leadershipEnded() {
         List.copyOf(router.polls).forEach(LongPoll::retry);
     }
@@ -241,12 +250,16 @@ public final class ReplyScheduler {
         defer(reply, slice, null);
     }
 
-    /** @param miss the history load that the next slice waits for; null for none */
+    /**
+     * Schedules the next slice.
+     *
+     * @param miss the load of stream events from disk that the slice must wait for; null for none
+     */
     private void defer(PendingReply reply, SlicedReplyWriter slice, @Nullable HistoryMissException miss) {
         saveAwaitedPosition(reply);
         int size = reply.out().size();
         // An output buffer can be up to twice as large as its content.
-        long reservedBytes = size <= UNCOUNTED_BYTES || reply.writes() ? 0 : 2L * size;
+        long reservedBytes = size <= UNBUDGETED_REPLY_BYTES_MAX || reply.writes() ? 0 : 2L * size;
         RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
         if (reservedBytes > 0 && !heapBudget.tryReserveForParsing(reservedBytes, 0)) {
             fail(
@@ -281,7 +294,7 @@ public final class ReplyScheduler {
             reply.abandon();
             return;
         }
-        tick();
+        refreshClockUnlessInBatch();
         access.beginCommand();
         access.bindSession(reply.session);
         try (var _ = RequestLoggingContext.of(reply)) {
@@ -302,6 +315,7 @@ public final class ReplyScheduler {
             defer(reply, slice, e);
             return;
         } catch (ShardBusyException e) {
+            // A partly applied write must continue with its current slice; a read restarts from the beginning.
             if (tryAwaitShard(
                     reply,
                     e,
@@ -346,11 +360,12 @@ public final class ReplyScheduler {
             reply.abandon();
             return true;
         }
+        // This poll consumes messages, so its reply could not be discarded afterwards. Wait for memory first.
         if (reply.isReplyMemoryLow() && reply.writes()) {
             awaitMemory(reply, resumed -> resumePoll(resumed, poll));
             return true;
         }
-        tick();
+        refreshClockUnlessInBatch();
         access.beginCommand();
         try (var _ = RequestLoggingContext.of(reply)) {
             if (router.hasLostLeadership(reply)) {
@@ -368,10 +383,10 @@ public final class ReplyScheduler {
             }
         } catch (ShardBusyException e) {
             if (!isLastAttempt) {
-                // The waiter tries again.
+                // The poll's waiter in the blocked client registry catches this and retries later.
                 throw e;
             }
-            if (tryAwaitShard(reply, e, false, resumed -> resumePoll(resumed, poll))) {
+            if (tryAwaitShard(reply, e, /* mustComplete= */ false, resumed -> resumePoll(resumed, poll))) {
                 return true;
             }
         } catch (RuntimeException e) {
@@ -388,7 +403,7 @@ public final class ReplyScheduler {
      * the response is empty.
      */
     private void resumePoll(PendingReply reply, LongPollReply poll) {
-        var _ = tryPoll(reply, poll, true);
+        var _ = tryPoll(reply, poll, /* isLastAttempt= */ true);
     }
 
     /** Responds when asynchronous work outside the event loops has completed. */
@@ -419,6 +434,8 @@ public final class ReplyScheduler {
     /** Fails a waiting request that its client has cancelled. */
     void completeCancelled(PendingReply reply) {
         reply.fail(ErrorCode.CANCELLED, ErrorCode.CANCELLED.message());
+        // If the idempotency session records rejections, complete() logs the cancellation first. Otherwise there is no
+        // log position to wait for.
         if (reply.session != null && access.lateAttempts().remembersNoOps(reply.session)) {
             complete(reply);
         } else {
@@ -451,6 +468,7 @@ public final class ReplyScheduler {
             access.awaitLastWrite();
         }
         saveAwaitedPosition(reply);
+        // Position 0 sends immediately: health and metrics probes must respond even while the log is stalled.
         long position = reply.awaitedPosition != 0 && reply.isProbe() ? 0 : reply.awaitedPosition;
         RequestSpan span = reply.span();
         if (span != null && position > node.synced()) {
@@ -484,8 +502,11 @@ public final class ReplyScheduler {
     }
 
     /**
-     * Makes a request wait for a script that holds its shard, or for a history load. If it may not wait, fails the
-     * request and returns false.
+     * Makes a request wait for a script that holds its shard, or for stream events to load from disk. Instead fails the
+     * request and returns false if the wait is overdue, or if the handler has already changed data and so cannot be
+     * restarted.
+     *
+     * @param mustComplete whether the request is a partly applied write, which always waits
      */
     private boolean tryAwaitShard(
             PendingReply reply, ShardBusyException busy, boolean mustComplete, Consumer<PendingReply> resume) {
@@ -522,7 +543,7 @@ public final class ReplyScheduler {
         reply.awaitedPosition = Math.max(reply.awaitedPosition, access.takeAwaitedPosition());
     }
 
-    private void tick() {
+    private void refreshClockUnlessInBatch() {
         if (!inBatch) {
             access.tick();
         }

@@ -17,7 +17,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Fences the requests that a follower executes, and forwards those for its leader or another shard group. Confined to one event loop. */
+/**
+ * Routes requests on a cluster member. Confined to one event loop.
+ *
+ * <p>A request runs locally, runs locally after a read fence (Raft ReadIndex), or is forwarded to the leader or to the
+ * shard group that owns its shard. If a handler fails because the role or the shard's owner has changed, the request is
+ * retried or forwarded, provided that it has changed nothing.
+ *
+ * <p>A <em>prerequisite</em> is a write that the leader must execute before a handler can run on this follower.
+ */
 final class RequestRouter {
     /**
      * How often a prerequisite write is requested from the leader; a failover can lose one attempt. After that the
@@ -66,7 +74,7 @@ final class RequestRouter {
     private void awaitFence(PendingReply reply) {
         CompletableFuture<Long> fence = reply.fence(links());
         if (!fence.isDone()) {
-            throw new HandlerSuspendedException(fence, false);
+            throw new HandlerSuspendedException(fence, /* survivesDisconnect= */ false);
         }
         if (fence.isCompletedExceptionally()) {
             throw new SynapException(ErrorCode.NO_LEADER);
@@ -97,9 +105,14 @@ final class RequestRouter {
                     || forward(reply, ShardGroupTopology.LEADER, required);
         }
         if (failure instanceof SynapException refusal && isCausedByRoleChange(reply, refusal.code())) {
+            // Restart the handler once, so that it is routed for the current role; the completed future schedules that
+            // at once. Otherwise forward the request, or report an unknown outcome if it has already written.
             if (!access.hasChanged() && !reply.rerouted && !reply.isDeferred()) {
                 reply.rerouted = true;
-                scheduler.await(reply, new HandlerSuspendedException(CompletableFuture.completedFuture(null), false));
+                scheduler.await(
+                        reply,
+                        new HandlerSuspendedException(
+                                CompletableFuture.completedFuture(null), /* survivesDisconnect= */ false));
                 return true;
             }
             if (!access.hasChanged()) {
@@ -112,7 +125,10 @@ final class RequestRouter {
         return false;
     }
 
-    /** As {@link #reroute}, for a request whose earlier slices may have changed something. */
+    /**
+     * Like {@link #reroute}, for a request that runs in slices over several event loop iterations. Earlier slices may
+     * have written, so it is rerouted only if it is safe to retry, or if it is a read whose shard has migrated.
+     */
     boolean rerouteSlices(PendingReply reply, SlicedReplyWriter slices, RuntimeException failure) {
         boolean hasMoved = failure instanceof ShardNotServedException;
         if (slices.isSafeToRetry() || (hasMoved && !reply.writes())) {
@@ -152,7 +168,7 @@ final class RequestRouter {
         if (link != null) {
             prerequisite.accept(link);
         }
-        scheduler.await(reply, new HandlerSuspendedException(links().fence(), false));
+        scheduler.await(reply, new HandlerSuspendedException(links().fence(), /* survivesDisconnect= */ false));
         return true;
     }
 

@@ -24,8 +24,8 @@ record ConnectResponse(
         @Nullable JsonNode info,
         @Nullable List<PermissionGrant> grants,
         long expiresMillis,
-        ObjectNode answer,
-        long answeredMillis) {
+        ObjectNode body,
+        long receivedMillis) {
     private static final Set<String> FIELDS = Set.of("user", "info", "permissions", "expires_in_seconds");
     private static final int USER_CHARS_MAX = 256;
     private static final int GRANTS_MAX = 256;

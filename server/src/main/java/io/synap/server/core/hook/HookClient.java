@@ -40,7 +40,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The HTTP client for hooks to the application's backend. Confined to one event loop, on which all results complete.
+ * The HTTP client for hooks: signed webhook calls that ask the application's backend to allow a connect, subscribe or
+ * publish, or that report a disconnect. Status 200 or 204 allows the action, and 403 refuses it. Confined to one event
+ * loop, on which all results complete.
  */
 public final class HookClient {
     private static final Logger LOG = LoggerFactory.getLogger(HookClient.class);
@@ -78,7 +80,7 @@ public final class HookClient {
     private boolean hasProxy;
 
     /** The backend address that accepted a connection after its first address failed; null if none was needed. */
-    private @Nullable SocketAddress fallback;
+    private @Nullable SocketAddress fallbackAddress;
 
     private @Nullable Promise<Void> stopped;
 
@@ -208,16 +210,20 @@ public final class HookClient {
         return httpClient;
     }
 
+    /**
+     * Opens a request. If a direct connection fails, races all resolved addresses of the host, and keeps the winner for
+     * later requests.
+     */
     private Future<HttpClientRequest> open(HttpClient sender, RequestOptions options) {
-        return sender.request(options.setServer(fallback)).recover(failure -> {
-            fallback = null;
+        return sender.request(options.setServer(fallbackAddress)).recover(failure -> {
+            fallbackAddress = null;
             if (hasProxy || !(failure instanceof SocketException)) {
                 return Future.failedFuture(failure);
             }
             return context.executeBlocking(() -> List.of(InetAddress.getAllByName(options.getHost())))
                     .compose(addresses ->
                             ConnectionRace.open(context.owner(), sender, options, Objects.requireNonNull(addresses)))
-                    .onSuccess(opened -> fallback = ConnectionRace.server(
+                    .onSuccess(opened -> fallbackAddress = ConnectionRace.server(
                             opened.connection().remoteAddress().hostAddress(), options.getPort()));
         });
     }

@@ -7,7 +7,11 @@ import java.time.Clock;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A client identity that the connect hook has set or restricted. It is never a backend itself. Thread-safe. */
+/**
+ * A client identity that the connect hook (an authorization webhook to the application's backend) has assigned or
+ * restricted. Its permissions are the grants in the hook's response, capped by an upper bound. Unlike a backend, it is
+ * always subject to namespace rules. Thread-safe.
+ */
 final class HookIdentity implements ClientIdentity {
     private record CachedPermissions(EffectivePermissions upperBound, EffectivePermissions effective) {}
 
@@ -33,7 +37,8 @@ final class HookIdentity implements ClientIdentity {
         String assignedUser = connectResponse.user();
         assignedUserPermissions = assignedUser == null
                 ? null
-                : EffectivePermissions.of(settings.grants(), assignedUser).withoutRoom(settings.auditRoom());
+                : EffectivePermissions.of(settings.grants(), assignedUser)
+                        .withInternalNamesProtected(settings.auditRoom());
     }
 
     @Override
@@ -48,7 +53,7 @@ final class HookIdentity implements ClientIdentity {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // An identity keeps its rights until the accounts change.
+    @SuppressWarnings("ReferenceEquality") // An identity returns the same permissions object until the accounts change.
     public EffectivePermissions permissions() {
         if (!isValid()) {
             return EffectivePermissions.NONE;
@@ -61,8 +66,9 @@ final class HookIdentity implements ClientIdentity {
                     ? upperBound.unguarded()
                     : EffectivePermissions.of(connectResponse.grants(), user())
                             .within(upperBound.unguarded())
-                            .withoutRoom(settings.auditRoom());
-            cached = new CachedPermissions(upperBound, granted.guardedBy(settings.namespaces(), false));
+                            .withInternalNamesProtected(settings.auditRoom());
+            cached = new CachedPermissions(
+                    upperBound, granted.guardedBy(settings.namespaces(), /* mayBeBackend= */ false));
             cache = cached;
         }
         return cached.effective();

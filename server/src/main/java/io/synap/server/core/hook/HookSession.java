@@ -17,7 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The hook state of a connection or of a single request. Confined to its event loop. */
+/**
+ * The hook state of a connection or of a single request. Hooks are webhook calls to the application's backend: the
+ * connect hook authorizes a connection, and the disconnect hook reports its end. Confined to its event loop.
+ */
 public final class HookSession {
     /** A forwarding header that says nothing about the client. */
     public static final String EMPTY_HEADER =
@@ -71,7 +74,8 @@ public final class HookSession {
         ObjectNode cookies = client.putObject("cookies");
         for (String cookie : String.join(";", headers.apply("cookie")).split(";", -1)) {
             String[] parts = cookie.strip().split("=", 2);
-            // A browser sends the cookie with the longest path first.
+            // Of several cookies with the same name, keep the first: browsers send the one with the most specific path
+            // first.
             if (parts.length == 2 && settings.cookies().contains(parts[0]) && !cookies.has(parts[0])) {
                 cookies.put(parts[0], parts[1]);
             }
@@ -84,7 +88,7 @@ public final class HookSession {
     public String toForwardingHeader() {
         ObjectNode json = JsonNodeFactory.instance.objectNode().set("client", client);
         if (connectResponse != null) {
-            json.put("answered", connectResponse.answeredMillis()).set("answer", connectResponse.answer());
+            json.put("answered", connectResponse.receivedMillis()).set("answer", connectResponse.body());
         }
         return Base64.getEncoder().encodeToString(json.toString().getBytes(StandardCharsets.UTF_8));
     }

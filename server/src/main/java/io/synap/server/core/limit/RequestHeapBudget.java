@@ -80,17 +80,20 @@ public final class RequestHeapBudget {
     }
 
     private boolean tryReserve(long bytes, long limit) {
-        if (tryReserveUnlessWithheld(bytes, limit)) {
+        if (tryReserveWithinReducedLimit(bytes, limit)) {
             return true;
         }
         if (reservedBytes.get() + bytes > limit) {
             return false;
         }
+        // Only the deduction for long-lived objects prevents the reservation. It may include garbage, so measure again
+        // and retry.
         RetainedHeapLimit.refreshMeasurement();
-        return tryReserveUnlessWithheld(bytes, limit);
+        return tryReserveWithinReducedLimit(bytes, limit);
     }
 
-    private boolean tryReserveUnlessWithheld(long bytes, long limit) {
+    /** Reserves memory within the limit, reduced by the part of the budget that long-lived objects occupy. */
+    private boolean tryReserveWithinReducedLimit(long bytes, long limit) {
         // An eighth of the budget is always available, so that clients can still delete the objects that fill the heap.
         long effectiveLimit = Math.max(bytesMax / 8, limit - RetainedHeapLimit.withheldBytes());
         return reservedBytes.getAndUpdate(reserved -> reserved + bytes <= effectiveLimit ? reserved + bytes : reserved)

@@ -52,7 +52,7 @@ public final class RetainedHeapLimit {
     private static volatile @Nullable RetainedHeapLimit instance;
 
     private final long heapBytes;
-    private final long fullBytes;
+    private final long limitBytes;
     private final LongSupplier usedBytes;
     private final Runnable fullGc;
     private final LongSupplier nanoClock;
@@ -72,7 +72,7 @@ public final class RetainedHeapLimit {
     RetainedHeapLimit(
             long heapBytes, boolean isMember, LongSupplier usedBytes, Runnable fullGc, LongSupplier nanoClock) {
         this.heapBytes = heapBytes;
-        this.fullBytes = percent(FULL_PERCENT) + (isMember ? MEMBER_BYTES : 0);
+        this.limitBytes = percent(FULL_PERCENT) + (isMember ? MEMBER_BYTES : 0);
         this.usedBytes = usedBytes;
         this.fullGc = fullGc;
         this.nanoClock = nanoClock;
@@ -107,9 +107,11 @@ public final class RetainedHeapLimit {
     /** Called after each garbage collection. */
     synchronized void onGc() {
         long bytes = usedBytes.getAsLong();
+        // Ignore small growth, which may be garbage. Confirm larger growth with a full GC if it crosses the limit;
+        // otherwise keep it as an estimate.
         if (bytes <= liveBytes + percent(GROWTH_PERCENT)) {
             liveBytes = Math.min(liveBytes, bytes);
-        } else if (bytes > fullBytes) {
+        } else if (bytes > limitBytes) {
             measure();
         } else {
             liveBytes = bytes;
@@ -157,13 +159,13 @@ public final class RetainedHeapLimit {
     /** Whether further objects of this size would exceed the limit. */
     public static boolean isReachedWith(long bytes) {
         RetainedHeapLimit limit = instance;
-        return limit != null && limit.exceeds(limit.fullBytes - bytes);
+        return limit != null && limit.exceeds(limit.limitBytes - bytes);
     }
 
     /** Whether even the headroom for subscriptions admitted by another member is used up, so that they must end. */
     public static boolean isReserveUsedUp() {
         RetainedHeapLimit limit = instance;
-        return limit != null && limit.exceeds(limit.fullBytes + limit.percent(RESERVE_PERCENT));
+        return limit != null && limit.exceeds(limit.limitBytes + limit.percent(RESERVE_PERCENT));
     }
 
     /** @throws SynapException LIMIT_REACHED if the limit {@link #isReached} */

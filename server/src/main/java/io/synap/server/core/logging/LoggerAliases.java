@@ -29,6 +29,8 @@ final class LoggerAliases {
         Properties aliases = load();
         for (String released : aliases.stringPropertyNames()) {
             String logger = aliases.getProperty(released);
+            // Apply the level of the released name, unless the current name has its own level: one configured for a
+            // name or package that does not also contain the released name.
             if (nearestAncestor(logger, configured.keySet()).stream()
                     .allMatch(ancestor -> isWithin(released, ancestor))) {
                 nearestAncestor(released, configured.keySet())

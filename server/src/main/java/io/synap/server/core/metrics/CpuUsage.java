@@ -21,7 +21,10 @@ final class CpuUsage {
         samples.add(new Sample(startNanos, 0));
     }
 
-    /** Adds a sample; it replaces the last one if that is less than a second old. */
+    /**
+     * Adds a sample. It replaces the last sample if the one before that is less than a second old, which bounds the
+     * number of samples.
+     */
     void sample(long nanos, long cpuNanos) {
         int size = samples.size();
         if (size > 1 && nanos - samples.get(size - 2).nanos() < SAMPLE_INTERVAL_NANOS) {

@@ -40,6 +40,7 @@ public final class ExtensionMetricSource implements MetricSource {
         timers.add(families -> families.histogram(
                 name, help, points -> series.forEach((value, histogram) -> points.add(histogram, label, value))));
         return (value, millis) -> {
+            // Drop the series of label values that the extension has removed from its set.
             series.keySet().retainAll(values);
             series.computeIfAbsent(value, _ -> Histogram.ofWork()).record(millis);
         };

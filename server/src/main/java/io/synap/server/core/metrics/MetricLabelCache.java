@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MetricLabelCache {
     private static final int CACHE_SIZE = 256;
+
+    /** 2^64 divided by the golden ratio, for Fibonacci hashing. */
     private static final long MULTIPLIER = 0x9e37_79b9_7f4a_7c15L;
+
     private static final VarHandle ARRAY_LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
@@ -55,6 +58,7 @@ public final class MetricLabelCache {
     private int find(byte[] name, int cacheIndex, boolean exists) {
         String text = BinaryNameEscaper.of(name);
         int slot = exists ? names.slotOf(text) : names.find(text);
+        // Do not cache the shared slot for a missing resource, which may get its own slot once it exists.
         if (exists || slot != BoundedLabelValues.OTHER) {
             cachedNames[cacheIndex] = name;
             cachedSlots[cacheIndex] = slot;

@@ -24,15 +24,15 @@ final class BatchClock {
 
     /** See {@link ShardAccessor#toWall}. */
     long toWall(long stateMillis) {
-        return stateMillis == 0 ? 0 : shift(stateMillis, wallOffsetMillis());
+        return stateMillis == 0 ? 0 : saturatingAdd(stateMillis, wallOffsetMillis());
     }
 
     /** See {@link ShardAccessor#ofWall}. */
     long ofWall(long wallMillis) {
-        return Math.max(1, shift(Math.max(0, wallMillis), -wallOffsetMillis()));
+        return Math.max(1, saturatingAdd(Math.max(0, wallMillis), -wallOffsetMillis()));
     }
 
-    private static long shift(long millis, long deltaMillis) {
+    private static long saturatingAdd(long millis, long deltaMillis) {
         return millis > Long.MAX_VALUE - Math.max(0, deltaMillis) || millis == Long.MAX_VALUE
                 ? Long.MAX_VALUE
                 : millis + deltaMillis;

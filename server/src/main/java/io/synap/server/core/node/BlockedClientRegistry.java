@@ -30,13 +30,17 @@ import org.jspecify.annotations.Nullable;
  * <p>Which waiters are woken depends on the resource:
  *
  * <ul>
- *   <li>A queue message wakes the oldest waiter. Each successful waiter wakes the next, until one finds nothing. A
- *       non-blocking client may take the message first; the woken waiter then keeps its position. A waiter that already
- *       holds its maximum number of messages is skipped.
- *   <li>A room event wakes all waiters.
- *   <li>Keys are served strictly in order: only the head of a wait queue is woken and may pop, and it wakes its
- *       successor when it leaves. Non-blocking clients can yield to the wait queue, see {@link #afterServing}.
+ * <li>A queue message wakes the oldest waiter. Each successful waiter wakes the next, until one finds nothing. A
+ * non-blocking client may take the message first; the woken waiter then keeps its position. A waiter that already holds
+ * its maximum number of messages is skipped.
+ * <li>A room event wakes all waiters.
+ * <li>Keys (as in BLPOP) are served strictly in order: only the head of a wait queue is woken and may pop, and it wakes
+ * its successor when it leaves.
  * </ul>
+ *
+ * <p>A key's waiters are <em>being served</em> from the moment it receives data until the head finds nothing or no
+ * waiter is left. Non-blocking clients can wait for the end of that phase, so that they do not overtake blocked ones,
+ * see {@link #afterServing}.
  */
 public final class BlockedClientRegistry {
     /** The approximate memory of a wait queue entry, excluding its name. */
@@ -54,8 +58,8 @@ public final class BlockedClientRegistry {
         boolean hasReady(int shard, byte[] queue);
     }
 
-    /** @param sorted whether the waiters for a key want a sorted set, not a list */
-    private record Name(DataTypeStore.Kind kind, Bytes bytes, int shard, int database, boolean sorted) {
+    /** Identifies a wait queue. @param isSortedSet whether the waiters for a key want a sorted set, not a list */
+    private record Name(DataTypeStore.Kind kind, Bytes bytes, int shard, int database, boolean isSortedSet) {
         /**
          * Only keys are distinguished by database. All waiters of a room name are woken, and each checks its own
          * database.
@@ -148,19 +152,19 @@ public final class BlockedClientRegistry {
      * @throws SynapException OVERLOADED if the waiters use too much memory
      */
     public Waiter add(DataTypeStore.Kind kind, List<byte[]> names, Executor loop, BooleanSupplier attempt) {
-        return add(kind, 0, false, names, 0, loop, attempt);
+        return add(kind, /* database= */ 0, /* isSortedSet= */ false, names, /* retainedBytes= */ 0, loop, attempt);
     }
 
     /**
      * Like {@link #add(DataTypeStore.Kind, List, Executor, BooleanSupplier)}, for names in a database.
      *
-     * @param sorted whether the client waits for sorted sets, not lists
+     * @param isSortedSet whether the client waits for sorted sets, not lists
      * @param retainedBytes the heap that the caller retains while it waits
      */
     public Waiter add(
             DataTypeStore.Kind kind,
             int database,
-            boolean sorted,
+            boolean isSortedSet,
             List<byte[]> names,
             long retainedBytes,
             Executor loop,
@@ -175,7 +179,7 @@ public final class BlockedClientRegistry {
         }
         Waiter waiter = new Waiter(loop, attempt, waiterBytes);
         for (byte[] bytes : names) {
-            Name name = new Name(kind, Bytes.of(bytes), HashSlots.shardOf(bytes), database, sorted);
+            Name name = new Name(kind, Bytes.of(bytes), HashSlots.shardOf(bytes), database, isSortedSet);
             WaitQueueEntry entry = new WaitQueueEntry(name, waiter);
             waiter.entries.add(entry);
             waitQueues.compute(
@@ -188,9 +192,9 @@ public final class BlockedClientRegistry {
     /** Wakes the waiters of a name that has data. Called by the engine under the shard's lock. */
     void ready(int shard, int database, DataTypeStore.Kind kind, byte[] name) {
         if (counts.get(shard) > 0) {
-            wake(new Name(kind, Bytes.of(name), shard, database, false));
+            wake(new Name(kind, Bytes.of(name), shard, database, /* isSortedSet= */ false));
             if (kind == DataTypeStore.Kind.KEY) {
-                wake(new Name(kind, Bytes.of(name), shard, database, true));
+                wake(new Name(kind, Bytes.of(name), shard, database, /* isSortedSet= */ true));
             }
         }
     }
@@ -206,6 +210,7 @@ public final class BlockedClientRegistry {
      */
     public boolean afterServing(int database, byte[] key, Runnable action) {
         boolean[] added = {false};
+        // A key has two wait queues: one for list pops (i = 0), and one for sorted set pops (i = 1).
         for (int i = 0; i < 2 && !added[0]; i++) {
             withWaitQueue(
                     new Name(DataTypeStore.Kind.KEY, Bytes.of(key), HashSlots.shardOf(key), database, i > 0),
@@ -216,8 +221,9 @@ public final class BlockedClientRegistry {
 
     private void beginServing(WaitQueue waitQueue) {
         Waiter first = Objects.requireNonNull(waitQueue.first).waiter;
-        // Other clients must not wait for a script that holds none of their keys.
-        if (waitQueue.afterServing == null && !first.isPostponed) {
+        // Do not start the serving phase while the head waiter is blocked by a script. Clients that yield to it would
+        // otherwise wait for that script too, although it holds none of their keys.
+        if (waitQueue.afterServing == null && !first.isBlockedByScript) {
             waitQueue.afterServing = new ArrayList<>(0);
             serving.incrementAndGet();
         }
@@ -279,6 +285,7 @@ public final class BlockedClientRegistry {
         }
     }
 
+    /** Wakes the first waiter that has no attempt scheduled yet, looking at no more than {@link #WOKEN_MAX} entries. */
     private static void wakeOne(@Nullable WaitQueueEntry first) {
         WaitQueueEntry entry = first;
         for (int woken = 0; woken < WOKEN_MAX && entry != null && !entry.waiter.wake(); woken++) {
@@ -315,7 +322,7 @@ public final class BlockedClientRegistry {
 
         private boolean ended;
         /** Whether the last attempt found its shard held by a script. The waiters behind it would be blocked too. */
-        private volatile boolean isPostponed;
+        private volatile boolean isBlockedByScript;
 
         private Waiter(Executor loop, BooleanSupplier attempt, long bytes) {
             this.loop = loop;
@@ -331,13 +338,13 @@ public final class BlockedClientRegistry {
             if (ended) {
                 return false;
             }
-            isPostponed = false;
+            isBlockedByScript = false;
             try {
                 if (!attempt.getAsBoolean()) {
                     return false;
                 }
             } catch (ShardBusyException e) {
-                isPostponed = true;
+                isBlockedByScript = true;
                 if (markWoken()) {
                     e.whenFree(loop, this::run);
                 }
@@ -433,12 +440,13 @@ public final class BlockedClientRegistry {
             for (WaitQueueEntry entry : entries) {
                 Name name = entry.name;
                 if (name.kind == DataTypeStore.Kind.QUEUE
-                        && !isPostponed
+                        && !isBlockedByScript
                         && readyCheck.hasReady(name.shard, name.bytes.toArray())) {
                     BlockedClientRegistry.this.withWaitQueue(name, _ -> wakeOne(entry.next));
                 } else if (name.kind == DataTypeStore.Kind.KEY) {
                     BlockedClientRegistry.this.withWaitQueue(name, waitQueue -> {
-                        if (entry.previous == null && (isPostponed || !isWoken())) {
+                        // The head took nothing. End the serving phase, unless more data has already woken it again.
+                        if (entry.previous == null && (isBlockedByScript || !isWoken())) {
                             endServing(waitQueue);
                         }
                     });

@@ -8,8 +8,17 @@ import io.synap.protocol.HashSlots;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Visits the keys of all shards for one accessor. Confined to the thread of that accessor. */
+/**
+ * Implements SCAN, RANDOMKEY and key counts across all shards. Redis clients see rooms (streams) as keys, but rooms are
+ * stored separately, so each shard is scanned in two phases: keys, then rooms. Confined to the thread of its accessor.
+ */
 public final class CrossShardKeyScanner {
+    /** The number of low cursor bits that hold the shard index. */
+    private static final int SHARD_BITS = 6;
+
+    /** Selects the top 6 bits of a random number as a shard index. */
+    private static final int RANDOM_SHARD_SHIFT = 58;
+
     /** A flag in the per-shard cursor: the keys are done, and the lower bits are the number of the next room. */
     private static final long ROOM_PHASE_FLAG = 1L << 43;
 
@@ -44,7 +53,7 @@ public final class CrossShardKeyScanner {
         if (shard.isServed()) {
             access.acquire(shard);
             try {
-                shardCursor = cursor >>> 6;
+                shardCursor = cursor >>> SHARD_BITS;
                 if ((shardCursor & ROOM_PHASE_FLAG) != 0) {
                     shardCursor = scanRooms(
                             shard.streams().roomIndex(), shardCursor & ROOM_PHASE_FLAG - 1, countHint, roomVisitor);
@@ -58,7 +67,7 @@ public final class CrossShardKeyScanner {
             }
         }
         if (shardCursor != 0) {
-            return shardCursor << 6 | index;
+            return shardCursor << SHARD_BITS | index;
         }
         return index + 1 == HashSlots.SHARDS ? 0 : index + 1;
     }
@@ -150,7 +159,7 @@ public final class CrossShardKeyScanner {
     }
 
     private boolean visitRandom(long random, KeyScanVisitor visitor, Consumer<StreamRoom> roomVisitor) {
-        int first = (int) (random >>> 58);
+        int first = (int) (random >>> RANDOM_SHARD_SHIFT);
         for (int i = 0; i < HashSlots.SHARDS; i++) {
             int index = first + i & HashSlots.SHARDS - 1;
             Shard shard = node.shard(index);
@@ -159,19 +168,21 @@ public final class CrossShardKeyScanner {
             }
             access.acquire(shard);
             try {
-                long entry = shard.scanner().random(random, access.now());
+                long entryAddress = shard.scanner().random(random, access.now());
                 long rooms = roomCount(shard);
                 long total = rooms + shard.databases().keyCount(access.database());
-                boolean takesRoom = rooms > 0 && (entry == 0 || Math.floorMod(random >>> 24, total) < rooms);
+                // Choose a room with a probability equal to the rooms' share of the shard's entries, or always if no
+                // key was found.
+                boolean takesRoom = rooms > 0 && (entryAddress == 0 || Math.floorMod(random >>> 24, total) < rooms);
                 StreamRoom room = takesRoom ? randomRoom(shard.streams().roomIndex(), random) : null;
                 if (room != null) {
                     walPositions.observe(index);
                     roomVisitor.accept(room);
                     return true;
                 }
-                if (entry != 0) {
+                if (entryAddress != 0) {
                     walPositions.observe(index);
-                    visitor.entry(entry);
+                    visitor.entry(entryAddress);
                     return true;
                 }
             } finally {

@@ -7,8 +7,15 @@ import io.synap.protocol.memory.NativeRange;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/** The maximum size of all stored data, in logical bytes, and the eviction policy. Thread-safe. */
+/**
+ * The memory limit for all stored data ({@code memory.max}), in logical bytes, and the eviction policy. Thread-safe.
+ *
+ * <p>Usage can exceed the limit in three ways: a transaction <em>overcommits</em> so that it does not stop halfway;
+ * extensions (log analysis, jobs, monitoring) use their <em>reserve</em> above the limit; or the limit was lowered at
+ * runtime. The <em>excess</em> is the number of bytes above the limit.
+ */
 public final class DataMemoryBudget {
+    /** The length to which a consumer's error text is truncated when memory is exhausted. */
     private static final int SHORT_ERROR_BYTES = 64;
 
     final GroupMemoryPressure groupPressure = new GroupMemoryPressure();
@@ -16,10 +23,10 @@ public final class DataMemoryBudget {
     private final LongSupplier used;
     private final ExtensionMemoryBudget extensions = new ExtensionMemoryBudget(this);
     /**
-     * The lowest excess over the limits that a transaction has seen since the maximum was set. It is the baseline of
-     * {@link #overcommitted}.
+     * The excess that is not attributed to transactions: the lowest excess seen since the limit was set, plus the
+     * extensions' use of their reserve.
      */
-    private final AtomicLong leastExcess = new AtomicLong(Long.MAX_VALUE);
+    private final AtomicLong baselineExcessBytes = new AtomicLong(Long.MAX_VALUE);
 
     private volatile long maxBytes;
     private volatile EvictionPolicy policy;
@@ -65,12 +72,15 @@ public final class DataMemoryBudget {
     public void change(long newMaxBytes, EvictionPolicy newPolicy) {
         maxBytes = newMaxBytes;
         policy = newPolicy;
-        leastExcess.set(Long.MAX_VALUE);
+        baselineExcessBytes.set(Long.MAX_VALUE);
     }
 
-    /** The part of the excess over the limits that transactions have added. The rest is left from a higher maximum, or is the extensions' reserve. */
+    /**
+     * Returns the part of the excess that transactions have caused, by subtracting the baseline. Also lowers the
+     * baseline if the excess has fallen below it.
+     */
     long overcommitted(long excess) {
-        return excess - leastExcess.accumulateAndGet(Math.max(0, excess), Math::min);
+        return excess - baselineExcessBytes.accumulateAndGet(Math.max(0, excess), Math::min);
     }
 
     /**
@@ -79,7 +89,7 @@ public final class DataMemoryBudget {
      */
     void recordOverdraft(long bytes) {
         long reserve = extensions.reserveBytes();
-        leastExcess.updateAndGet(least -> least >= reserve ? least : Math.min(least + bytes, reserve));
+        baselineExcessBytes.updateAndGet(least -> least >= reserve ? least : Math.min(least + bytes, reserve));
     }
 
     /** Limits queues, rooms, topics and sessions to this percentage of the maximum. */

@@ -63,7 +63,7 @@ import org.slf4j.LoggerFactory;
 public final class DataNode {
     private static final Logger LOG = LoggerFactory.getLogger(DataNode.class);
     /** The distance between entries of {@link #appendedPositions}: one cache line, to avoid false sharing. */
-    private static final int STRIDE = 8;
+    private static final int POSITION_STRIDE = 8;
 
     final ServerIdleDetector idleDetector = new ServerIdleDetector();
 
@@ -93,7 +93,7 @@ public final class DataNode {
     private final NodeHistory history = new NodeHistory(this);
     private final NodeRoleState role = new NodeRoleState();
     /** The last log position of each shard; written under the shard's lock. */
-    private final long[] appendedPositions = new long[HashSlots.SHARDS * STRIDE];
+    private final long[] appendedPositions = new long[HashSlots.SHARDS * POSITION_STRIDE];
 
     private final List<ServingListener> servingListeners = new CopyOnWriteArrayList<>();
 
@@ -201,10 +201,10 @@ public final class DataNode {
     private void become(ReplicationRole next, ShardAccessor access) {
         OperationWriter writer = new OperationWriter();
         try {
-            long renewal = next == ReplicationRole.PRIMARY
+            long resumeSessionsOperation = next == ReplicationRole.PRIMARY
                     ? TopicOperationCodec.encode(new TopicOperation.ResumeSessions(), writer)
                     : 0;
-            access.batches().runWithAllShardsLocked(() -> role.set(next), renewal);
+            access.batches().runWithAllShardsLocked(() -> role.set(next), resumeSessionsOperation);
         } finally {
             // The operation is in the writer's memory, which is released when the writer is unreachable.
             Reference.reachabilityFence(writer);
@@ -225,6 +225,7 @@ public final class DataNode {
 
     /** Adds a listener that runs after each role change, before the next one. It must not block. */
     public void onRoleChange(Runnable action) {
+        // -1 matches no shard, so only role changes trigger the listener.
         onServingChange(-1, action);
     }
 
@@ -244,7 +245,7 @@ public final class DataNode {
                 evictedKeys.increment();
             }
         }
-        replayLocks.acquire(shardMask, false, true);
+        replayLocks.acquire(shardMask, /* mayExpand= */ false, /* mayBlock= */ true);
         try {
             replayNotifications.replay(record, shard -> shards[shard], keyChanges.expiredFields);
             for (int i = 0; i < record.count(); i++) {
@@ -324,6 +325,10 @@ public final class DataNode {
         return engine;
     }
 
+    /**
+     * Dispatches a notification from the engine: a system record has changed, databases were replaced, a shard's
+     * placement has changed, or a queue, room or key has data for blocked clients.
+     */
     private void onDataReady(int shard, DataTypeStore.Kind kind, byte[] name) {
         if (kind == DataTypeStore.Kind.RECORD) {
             groups.sharedTopics().recordChanged(shard, name);
@@ -380,7 +385,7 @@ public final class DataNode {
         return featureLevel;
     }
 
-    /** Lets only the server write to a room. There is one such room. */
+    /** Makes a room read-only for clients. Only one room can be reserved; it holds the audit log. */
     public void reserveRoom(byte[] name) {
         internalRooms.reserve(name);
     }
@@ -514,10 +519,10 @@ public final class DataNode {
     }
 
     void setAppendedPosition(int shard, long position) {
-        appendedPositions[shard * STRIDE] = position;
+        appendedPositions[shard * POSITION_STRIDE] = position;
     }
 
     long appendedPosition(int shard) {
-        return appendedPositions[shard * STRIDE];
+        return appendedPositions[shard * POSITION_STRIDE];
     }
 }

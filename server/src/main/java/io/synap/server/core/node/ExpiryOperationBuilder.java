@@ -9,8 +9,12 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 
 /**
- * Builds the ADVANCE operation, which processes a shard's expired items. Its logged form lists the removed keys, for
- * readers of the log. Confined to the thread of its accessor, which reuses it.
+ * Builds the ADVANCE operation, which processes a shard's expired items. Confined to the thread of its accessor, which
+ * reuses it.
+ *
+ * <p>While the engine applies the operation, this sink collects the names of the removed keys, each with a two-byte
+ * length prefix. The logged form contains them, for readers of the log. Operations and entries are passed as native
+ * addresses.
  */
 final class ExpiryOperationBuilder implements OperationResultSink {
     /** A step ends when the names have this size, so that log records stay small. */
@@ -34,11 +38,11 @@ final class ExpiryOperationBuilder implements OperationResultSink {
     }
 
     /** Starts a step with a maximum number of items, whose keys are all in one database; returns the operation to apply. */
-    long propose(long itemsMax, int keyDatabase) {
+    long beginOperation(long itemsMax, int keyDatabase) {
         database = keyDatabase;
         buffer.shrinkTo(NAMES_BYTES_MAX);
         used = PREFIX_BYTES;
-        return operation(itemsMax);
+        return encode(itemsMax);
     }
 
     @Override
@@ -60,12 +64,15 @@ final class ExpiryOperationBuilder implements OperationResultSink {
         return used - PREFIX_BYTES >= NAMES_BYTES_MAX;
     }
 
-    /** The operation to log. It has the number of processed items, because a replay does not stop at a size. */
-    long applied(long itemsMax, long processed) {
-        return operation(isFull() ? processed : itemsMax);
+    /**
+     * Returns the operation to log. If the size limit ended the step early, its item limit is the number actually
+     * processed: replay has no size limit, and must expire exactly the same items.
+     */
+    long operationToLog(long itemsMax, long processed) {
+        return encode(isFull() ? processed : itemsMax);
     }
 
-    private long operation(long items) {
+    private long encode(long items) {
         long target = buffer.address();
         EncodedOperation.putPrefix(
                 target, OperationType.ADVANCE, OperationFlags.HAS_ARGUMENT, 0, used - PREFIX_BYTES, 0, items);

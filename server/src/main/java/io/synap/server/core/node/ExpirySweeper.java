@@ -40,8 +40,9 @@ public final class ExpirySweeper implements AutoCloseable {
     private final Thread thread;
     private volatile boolean closed;
     /**
-     * The sequence of each shard when its next deadline was cached in {@link #deadlines}; used only by the sweeper
-     * thread. A restored shard can have the same sequence, so the cache is cleared at each reclaim.
+     * Each shard's write sequence number at the time its next deadline was cached in {@link #deadlines}; an unchanged
+     * number means that the cache is valid. A restored shard can repeat a number, so the cache is also cleared at each
+     * reclaim. Used only by the sweeper thread.
      */
     private final long[] sequences = new long[HashSlots.SHARDS];
 
@@ -73,6 +74,8 @@ public final class ExpirySweeper implements AutoCloseable {
             access.tick();
             if (node.time().steadyMillis() - lastReclaimMillis >= RECLAIM_INTERVAL_MILLIS) {
                 Arrays.fill(deadlines, 0);
+                // If more memory is left to release, backdate the timestamp so that the next reclaim is due after the
+                // short interval.
                 long backdateMillis = releaseFreeMemory() ? RECLAIM_INTERVAL_MILLIS - BUSY_RECLAIM_INTERVAL_MILLIS : 0;
                 lastReclaimMillis = node.time().steadyMillis() - backdateMillis;
             }
@@ -94,6 +97,10 @@ public final class ExpirySweeper implements AutoCloseable {
         }
     }
 
+    /**
+     * Sleeps for up to one interval. If no request has run in this round, sleeps on until the next request, deadline or
+     * reclaim.
+     */
     private void sleep(long untilNextNanos, long untilReclaimNanos) {
         LockSupport.parkNanos(this, Math.min(intervalNanos, untilNextNanos));
         if (!closed) {
@@ -141,6 +148,10 @@ public final class ExpirySweeper implements AutoCloseable {
         }
     }
 
+    /**
+     * Whether the shard has an expired item; false if a long script holds it. Also updates {@link #nextDeadline} and
+     * {@link #isRoomDue}.
+     */
     private boolean isDue(int index, long now) {
         Shard shard = node.shard(index);
         if (!shard.isServed() || !shard.locking().lockUnless(ShardLock.LONG)) {

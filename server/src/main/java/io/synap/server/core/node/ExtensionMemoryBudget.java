@@ -30,12 +30,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The memory budget for the internal rooms and queues of log analysis, jobs and monitoring. They are all in one shard,
- * whose lock guards the usage. Thread-safe.
+ * The memory budget for the internal rooms (streams) and queues of the extensions: log analysis, jobs and monitoring.
+ * They are all in one shard, whose lock guards the usage. Thread-safe. Operations are passed as native addresses.
  *
- * <p>Backlogs of unprocessed input, jobs and project data each have a fixed share. A backlog or job queue may grow
- * while it is smaller than the free part of its share, so a busy one leaves memory for the others. A write of any size
- * is admitted while its share is not full.
+ * <p>The budget has three fixed shares:
+ *
+ * <ul>
+ * <li>1/8 for <em>backlogs</em>: ingested log lines that workers have not processed yet.
+ * <li>1/4 for job queues and the job ledger (the room with job state).
+ * <li>The rest for the data of projects (tenants), each of which also has its own <em>ceiling</em>. This data is either
+ * evictable or <em>pinned</em> (never evicted); mined log patterns are pinned.
+ * </ul>
+ *
+ * <p>A backlog or job queue may grow while it is smaller than the free part of its share, so a busy one leaves memory
+ * for the others. A write of any size is admitted while its share is not full.
  *
  * <p>A write that leads to freeing memory, such as a worker's results, gets an <em>overdraft</em>: the number of bytes
  * by which it may exceed {@code memory.max}.
@@ -49,8 +57,11 @@ public final class ExtensionMemoryBudget {
     /** The minimum reserve. It exceeds what a worker writes before it trims its input. */
     private static final long RESERVE_BYTES_MIN = 8 << 20;
 
-    /** An upper bound for the size of a control event, and for the growth of an item that is marked as deleted. */
-    private static final int SMALL_BYTES = 256;
+    /**
+     * The maximum size of a control event (a backlog event that instructs the worker instead of carrying log lines). It
+     * also bounds how much an event grows when it is rewritten with a deletion mark.
+     */
+    private static final int SMALL_WRITE_BYTES_MAX = 256;
 
     /** Built-in jobs free memory, so each of their queues may hold this much while other jobs fill the share. */
     private static final long BUILT_IN_QUEUE_BYTES = 64 << 10;
@@ -100,7 +111,7 @@ public final class ExtensionMemoryBudget {
         return bytesMax() - backlogShare() - jobShare();
     }
 
-    private long ceiling(Entry entry) {
+    private long projectCeiling(Entry entry) {
         return entry.project.isEmpty()
                 ? UNLIMITED
                 : limits.ceilings()
@@ -154,15 +165,23 @@ public final class ExtensionMemoryBudget {
 
     private long freeBytes(ExtensionMemoryUsage.Totals totals, Entry entry) {
         return switch (entry.kind) {
+            // A backlog may grow until it equals the free part of the share. Each added byte also shrinks that part,
+            // hence the division by 2. Only 7/8 of the share is offered, so that backpressure starts before the hard
+            // limit.
             case BACKLOG -> (backlogShare() / 8 * 7 - totals.of(Kind.BACKLOG) - entry.bytes) / 2;
+            // The same rule as for backlogs, with a guaranteed minimum for built-in queues.
             case JOB_QUEUE ->
                 Math.max(
                         (jobShare() - totals.jobs() - entry.bytes) / 2,
                         BUILT_IN_QUEUES.contains(entry.name) ? BUILT_IN_QUEUE_BYTES - entry.bytes : 0);
+            // The ledger may use half of the job share.
             case JOB_LEDGER -> jobShare() / 2 - entry.bytes;
-            case PATTERNS -> Math.min(ceiling(entry) / 2, dataShare() / 4 * 3 - totals.of(Kind.PATTERNS)) - entry.bytes;
+            // Patterns may use at most half of their project's ceiling, and no more than is still free within 3/4 of
+            // the data share.
+            case PATTERNS ->
+                Math.min(projectCeiling(entry) / 2, dataShare() / 4 * 3 - totals.of(Kind.PATTERNS)) - entry.bytes;
             case EVICTABLE, PINNED ->
-                Math.min(dataShare() - totals.data(), ceiling(entry) - entry.projectTotals.data());
+                Math.min(dataShare() - totals.data(), projectCeiling(entry) - entry.projectTotals.data());
         };
     }
 
@@ -174,7 +193,7 @@ public final class ExtensionMemoryBudget {
      */
     long admit(long operation, DataNode node, KeyEvictor evictor, ShardAccessor access) {
         Shard shard = node.shard(SHARD);
-        long key = EncodedOperation.key(operation);
+        long nameAddress = EncodedOperation.key(operation);
         int length = EncodedOperation.keyLength(operation);
         long growth;
         long overdraft;
@@ -185,21 +204,29 @@ public final class ExtensionMemoryBudget {
             growth = shard.growth(operation, access.now());
             shard.selectDatabase(0);
             StreamRoom room = EncodedOperation.type(operation) == OperationType.ROOM_APPEND
-                    ? shard.streams().find(key, length)
+                    ? shard.streams().find(nameAddress, length)
                     : null;
-            long replaced = room == null ? 0 : shard.streams().replacedBytes(room, operation, access.now());
-            if (growth <= 0 || (replaced > 0 && EncodedOperation.valueLength(operation) <= replaced + SMALL_BYTES)) {
+            long replacedBytes = room == null ? 0 : shard.streams().replacedBytes(room, operation, access.now());
+            // Always admit a write that adds nothing, or that replaces an event with one of about the same size, so
+            // that deletion works when memory is full.
+            if (growth <= 0
+                    || (replacedBytes > 0
+                            && EncodedOperation.valueLength(operation) <= replacedBytes + SMALL_WRITE_BYTES_MAX)) {
                 return UNLIMITED;
             }
             currentUsage = usage(shard);
-            entry = currentUsage.entry(new String(RawMemory.toArray(key, length), StandardCharsets.ISO_8859_1), room);
-            boolean isControl = room != null
+            entry = currentUsage.entry(
+                    new String(RawMemory.toArray(nameAddress, length), StandardCharsets.ISO_8859_1), room);
+            // A control event is recognized as a small backlog append without a source field.
+            boolean isControlEvent = room != null
                     && entry.kind == Kind.BACKLOG
-                    && EncodedOperation.valueLength(operation) <= SMALL_BYTES
+                    && EncodedOperation.valueLength(operation) <= SMALL_WRITE_BYTES_MAX
                     && shard.streams().lacksField(operation, StreamEventFieldFormat.SOURCE, access.now());
-            overdraft = checkShares(currentUsage.totals, entry, room != null, isControl);
+            overdraft = checkSharesAndGetOverdraft(currentUsage.totals, entry, room != null, isControlEvent);
             if (entry.has(ExtensionStorageFlag.URGENT_QUEUE)
                     && EncodedOperation.type(operation) == OperationType.QUEUE_PUBLISH) {
+                // A publish to an urgent queue may use half of the reserve; the other half remains for workers'
+                // results.
                 overdraft = reserveBytes() / 2;
             }
             entry.add(growth);
@@ -224,7 +251,8 @@ public final class ExtensionMemoryBudget {
     }
 
     /** Throws if the entry's share is full; otherwise returns the overdraft of the write. */
-    private long checkShares(ExtensionMemoryUsage.Totals totals, Entry entry, boolean isAppend, boolean isControl) {
+    private long checkSharesAndGetOverdraft(
+            ExtensionMemoryUsage.Totals totals, Entry entry, boolean isAppend, boolean isControlEvent) {
         if ((isAppend && entry.has(ExtensionStorageFlag.RESULTS))
                 || entry.has(ExtensionStorageFlag.RESULTS_ON_DEMAND)) {
             return reserveBytes();
@@ -238,7 +266,7 @@ public final class ExtensionMemoryBudget {
         if (entry.kind == Kind.JOB_QUEUE && freeBytes(totals, entry) <= 0) {
             throw refusal(ErrorCode.QUEUE_FULL, "jobs and dead letters fill their share of logs.stored_bytes_max");
         }
-        if (isControl) {
+        if (isControlEvent) {
             return UNLIMITED;
         }
         if (!entry.has(ExtensionStorageFlag.JOB_SHARE)) {
@@ -248,22 +276,23 @@ public final class ExtensionMemoryBudget {
     }
 
     /**
-     * Checks the non-evictable bytes against staggered thresholds. Additional projects are refused first, then incoming
-     * lines, so that existing projects keep working and have memory for their records.
+     * Refuses a write if pinned bytes have reached a threshold of the project's ceiling or of the data share. The
+     * threshold depends on the write: 6/8 for patterns, which stops additional projects first; 7/8 for incoming lines
+     * and evictable data; 8/8 for the rest. Existing projects thus keep memory for their own records.
      */
     private void checkPinned(ExtensionMemoryUsage.Totals totals, Entry entry) {
-        int eighths = switch (entry.kind) {
+        int thresholdEighths = switch (entry.kind) {
             case PATTERNS -> 6;
             case BACKLOG, EVICTABLE -> 7;
             case PINNED, JOB_QUEUE, JOB_LEDGER -> 8;
         };
-        if (entry.projectTotals.pinned() >= ceiling(entry) / 8 * eighths) {
+        if (entry.projectTotals.pinned() >= projectCeiling(entry) / 8 * thresholdEighths) {
             throw refusal(
                     ErrorCode.OUT_OF_MEMORY,
                     "the project has reached logs.project_bytes_max or logs.project_ceilings; set its retention_bytes,"
                             + " or delete data");
         }
-        if (totals.pinned() >= dataShare() / 8 * eighths) {
+        if (totals.pinned() >= dataShare() / 8 * thresholdEighths) {
             throw refusal(
                     ErrorCode.OUT_OF_MEMORY,
                     "projects fill their share of logs.stored_bytes_max; set their retention_bytes, or delete data");
@@ -274,10 +303,14 @@ public final class ExtensionMemoryBudget {
         return LimitHitCounter.LOGS_STORED.recordRefusal(new SynapException(code, message));
     }
 
-    /** Seals or trims the largest evictable room if a limit is exceeded, and returns the freed bytes. */
+    /**
+     * Frees memory in the largest evictable room: that of the project if it exceeds its ceiling, otherwise that of all
+     * projects if they exceed the data share. A room with tiered storage is sealed (old events move to disk); any other
+     * is trimmed. Returns the freed bytes.
+     */
     private long evict(
             ExtensionMemoryUsage.Totals totals,
-            Entry grown,
+            Entry growingEntry,
             long bytesToFree,
             Shard shard,
             KeyEvictor evictor,
@@ -287,11 +320,11 @@ public final class ExtensionMemoryBudget {
         long freed;
         access.acquire(shard);
         try {
-            long projectExcess = grown.projectTotals.data() - ceiling(grown);
+            long projectExcess = growingEntry.projectTotals.data() - projectCeiling(growingEntry);
             long excess = projectExcess > 0 ? projectExcess : totals.data() - dataShare();
             Entry victim = excess <= 0
                     ? null
-                    : (projectExcess > 0 ? grown.projectTotals : totals)
+                    : (projectExcess > 0 ? growingEntry.projectTotals : totals)
                             .evictable.stream()
                                     .max(Comparator.comparingLong(candidate -> candidate.bytes))
                                     .orElse(null);
@@ -304,7 +337,8 @@ public final class ExtensionMemoryBudget {
                 return 0;
             }
             if (room.config().memoryBytes() > 0) {
-                // A trim would remove sealed events, which frees almost no memory.
+                // This room has tiered storage. A trim would remove its oldest events, which are already on disk, so
+                // seal instead.
                 NodeHistory history = access.history();
                 access.ensureLogSpace();
                 long sealed =
@@ -318,7 +352,8 @@ public final class ExtensionMemoryBudget {
         } finally {
             shard.unlock();
         }
-        StreamOperation trim = new StreamOperation.TrimRoom(name, new Trim(Trim.By.BYTES, false, keptBytes, 0, 0));
+        StreamOperation trim = new StreamOperation.TrimRoom(
+                name, new Trim(Trim.By.BYTES, /* approximate= */ false, keptBytes, /* number= */ 0, /* limit= */ 0));
         evictor.apply(SHARD, trim, access);
         if (evictions.sum() == 0) {
             LOG.warn("logs have reached logs.stored_bytes_max, logs.project_bytes_max or logs.project_ceilings, so old"

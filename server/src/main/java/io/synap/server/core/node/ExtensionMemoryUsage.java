@@ -17,8 +17,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory usage of the internal rooms and queues of log analysis, jobs and monitoring: the result of a scan, plus
- * the writes admitted since. Guarded by their shard's lock.
+ * The memory usage of the internal rooms and queues of log analysis, jobs and monitoring, by kind and by project
+ * (tenant). It is the result of a scan of their shard, plus the writes admitted since. {@link ExtensionMemoryBudget}
+ * enforces the limits. Guarded by the shard's lock.
  */
 final class ExtensionMemoryUsage {
     /** Rooms and queues with this prefix do not count. */
@@ -37,9 +38,12 @@ final class ExtensionMemoryUsage {
     private static final int EXACT_ENTRIES_MAX = 32;
 
     enum Kind {
+        /** Ingested input that workers have not processed yet. */
         BACKLOG,
         JOB_QUEUE,
+        /** The room with the state of jobs. */
         JOB_LEDGER,
+        /** Mined log patterns, which are never evicted. */
         PATTERNS,
         /** Data with a retention by size, or with history on disk. */
         EVICTABLE,
@@ -69,7 +73,10 @@ final class ExtensionMemoryUsage {
         }
     }
 
-    /** A room or a queue. Its name is the prefix, its role, and in most cases a colon and its project. */
+    /**
+     * The usage of one room or queue. Its name has the form {@code prefix:role} or {@code prefix:role:project}; the
+     * role determines the storage flags. For a job queue, the third part is the job type.
+     */
     final class Entry {
         final String name;
         private final Set<ExtensionStorageFlag> flags;
@@ -123,29 +130,34 @@ final class ExtensionMemoryUsage {
     ExtensionMemoryUsage(Shard shard) {
         byte[] prefix = ReservedNames.PREFIX.getBytes(StandardCharsets.ISO_8859_1);
         for (StreamRoom room : shard.streams().after(prefix)) {
-            if (!count(room.name(), room.unsealedBytes() + room.outlineBytes(), room)) {
+            if (!addIfReserved(room.name(), room.unsealedBytes() + room.outlineBytes(), room)) {
                 break;
             }
         }
         for (Queue queue : shard.queues().after(prefix)) {
-            if (!count(queue.name(), queue.usedBytes(), null)) {
+            if (!addIfReserved(queue.name(), queue.usedBytes(), null)) {
                 break;
             }
         }
     }
 
+    /**
+     * Whether the room can free memory: by moving events to disk ({@code memory_bytes}), or by size-based retention if
+     * none of its events is protected.
+     */
     static boolean isEvictable(StreamRoom room) {
         return room.config().memoryBytes() > 0 || (room.config().bytesMax() > 0 && !room.hasProtectedEvents());
     }
 
     /** Counts a room or queue; returns false once the scan has passed the reserved names. */
-    private boolean count(byte[] encoded, long bytes, @Nullable StreamRoom room) {
+    private boolean addIfReserved(byte[] encoded, long bytes, @Nullable StreamRoom room) {
         String name = new String(encoded, StandardCharsets.ISO_8859_1);
         boolean hasReservedPrefix = name.startsWith(ReservedNames.PREFIX);
         if (hasReservedPrefix && !name.startsWith(BENCHMARK)) {
             Entry entry = entry(name, room);
-            // Sealing cannot free outlines, or less than the minimum size of a history file. Count those bytes as
-            // pinned, so that many small projects eventually reach the limit.
+            // A room with tiered storage cannot move everything to disk: the in-memory index (outline) of its sealed
+            // events stays, as does a tail smaller than the minimum file size. Count those bytes as pinned, so that
+            // many small projects eventually reach the limit.
             long pinned = room == null || room.config().memoryBytes() == 0
                     ? 0
                     : Math.min(bytes, room.outlineBytes() + ShardHistory.FILE_BYTES_MIN);

@@ -125,7 +125,10 @@ public final class FeatureLevel {
         return Math.max(level, confirmedLevel);
     }
 
-    /** Stores a higher level, which all members must support. Only the leader or a standalone server calls it. */
+    /**
+     * Stores a higher level, which all members must support. Only the leader or a standalone server calls it. If the
+     * write fails, the requested level is reset, so that the next use retries.
+     */
     public void raise(int next) {
         records.put(RECORD, Bytes.utf8(Integer.toString(next)), SystemRecordService.ANY_VERSION)
                 .exceptionally(failed -> {

@@ -10,7 +10,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * group can have every event pending, so the growth of pending entries above the limits needs a bound.
  */
 final class GroupMemoryPressure {
-    /** Groups may exceed a limit by an eighth of the reserve, which leaves most of it to the extensions. */
+    /**
+     * Pending entries may exceed a memory limit by an eighth of the reserve, the headroom above {@code memory.max}. The
+     * rest of the reserve remains for extensions such as log analysis.
+     */
     private static final int RESERVE_DIVISOR = 8;
 
     /**

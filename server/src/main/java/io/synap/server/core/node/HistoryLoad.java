@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HistoryLoad implements AutoCloseable {
     final List<HistoryFileRange> ranges;
-    private final CompletableFuture<HistoryFileStore.Pin> pinned = new CompletableFuture<>();
+    private final CompletableFuture<HistoryFileStore.Pin> pinFuture = new CompletableFuture<>();
     private final long timeoutMillis;
 
     /** The number of loads for the request, including this one. */
@@ -35,21 +35,22 @@ public final class HistoryLoad implements AutoCloseable {
         var _ = store.load(ranges).whenComplete((pin, failure) -> {
             isReading = false;
             if (failure != null) {
-                pinned.completeExceptionally(failure instanceof CompletionException ? failure.getCause() : failure);
-            } else if (!pinned.complete(pin)) {
+                pinFuture.completeExceptionally(failure instanceof CompletionException ? failure.getCause() : failure);
+            } else if (!pinFuture.complete(pin)) {
+                // The load has already timed out, so nobody will use the pin.
                 pin.close();
             }
         });
-        var _ = pinned.orTimeout(timeoutMillis, TimeUnit.MILLISECONDS);
+        var _ = pinFuture.orTimeout(timeoutMillis, TimeUnit.MILLISECONDS);
     }
 
     /** Completes on any thread when the load has succeeded, failed or timed out. */
     public CompletionStage<?> ended() {
-        return pinned.handle((_, _) -> true);
+        return pinFuture.handle((_, _) -> true);
     }
 
     public boolean hasEnded() {
-        return pinned.isDone();
+        return pinFuture.isDone();
     }
 
     /** Whether the disk read is still in flight, which it can be after the timeout. */
@@ -58,13 +59,13 @@ public final class HistoryLoad implements AutoCloseable {
     }
 
     boolean isPinned() {
-        return pinned.isDone() && !pinned.isCompletedExceptionally();
+        return pinFuture.isDone() && !pinFuture.isCompletedExceptionally();
     }
 
     /** Returns the load's error if it has failed and overlaps the missed ranges; otherwise null. */
     @Nullable
     SynapException failureOf(List<HistoryFileRange> missed) {
-        if (!pinned.isCompletedExceptionally() || missed.stream().noneMatch(this::overlaps)) {
+        if (!pinFuture.isCompletedExceptionally() || missed.stream().noneMatch(this::overlaps)) {
             return null;
         }
         return failure();
@@ -72,7 +73,7 @@ public final class HistoryLoad implements AutoCloseable {
 
     /** The error of a load that has failed. */
     SynapException failure() {
-        return switch (pinned.exceptionNow()) {
+        return switch (pinFuture.exceptionNow()) {
             case SynapException refused
             when !refused.code().retryIsSafe() -> new RestrictionException(ErrorCode.LIMIT_REACHED, message(refused));
             case SynapException refused -> new SynapException(ErrorCode.HISTORY_UNAVAILABLE, message(refused));
@@ -101,7 +102,7 @@ public final class HistoryLoad implements AutoCloseable {
     public synchronized void close() {
         if (!isClosed) {
             isClosed = true;
-            var _ = pinned.thenAccept(HistoryFileStore.Pin::close);
+            var _ = pinFuture.thenAccept(HistoryFileStore.Pin::close);
         }
     }
 }

@@ -17,8 +17,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads room events that may be sealed in history files, and handles the engine's cache misses. Confined to the thread
- * of its accessor, which must have the room's shard open.
+ * Reads the events of rooms (streams) with tiered storage, and handles cache misses. Old events are <em>sealed</em>
+ * into history files on disk, and are read through a cache. A load <em>pins</em> file ranges in that cache until the
+ * read has been retried. Confined to the thread of its accessor, which must have the room's shard open.
  *
  * <p>On a miss, a read throws {@link HistoryMissException} before any change, and is retried after the load. If the
  * load failed, the retry throws HISTORY_UNAVAILABLE or HISTORY_UNREADABLE. A request that misses again also pins its
@@ -50,10 +51,15 @@ public final class HistoryReader {
     /** The finished load of the read that is being retried; null outside a retry. */
     private @Nullable HistoryLoad retryLoad;
 
-    /** Whether the current request still needs all ranges of {@link #retryLoad}. */
-    private boolean needsRetryLoad;
+    /**
+     * Whether another miss must pin the ranges of {@link #retryLoad} again, because the request would restart from its
+     * beginning.
+     */
+    private boolean needsPreviousRanges;
 
+    /** Whether a command has begun since the current retry started. */
     private boolean hasBegunCommand;
+
     private LateMiss lateMiss = LateMiss.FAIL;
 
     /**
@@ -72,9 +78,9 @@ public final class HistoryReader {
     /** Sets how late misses are handled. Called before and after each command of a script. */
     public void setLateMiss(LateMiss action) {
         lateMiss = action;
-        // If the script cannot restart, its next command does not need the ranges that were loaded for earlier
-        // commands.
-        needsRetryLoad &= action != LateMiss.FAIL || !isTooLateToRetry();
+        // FAIL is set after each command of a script. If the script can no longer restart, that command will not run
+        // again, so its ranges are no longer needed.
+        needsPreviousRanges &= action != LateMiss.FAIL || !isTooLateToRetry();
     }
 
     /** Whether the transaction has had effects or was paused, so that it cannot be retried after a load. */
@@ -107,7 +113,8 @@ public final class HistoryReader {
     /** As {@link #readSlice}, for any read of the open shard. */
     public long slice(LongSupplier read) {
         long result = readHandlingMiss(read);
-        needsRetryLoad &= access.isInTransaction();
+        // Outside a transaction, a finished slice is never read again, so its ranges are no longer needed.
+        needsPreviousRanges &= access.isInTransaction();
         return result;
     }
 
@@ -151,7 +158,10 @@ public final class HistoryReader {
         return room.sealedLength() == 0 ? event : readHandlingMiss(() -> room.withFields(event));
     }
 
-    /** Stages the sealed events that an operation delivers, just before it is applied. */
+    /**
+     * Fetches from the cache the sealed events that a consumer group operation will deliver, so that applying it cannot
+     * miss.
+     */
     void stage(Shard shard, long operation) {
         if (isDuplicate(shard, operation)) {
             return;
@@ -201,6 +211,8 @@ public final class HistoryReader {
     public void plan(long operation) {
         ShardHistory history =
                 access.shard(DataNode.shardIndex(operation)).streams().history();
+        // Force misses, so that the exception lists all needed ranges, including cached ones that could be evicted
+        // before use.
         history.forceCacheMisses(true);
         try {
             history.stage(operation, access.now());
@@ -272,13 +284,15 @@ public final class HistoryReader {
         HistoryLoad previousLoad = retryLoad;
         SynapException failure = previousLoad == null ? null : previousLoad.failureOf(missed);
         if (failure != null) {
+            // A transaction keeps the failed load, so that its remaining commands fail the same way. Otherwise the next
+            // request loads again.
             hasReportedFailure = access.isInTransaction();
             retryLoad = hasReportedFailure ? previousLoad : null;
             return failure;
         }
         List<HistoryFileRange> ranges = new ArrayList<>(missed);
         int attempts = 1;
-        if (previousLoad != null && needsRetryLoad) {
+        if (previousLoad != null && needsPreviousRanges) {
             ranges.addAll(previousLoad.ranges);
             attempts += previousLoad.attempts;
         }
@@ -302,7 +316,7 @@ public final class HistoryReader {
     /** Retries a read after its load has ended, and closes the load. */
     public void retry(HistoryLoad load, Runnable read) {
         retryLoad = load;
-        needsRetryLoad = true;
+        needsPreviousRanges = true;
         hasBegunCommand = false;
         hasReportedFailure = false;
         try (load) {
@@ -321,7 +335,7 @@ public final class HistoryReader {
             retryLoad = null;
             hasReportedFailure = false;
         }
-        needsRetryLoad &= !hasBegunCommand;
+        needsPreviousRanges &= !hasBegunCommand;
         hasBegunCommand = true;
     }
 }

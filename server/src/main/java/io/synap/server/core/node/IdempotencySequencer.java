@@ -10,13 +10,15 @@ import io.synap.protocol.operation.IdempotencyLimits;
 import io.synap.protocol.operation.IdempotencySessionId;
 
 /**
- * The state of one request in an idempotency session. It numbers the request's operations: a retry executes the same
- * operations in the same order, so each gets the same number and can be deduplicated. Confined to its event loop;
- * created each time the request's handler starts.
+ * The state of one request in an idempotency session, which works like Kafka's idempotent producer: the client numbers
+ * its requests, and each shard stores their results to deduplicate retries.
+ *
+ * <p>This class numbers the operations within the request. A retry executes the same operations in the same order, so
+ * each gets the same number. Confined to its event loop; created each time the request's handler starts.
  */
 public final class IdempotencySequencer {
     private final IdempotencySessionId session;
-    private final long number;
+    private final long requestNumber;
     private final long answeredBelow;
     private int operationCount;
     /** Whether a later request of the session was executed first, see {@link #checkOrder}. */
@@ -28,28 +30,28 @@ public final class IdempotencySequencer {
     /** The shards that the handler has used; bit i is shard i. */
     private long usedShards;
 
-    /** Whether an operation has reached its shard, whose session then has the outcome. */
-    private boolean decided;
+    /** Whether an operation has reached its shard, which then stores the request's outcome for retries. */
+    private boolean isOutcomeRecorded;
 
     /**
      * @param answeredBelow the client has received the responses of all requests below this number; 0 if unknown
      * @throws SynapException INVALID_ARGUMENT
      */
-    public IdempotencySequencer(IdempotencySessionId session, long number, long answeredBelow) {
+    public IdempotencySequencer(IdempotencySessionId session, long requestNumber, long answeredBelow) {
         if (session.isNone()) {
             throw invalid("a request with a number needs the ID of a session");
         }
-        if (number < 1) {
+        if (requestNumber < 1) {
             throw invalid("the number of a request must be from 1 to " + Long.MAX_VALUE);
         }
         if (answeredBelow < 0) {
             throw invalid("'answered_below' must not be negative");
         }
-        if (answeredBelow > number) {
-            throw invalid("request " + number + " is below 'answered_below', " + answeredBelow);
+        if (answeredBelow > requestNumber) {
+            throw invalid("request " + requestNumber + " is below 'answered_below', " + answeredBelow);
         }
         this.session = session;
-        this.number = number;
+        this.requestNumber = requestNumber;
         this.answeredBelow = Math.max(1, answeredBelow);
     }
 
@@ -70,8 +72,8 @@ public final class IdempotencySequencer {
             if (shard.isServed()) {
                 shard.lockForInspection();
                 try {
-                    isRemembered = shard.sessions().hasResult(session, number);
-                    hasLaterRequest |= shard.sessions().hasExecutedAfter(session, number);
+                    isRemembered = shard.sessions().hasResult(session, requestNumber);
+                    hasLaterRequest |= shard.sessions().hasExecutedAfter(session, requestNumber);
                 } finally {
                     shard.unlock();
                 }
@@ -89,11 +91,11 @@ public final class IdempotencySequencer {
     }
 
     /**
-     * Derives the retry ID for a numbered request that cannot run in a shard transaction. It differs from the session
-     * ID.
+     * Derives a retry ID from the session ID and the request number, for a numbered request that cannot run in a shard
+     * transaction. All attempts derive the same ID; inverting the low half keeps it distinct from the session ID.
      */
     public IdempotencySessionId retryId() {
-        return new IdempotencySessionId(session.high() + number, ~session.low());
+        return new IdempotencySessionId(session.high() + requestNumber, ~session.low());
     }
 
     /** Sets whether the session skips recording the request if it changes nothing. */
@@ -119,17 +121,20 @@ public final class IdempotencySequencer {
     }
 
     void markDecided() {
-        decided = true;
+        isOutcomeRecorded = true;
     }
 
     /** Whether the session has recorded the outcome, so that a retry would only return it. */
     public boolean isDecided() {
-        return decided;
+        return isOutcomeRecorded;
     }
 
-    /** The shards that the handler has used, unless one of its operations has reached a shard. */
+    /**
+     * Returns the shards in which a rejection of the request must be recorded: those that the handler has used, or none
+     * if an outcome is already recorded.
+     */
     long undecidedShards() {
-        return decided ? 0 : usedShards;
+        return isOutcomeRecorded ? 0 : usedShards;
     }
 
     private void ensureInOrder() {
@@ -153,12 +158,12 @@ public final class IdempotencySequencer {
         ensureInOrder();
         ensureOperationCapacity(1);
         IdempotencyHeader.copy(
-                operation, target, session.high(), session.low(), number, answeredBelow, operationCount++);
+                operation, target, session.high(), session.low(), requestNumber, answeredBelow, operationCount++);
     }
 
     /** As {@link #stamp}, for the one operation that stands for the whole request. */
     void stampWhole(long operation, long target) {
         ensureInOrder();
-        IdempotencyHeader.copy(operation, target, session.high(), session.low(), number, answeredBelow, 0);
+        IdempotencyHeader.copy(operation, target, session.high(), session.low(), requestNumber, answeredBelow, 0);
     }
 }

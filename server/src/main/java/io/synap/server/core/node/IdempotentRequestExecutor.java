@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * its accessor.
  */
 public final class IdempotentRequestExecutor {
-    /** The space that the log needs for a reply. */
+    /** The log space needed to store a reply: the largest result, plus an allowance for the operation's headers. */
     public static final int LOG_BYTES = IdempotencyLimits.RESULT_BYTES_MAX + 128;
 
     private final ShardAccessor access;
@@ -60,8 +60,9 @@ public final class IdempotentRequestExecutor {
             boolean mayExpand,
             Predicate<byte[]> isFinal,
             Supplier<byte[]> work) {
+        // A request that names no shard stores its reply in shard 0 (bit mask 1).
         long lockedShards = shards == 0 && session != null ? 1 : shards;
-        int index = Long.numberOfTrailingZeros(lockedShards);
+        int replyShard = Long.numberOfTrailingZeros(lockedShards);
         access.bindSession(null);
         access.begin(lockedShards, mayExpand);
         ShardTransaction transaction = access.transaction();
@@ -69,16 +70,17 @@ public final class IdempotentRequestExecutor {
             if (session == null) {
                 return work.get();
             }
-            long probe = operation(session, command, new byte[0]);
+            // The probe is a REMEMBER operation without a reply; it only serves to look up the request in the session.
+            long probe = encodeRememberOperation(session, command, new byte[0]);
             // If the cluster's feature level does not allow logging the reply, this refuses the request before it
             // changes anything.
             access.stamp(probe);
-            RequestStatus status = IdempotentWriteStamper.lockedStatus(access.shard(index), probe);
+            RequestStatus status = IdempotentWriteStamper.lockedStatus(access.shard(replyShard), probe);
             if (status != RequestStatus.NEW) {
                 session.markDecided();
-                return storedReply(index, probe, status, command);
+                return storedReply(replyShard, probe, status, command);
             }
-            session.addUsedShards(1L << index);
+            session.addUsedShards(1L << replyShard);
             boolean remembersNoOp = false;
             byte[] reply = new byte[0];
             try {
@@ -86,7 +88,7 @@ public final class IdempotentRequestExecutor {
                 if (transaction.wasPaused) {
                     session.markDecided();
                     transaction.onSuspendedScriptEnd =
-                            scriptReply -> completeSuspended(index, session, command, scriptReply);
+                            scriptReply -> completeSuspended(replyShard, session, command, scriptReply);
                 } else if (!transaction.hasWritten()
                         && access.lateAttempts().remembersNoOps(session)
                         && isFinal.test(reply)) {
@@ -95,9 +97,12 @@ public final class IdempotentRequestExecutor {
                 }
                 return reply;
             } finally {
+                // This also runs if the work threw after a write. The empty reply then prevents a retry from writing
+                // again.
                 if (remembersNoOp || (transaction.hasWritten() && !transaction.wasPaused)) {
                     session.markDecided();
-                    var _ = access.writeTo(index, operation(session, command, reply), ShardAccessor.noSink());
+                    var _ = access.writeTo(
+                            replyShard, encodeRememberOperation(session, command, reply), ShardAccessor.noSink());
                 }
             }
         } finally {
@@ -107,21 +112,26 @@ public final class IdempotentRequestExecutor {
         }
     }
 
-    private void completeSuspended(int index, IdempotencySequencer session, String command, byte[] reply) {
+    private void completeSuspended(int replyShard, IdempotencySequencer session, String command, byte[] reply) {
         try {
-            var _ = access.writeTo(index, operation(session, command, reply), ShardAccessor.noSink());
+            var _ = access.writeTo(
+                    replyShard, encodeRememberOperation(session, command, reply), ShardAccessor.noSink());
         } finally {
             access.commit();
         }
     }
 
-    private byte[] storedReply(int index, long probe, RequestStatus status, String command) {
+    private byte[] storedReply(int replyShard, long probe, RequestStatus status, String command) {
         if (status != RequestStatus.DONE) {
             throw IdempotentWriteStamper.refusal(status, probe);
         }
         byte[][] reply = new byte[1][];
+        // Applying a duplicate changes nothing, and passes the address of the stored, length-prefixed reply to the
+        // sink.
         var outcome = access.writeTo(
-                index, probe, stored -> reply[0] = RawMemory.toArray(stored + Integer.BYTES, RawMemory.getInt(stored)));
+                replyShard,
+                probe,
+                stored -> reply[0] = RawMemory.toArray(stored + Integer.BYTES, RawMemory.getInt(stored)));
         ErrorCode rejection = outcome.rejection();
         if (rejection != null) {
             throw new SynapException(rejection);
@@ -132,7 +142,12 @@ public final class IdempotentRequestExecutor {
         return reply[0];
     }
 
-    private long operation(IdempotencySequencer session, String command, byte[] reply) {
+    /**
+     * Encodes the REMEMBER operation that stores a reply in the session, and returns its native address. An oversized
+     * reply is stored as empty. The hash of the command name detects a request number that is reused for another
+     * command.
+     */
+    private long encodeRememberOperation(IdempotencySequencer session, String command, byte[] reply) {
         Bytes stored = reply.length > IdempotencyLimits.RESULT_BYTES_MAX ? Bytes.EMPTY : Bytes.of(reply);
         var operation = new ShardControlOperation.Remember(command.hashCode(), stored);
         long target = buffer.ensure(OperationCodec.encodedLengthMax(operation), 0);

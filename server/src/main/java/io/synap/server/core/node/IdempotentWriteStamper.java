@@ -15,13 +15,17 @@ import io.synap.server.core.limit.RetainedHeapLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stamps an accessor's operations with the idempotency header of the current request, so that shards can deduplicate
- * retries. Confined to the thread of that accessor.
+ * Stamps an accessor's operations with the idempotency header (session ID and request number) of the current request,
+ * so that shards can deduplicate retries. Operations are passed as native addresses. Confined to the thread of that
+ * accessor.
  */
 final class IdempotentWriteStamper {
     private static final int RETAINED_BYTES_MAX = 1024 * 1024;
 
-    /** The sessions that a shard accepts even if the heap is full, so that clients can connect and remove something. */
+    /**
+     * The number of sessions that a shard accepts even if the heap is full, so that clients can still connect and
+     * delete data.
+     */
     private static final int SESSIONS_MIN = 256;
 
     private final DataNode node;
@@ -79,9 +83,11 @@ final class IdempotentWriteStamper {
 
     /** Applies admission control to an operation. A duplicate is always admitted, because it stores nothing. */
     void admit(WriteAdmissionControl admission, long operation, long stamped, ShardAccessor access) {
+        // Refuse to open another session while the heap is full, but never in the middle of a transaction that has
+        // written.
         if (currentRequest != null
                 && !access.transaction.hasWritten()
-                && lacksHeap(node.shardOf(stamped))
+                && lacksHeapForNewSession(node.shardOf(stamped))
                 && requestStatus(stamped, access) == RequestStatus.TOO_MANY_SESSIONS) {
             throw refusal(RequestStatus.TOO_MANY_SESSIONS, stamped);
         }
@@ -161,7 +167,10 @@ final class IdempotentWriteStamper {
         }
     }
 
-    /** Remembers that the condition of a batch has failed. Its shards must be locked. */
+    /**
+     * Records in the session that a conditional batch (such as MSETNX) was skipped, so that a retry is skipped too. Its
+     * shards must be locked.
+     */
     void rememberSkipped(OperationBatch operations, ShardAccessor access) {
         if (currentRequest != null && access.lateAttempts().remembersNoOps(currentRequest)) {
             long first = operations.operation(0);
@@ -183,6 +192,7 @@ final class IdempotentWriteStamper {
         if (!shard.sessions().hasNoOpResult(first)) {
             return false;
         }
+        // The operation is a duplicate, so this write changes nothing and only returns the stored outcome.
         ErrorCode error =
                 access.writeTo(shard.index(), first, ShardAccessor.noSink()).rejection();
         if (error != null) {
@@ -222,12 +232,12 @@ final class IdempotentWriteStamper {
      * in the engine would make replay nondeterministic.
      */
     static RequestStatus lockedStatus(Shard shard, long operation) {
-        return lacksHeap(shard) && !shard.sessions().hasSessionOf(operation)
+        return lacksHeapForNewSession(shard) && !shard.sessions().hasSessionOf(operation)
                 ? RequestStatus.TOO_MANY_SESSIONS
                 : shard.sessions().requestStatus(operation);
     }
 
-    private static boolean lacksHeap(Shard shard) {
+    private static boolean lacksHeapForNewSession(Shard shard) {
         return shard.sessions().count() >= SESSIONS_MIN && RetainedHeapLimit.isReserveUsedUp();
     }
 

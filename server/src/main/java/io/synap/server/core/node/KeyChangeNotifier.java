@@ -41,8 +41,8 @@ public final class KeyChangeNotifier {
         void allChanged();
     }
 
-    final KeyObserverRegistry watched = new KeyObserverRegistry();
-    private final KeyObserverRegistry tracked = new KeyObserverRegistry();
+    final KeyObserverRegistry watchObservers = new KeyObserverRegistry();
+    private final KeyObserverRegistry trackingObservers = new KeyObserverRegistry();
     private final Set<Cache> caches = ConcurrentHashMap.newKeySet();
     private final Set<Cache> broadcastCaches = ConcurrentHashMap.newKeySet();
 
@@ -58,7 +58,7 @@ public final class KeyChangeNotifier {
         public void fieldsExpired(long entry, boolean removesKey) {
             if (!caches.isEmpty()) {
                 byte[] name = RawMemory.toArray(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
-                notifyCaches(HashSlots.shardOf(name), Bytes.of(name), 0, false);
+                notifyCaches(HashSlots.shardOf(name), Bytes.of(name), 0, /* isRoom= */ false);
             }
         }
     };
@@ -94,7 +94,7 @@ public final class KeyChangeNotifier {
             for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
                 boolean more = true;
                 while (more && caches.isEmpty()) {
-                    more = tracked.evict(shard);
+                    more = trackingObservers.evict(shard);
                 }
             }
         }
@@ -103,17 +103,17 @@ public final class KeyChangeNotifier {
     /** Notifies a cache of the next change of a name. */
     public void track(Cache cache, long name, int length) {
         int shard = HashSlots.shardOf(name, length);
-        while (tracked.bytes() > TRACKED_BYTES_MAX) {
-            if (tracked.evict(nextEvictionShard.getAndIncrement() & HashSlots.SHARDS - 1)) {
+        while (trackingObservers.bytes() > TRACKED_BYTES_MAX) {
+            if (trackingObservers.evict(nextEvictionShard.getAndIncrement() & HashSlots.SHARDS - 1)) {
                 LimitHitCounter.TRACKED_KEYS.recordHit();
             }
         }
-        tracked.add(shard, Bytes.of(RawMemory.toArray(name, length)), cache);
+        trackingObservers.add(shard, Bytes.of(RawMemory.toArray(name, length)), cache);
     }
 
     /** Called under the shard's lock after an operation has changed the shard. */
     void onApplied(int shard, long operation) {
-        if (isUsed && (watched.hasAny(shard) || !caches.isEmpty())) {
+        if (isUsed && (watchObservers.hasAny(shard) || !caches.isEmpty())) {
             notifyObservers(shard, operation);
         }
     }
@@ -123,21 +123,26 @@ public final class KeyChangeNotifier {
         int database = EncodedOperation.database(operation);
         if (type == OperationType.FLUSH || type == OperationType.SWAP_DATABASES || type == OperationType.MOVE_PLACE) {
             // WATCH detects these changes itself, see KeyWatch.
-            tracked.clear(shard);
+            trackingObservers.clear(shard);
             allChanged();
         } else if (type == OperationType.ADVANCE) {
+            // ADVANCE is the expiry operation. Its value lists the expired keys, each with a two-byte length prefix.
             long address = EncodedOperation.value(operation);
             for (long end = address + EncodedOperation.valueLength(operation); address < end; ) {
                 int length = RawMemory.getUnsignedShort(address);
-                notifyCaches(shard, Bytes.of(RawMemory.toArray(address + Short.BYTES, length)), database, false);
+                notifyCaches(
+                        shard,
+                        Bytes.of(RawMemory.toArray(address + Short.BYTES, length)),
+                        database,
+                        /* isRoom= */ false);
                 address += Short.BYTES + length;
             }
         } else if (OperationType.hasDatabase(type) && !keepsValue(type)) {
             Bytes name =
                     Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
             boolean isRoom = OperationType.isStreamType(type);
-            if (watched.hasAny(shard) && type != OperationType.ROOM_EXPIRED) {
-                watched.notifyObservers(shard, name, database, isRoom, false);
+            if (watchObservers.hasAny(shard) && type != OperationType.ROOM_EXPIRED) {
+                watchObservers.notifyObservers(shard, name, database, isRoom, /* removeNotified= */ false);
             }
             notifyCaches(shard, name, database, isRoom);
         }
@@ -154,8 +159,8 @@ public final class KeyChangeNotifier {
     }
 
     private void notifyCaches(int shard, Bytes name, int database, boolean isRoom) {
-        if (tracked.hasAny(shard)) {
-            tracked.notifyObservers(shard, name, database, isRoom, true);
+        if (trackingObservers.hasAny(shard)) {
+            trackingObservers.notifyObservers(shard, name, database, isRoom, /* removeNotified= */ true);
         }
         if (!broadcastCaches.isEmpty()) {
             for (Cache cache : broadcastCaches) {

@@ -21,6 +21,8 @@ public record KeyCounts(long keys, long expiring) {
         long expiring = 0;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = access.node.shard(index);
+            // Only counting the expired keys needs the lock. Skip that if the shard has no TTLs, is not served here, is
+            // loading, or is held.
             boolean locked = shard.databases().expiringKeyCount(database) > 0
                     && shard.isServed()
                     && access.node.role() != ReplicationRole.LOADING

@@ -21,6 +21,9 @@ import java.util.random.RandomGenerator;
  * locks one shard at a time, so it must run outside of transactions.
  */
 final class KeyEvictor {
+    /** Selects the top 6 bits of a random number as a shard index. */
+    private static final int RANDOM_SHARD_SHIFT = 58;
+
     /** The number of consecutive failed attempts after which eviction gives up, even if keys remain. */
     private static final int MISSES_MAX = 2 * HashSlots.SHARDS;
 
@@ -67,9 +70,9 @@ final class KeyEvictor {
     }
 
     /**
-     * Evicts to make up for data that transactions have already stored. They were admitted against the keys of all
-     * shards, so this evicts even if the available shards cannot free enough; otherwise memory would grow while a
-     * script runs.
+     * Evicts to get back under the limit after transactions have exceeded it. Unlike {@link #freeMemory}, it evicts
+     * even if the currently available shards cannot free enough. The transactions were admitted against the evictable
+     * keys of all shards, so memory would otherwise keep growing while a script holds some of them.
      */
     void freeOvercommitted(long neededBytes, long freeBytes, ShardAccessor access) {
         EvictionPolicy policy = budget.effectivePolicy();
@@ -92,7 +95,7 @@ final class KeyEvictor {
                 attempts++) {
             access.ensureLogSpace();
             long randomBits = random.nextLong();
-            int index = nextShardWithKeys((int) (randomBits >>> 58), policy);
+            int index = nextShardWithKeys((int) (randomBits >>> RANDOM_SHARD_SHIFT), policy);
             if (index < 0 || misses == MISSES_MAX) {
                 return false;
             }
@@ -116,12 +119,12 @@ final class KeyEvictor {
      * it reads are contended.
      */
     private boolean hasEvictable(long bytes, EvictionPolicy policy) {
-        long found = 0;
-        for (int index = 0; index < HashSlots.SHARDS && found < bytes; index++) {
+        long evictableBytes = 0;
+        for (int index = 0; index < HashSlots.SHARDS && evictableBytes < bytes; index++) {
             Shard shard = node.shard(index);
-            found += isAvailable(shard) ? shard.databases().evictableBytes(policy) : 0;
+            evictableBytes += isAvailable(shard) ? shard.databases().evictableBytes(policy) : 0;
         }
-        return found >= bytes;
+        return evictableBytes >= bytes;
     }
 
     /** The part of the evictable bytes that belongs to the spared key. */
@@ -166,7 +169,8 @@ final class KeyEvictor {
         } finally {
             shard.locking().release();
         }
-        // DELETE does not find expired keys, so remove them with an ADVANCE.
+        // Nothing was deleted, possibly because the candidate has expired and DELETE does not see it. Run active expiry
+        // on the shard instead.
         return access.advance(index, EXPIRY_BATCH_SIZE).applied();
     }
 
@@ -191,8 +195,14 @@ final class KeyEvictor {
     private long encodeDelete(long entry) {
         int keyLength = KeyValueEntry.keyLength(entry);
         long target = scratch.ensure(EncodedOperation.PREFIX_BYTES_MAX + (long) keyLength, 0);
-        long keyAddress =
-                EncodedOperation.putPrefix(target, OperationType.DELETE, OperationFlags.EVICTED, keyLength, 0, 0, 0);
+        long keyAddress = EncodedOperation.putPrefix(
+                target,
+                OperationType.DELETE,
+                OperationFlags.EVICTED,
+                keyLength,
+                /* valueLength= */ 0,
+                /* deadline= */ 0,
+                /* argument= */ 0);
         RawMemory.copy(KeyValueEntry.key(entry), keyAddress, keyLength);
         return target;
     }

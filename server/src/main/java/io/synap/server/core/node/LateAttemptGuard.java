@@ -18,10 +18,18 @@ import org.jspecify.annotations.Nullable;
  * Prevents a delayed attempt of a request from taking effect after the client has received the response to another
  * attempt. Confined to the thread of its accessor.
  *
- * <p>An idempotency session already records every change. This class logs the remaining cases: the outcome of a
- * numbered request that changed nothing, and the highest attempt number of an idempotent write, which acts as a fencing
- * token. Each record is a REMEMBER operation in the shard of the request, so it is replicated, restored and migrated
- * with the data that it protects.
+ * <p>An idempotency session, in which the client numbers its requests, already records every change. This class logs
+ * two remaining cases:
+ *
+ * <ul>
+ * <li>The outcome of a numbered request that changed nothing. Otherwise a delayed duplicate of a DEL that found no key
+ * could delete a later value.
+ * <li>The highest attempt number of a write outside a session, whose attempts share a retry ID. This number is the
+ * <em>fence</em>: lower attempts are refused.
+ * </ul>
+ *
+ * <p>Each record is a REMEMBER operation in the shard of the request, so it is replicated, restored and migrated with
+ * the data that it protects. Operations are passed as native addresses, and sets of shards as bit masks.
  */
 public final class LateAttemptGuard {
     private final DataNode node;
@@ -52,10 +60,11 @@ public final class LateAttemptGuard {
     /** Remembers the operation that a locked shard has just executed, if it changed nothing. */
     void rememberNoOp(IdempotencySequencer session, Shard shard, long operation, OperationOutcome result) {
         ErrorCode rejection = result.rejection();
+        // A retryable rejection is not recorded, because a later attempt must be able to succeed.
         if (!result.applied() && remembersNoOps(session) && (rejection == null || !rejection.retryIsSafe())) {
-            long record = shard.sessions().noOpRecord(operation, result);
-            if (record != 0) {
-                applyAndLog(shard, record);
+            long rememberOperation = shard.sessions().noOpRecord(operation, result);
+            if (rememberOperation != 0) {
+                applyAndLog(shard, rememberOperation);
             }
         }
     }
@@ -118,7 +127,8 @@ public final class LateAttemptGuard {
      */
     public void fenceAtStart(RequestAttempt attempt) {
         long first = Long.lowestOneBit(node.groups().servedShards());
-        // The shard does not count as used, so that the command can still be forwarded to another group.
+        // Unlike begin(), lockAny() does not mark the shard as used, so the command can still be forwarded to another
+        // shard group.
         access.lockAny(first);
         currentAttempt = attempt;
         try {
@@ -150,13 +160,13 @@ public final class LateAttemptGuard {
     }
 
     private void raiseFence(Shard shard, RequestAttempt attempt) {
-        long record = probe(new IdempotencySequencer(attempt.retryId(), attempt.number(), attempt.number()));
-        RequestStatus status = IdempotentWriteStamper.lockedStatus(shard, record);
+        long rememberOperation = probe(new IdempotencySequencer(attempt.retryId(), attempt.number(), attempt.number()));
+        RequestStatus status = IdempotentWriteStamper.lockedStatus(shard, rememberOperation);
         if (status == RequestStatus.NEW) {
             access.ensureServing();
-            applyAndLog(shard, record);
+            applyAndLog(shard, rememberOperation);
         } else if (status != RequestStatus.DONE) {
-            throw IdempotentWriteStamper.refusal(status, record);
+            throw IdempotentWriteStamper.refusal(status, rememberOperation);
         }
     }
 
@@ -175,16 +185,16 @@ public final class LateAttemptGuard {
      * Applies and logs a REMEMBER operation. It uses a separate outcome, because the handler has not yet read the
      * accessor's outcome.
      */
-    private void applyAndLog(Shard shard, long record) {
+    private void applyAndLog(Shard shard, long rememberOperation) {
         node.ensureServing();
-        access.ensureLevel(record);
+        access.ensureLevel(rememberOperation);
         try {
-            shard.apply(record, access.now(), outcome, OperationResultSink.NONE);
+            shard.apply(rememberOperation, access.now(), outcome, OperationResultSink.NONE);
             shard.selectDatabase(access.database());
             if (!access.isInTransaction()) {
-                access.append(shard, record, outcome);
+                access.append(shard, rememberOperation, outcome);
             } else if (outcome.applied()) {
-                access.transaction().add(shard, record, false);
+                access.transaction().add(shard, rememberOperation, /* isMemoryStable= */ false);
             }
         } catch (Throwable e) {
             throw node.fault(e);

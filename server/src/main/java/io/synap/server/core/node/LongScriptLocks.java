@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 public final class LongScriptLocks {
     private static final long BUSY_MILLIS_DEFAULT = 5000;
 
-    /** See {@link ShardTransactionLocks}. */
+    /** The lock that a transaction must hold to acquire shards out of order, see {@link ShardTransactionLocks}. */
     final ShardLock token = new ShardLock();
 
     /**
@@ -58,6 +58,10 @@ public final class LongScriptLocks {
         }
     }
 
+    /**
+     * Creates the exception with the time left until the busy timeout. If no transaction is paused any more, the
+     * elapsed time counts as -1, so that the command is retried even with a timeout of 0.
+     */
     ShardBusyException busy() {
         return new ShardBusyException(this, busyTimeoutNanos - (isPaused ? System.nanoTime() - pausedSinceNanos : -1));
     }

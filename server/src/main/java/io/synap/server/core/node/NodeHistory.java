@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeHistory {
     /**
-     * The lower bound of the allowed lag. The lag limits both how far a room may exceed {@code memory_bytes} before
-     * appends wait, and the sealed bytes that wait for the disk.
+     * The lower bound of the allowed sealing lag, which is a sixteenth of {@code memory.max} within these bounds. The
+     * lag limits both how far a room may exceed {@code memory_bytes} before appends wait, and the sealed bytes that
+     * wait for the disk.
      */
     private static final long LAG_BYTES_MIN = 8L << 20;
 
@@ -55,13 +56,14 @@ public final class NodeHistory {
     private final AtomicLong appendCreditBytes = new AtomicLong();
 
     /** Completes when the next history file is sealed or written. */
-    private final AtomicReference<CompletableFuture<Void>> progress = new AtomicReference<>(new CompletableFuture<>());
+    private final AtomicReference<CompletableFuture<Void>> nextProgressSignal =
+            new AtomicReference<>(new CompletableFuture<>());
 
     /** Bit i is set if shard i may have events to seal. */
     private final AtomicLong sealableShards = new AtomicLong();
 
     /** See {@link #setFullMember}. */
-    private volatile String fullMember = "";
+    private volatile String memberWithFullDisk = "";
 
     private volatile Predicate<HistoryFileId> lossCheck = _ -> false;
     private volatile @Nullable DiskHistoryFileStore store;
@@ -110,18 +112,18 @@ public final class NodeHistory {
      * @param name a member whose disk is full; empty if a quorum has space
      */
     public void setFullMember(String name) {
-        fullMember = name;
+        memberWithFullDisk = name;
     }
 
     /** Whether history may grow. */
     public boolean hasDiskSpace() {
         DiskHistoryFileStore files = store;
-        return files != null && files.hasDiskSpace() && fullMember.isEmpty();
+        return files != null && files.hasDiskSpace() && memberWithFullDisk.isEmpty();
     }
 
     /**
-     * Whether clients depend on the disk reserve. Refused appends count too, because a room that refused all appends
-     * has no history.
+     * Whether free disk space matters to clients: a room uses history, or an append was refused for lack of space. The
+     * second case covers a room that never got any history because all its appends were refused.
      */
     public boolean needsDiskSpace() {
         return hasRefusedAppend || isUsed();
@@ -263,11 +265,13 @@ public final class NodeHistory {
         Shard shard = node.shardOf(operation);
         boolean isDiskFull = !hasDiskSpace();
         boolean isStalled = isStalled(files);
+        // Skip the checks if the disk is healthy and no room of the shard needs sealing, or if a transaction has
+        // already written and must not stop halfway.
         if ((!isDiskFull && !isStalled && !shard.streams().history().isSealDue())
                 || access.transaction.isPastFirstWrite()) {
             return;
         }
-        CompletableFuture<Void> nextProgress = progress.get();
+        CompletableFuture<Void> nextProgress = nextProgressSignal.get();
         long excess;
         access.acquire(shard);
         try {
@@ -282,7 +286,7 @@ public final class NodeHistory {
         }
         if (isDiskFull) {
             hasRefusedAppend = true;
-            String member = fullMember;
+            String member = memberWithFullDisk;
             throw LimitHitCounter.DISK.recordRefusal(new SynapException(
                     ErrorCode.DISK_FULL,
                     "the disk" + (member.isEmpty() ? "" : " of the member " + member)
@@ -299,7 +303,7 @@ public final class NodeHistory {
         // Transactions are not throttled: a script would wait with its shard locked, which prevents sealing.
         if (excess > lagBytesMax() && !access.isInTransaction() && !access.hasChanged()) {
             if (appendCreditBytes.get() <= 0) {
-                throw busy(nextProgress);
+                throw backpressureError(nextProgress);
             }
             appendCreditBytes.addAndGet(-EncodedOperation.valueLength(operation));
         }
@@ -318,10 +322,10 @@ public final class NodeHistory {
         }
         long freed = 0;
         while (freed < bytes) {
-            CompletableFuture<Void> nextProgress = progress.get();
+            CompletableFuture<Void> nextProgress = nextProgressSignal.get();
             if (!canSeal()) {
                 if (mayWait && !access.hasChanged() && access.transaction.isSafeToRetry()) {
-                    throw busy(nextProgress);
+                    throw backpressureError(nextProgress);
                 }
                 break;
             }
@@ -334,12 +338,12 @@ public final class NodeHistory {
         return freed > 0;
     }
 
-    private ShardBusyException busy(CompletableFuture<Void> until) {
+    private ShardBusyException backpressureError(CompletableFuture<Void> until) {
         waits.increment();
         // Retry the waiting writes after a delay even without progress, so that they detect a hung disk.
         var _ = CompletableFuture.runAsync(
                 () -> {
-                    if (progress.compareAndSet(until, new CompletableFuture<>())) {
+                    if (nextProgressSignal.compareAndSet(until, new CompletableFuture<>())) {
                         until.complete(null);
                     }
                 },
@@ -354,6 +358,6 @@ public final class NodeHistory {
     }
 
     private void signalProgress() {
-        progress.getAndSet(new CompletableFuture<>()).complete(null);
+        nextProgressSignal.getAndSet(new CompletableFuture<>()).complete(null);
     }
 }

@@ -84,6 +84,7 @@ final class NodeRoleState {
             return new SynapException(reason);
         }
         String text = reason.message();
+        // Replace the message's final period with the primary's address.
         return new SynapException(reason, text.substring(0, text.length() - 1) + "; the primary is " + address);
     }
 }

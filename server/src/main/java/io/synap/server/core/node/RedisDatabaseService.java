@@ -69,6 +69,7 @@ public final class RedisDatabaseService {
 
     /** The approximate size of {@link #flush} in the log. */
     public long logBytes() {
+        // Count one FLUSH operation per shard, plus one removal per room.
         long rooms = HashSlots.SHARDS;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             rooms += node.shard(index).streams().roomCount();
@@ -141,6 +142,7 @@ public final class RedisDatabaseService {
 
     private void swap(int first, int second, List<Shard> shards) {
         Set<Bytes> excludedRooms = new HashSet<>();
+        // Only database 0 has rooms that must stay in place.
         for (Shard shard : first == 0 || second == 0 ? shards : List.<Shard>of()) {
             excludedRooms.addAll(node.internalRooms().roomsIn(shard));
             excludedRooms.addAll(shard.topics().roomsOfGroups());
@@ -148,7 +150,13 @@ public final class RedisDatabaseService {
         Map<Integer, List<Bytes>> byShard =
                 excludedRooms.stream().collect(Collectors.groupingBy(name -> HashSlots.shardOf(name.toArray())));
         for (Shard shard : shards) {
-            writer.begin(OperationType.SWAP_DATABASES, OperationFlags.HAS_ARGUMENT, 0, 0, 0, second);
+            writer.begin(
+                    OperationType.SWAP_DATABASES,
+                    OperationFlags.HAS_ARGUMENT,
+                    /* name= */ 0,
+                    /* nameLength= */ 0,
+                    /* deadline= */ 0,
+                    second);
             byShard.getOrDefault(shard.index(), List.of()).forEach(writer::putShortBytes);
             long operation = writer.end();
             EncodedOperation.setDatabase(operation, first);

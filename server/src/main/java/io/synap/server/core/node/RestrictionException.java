@@ -4,8 +4,8 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
 /**
- * A Synap-specific refusal, which Redis would not make, but whose error code does not identify it as such. It stops the
- * later writes of a transaction.
+ * Marks a refusal caused by a restriction that Synap has and Redis lacks, where the error code alone does not show
+ * that. A transaction written for Redis does not expect such a failure, so its later writes are refused too.
  */
 public final class RestrictionException extends SynapException {
     public RestrictionException(ErrorCode code, String message) {

@@ -31,14 +31,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes rooms behave as keys for Redis clients, so that commands such as DEL, SET and EXPIRE affect them. Confined to
- * the thread of its accessor.
+ * Makes rooms (streams) behave as keys for Redis clients, so that commands such as DEL, SET and EXPIRE affect them.
+ * Confined to the thread of its accessor.
  *
  * <p>These rules are applied before an operation is executed, and their effects are logged as additional operations.
  * The engine therefore keeps keys and rooms separate, and replay does not depend on the rules. If a key and a room have
  * the same name, only the key is affected.
+ *
+ * <p>Removing a room also removes the <em>exclusive groups</em> (Kafka-style consumer groups) that read it. They can be
+ * stored in other shards, which must then be locked too. Operations and names are passed as native addresses, and sets
+ * of shards as bit masks.
  */
 public final class RoomKeyspaceAdapter {
+    /** The feature level from which a room removal can carry a keyspace event type. */
+    private static final int KEYSPACE_EVENT_FEATURE_LEVEL = 2;
+
     private final DataNode node;
     private final ShardAccessor access;
     private final OperationBatch batch = new OperationBatch();
@@ -135,6 +142,8 @@ public final class RoomKeyspaceAdapter {
     StreamRoom conflictingRoom(Shard shard, long operation) {
         RoomTable table = shard.streams().roomIndex().of(EncodedOperation.database(operation));
         byte type = EncodedOperation.type(operation);
+        // Fast path: a key operation can conflict only if the database has rooms, and a stream operation only if some
+        // have a TTL.
         if ((OperationType.isKeyOperation(type) ? table.count() : table.expiringCount()) == 0) {
             return null;
         }
@@ -143,8 +152,9 @@ public final class RoomKeyspaceAdapter {
         shard.selectDatabase(EncodedOperation.database(operation));
         if (OperationType.isKeyOperation(type)) {
             StreamRoom room = find(shard, name, length);
-            boolean isForRoom = type != OperationType.FLUSH && !EncodedOperation.has(operation, OperationFlags.EVICTED);
-            return room != null && isForRoom && shard.peek(name, length, access.now()) == 0 ? room : null;
+            boolean canAffectRoom =
+                    type != OperationType.FLUSH && !EncodedOperation.has(operation, OperationFlags.EVICTED);
+            return room != null && canAffectRoom && shard.peek(name, length, access.now()) == 0 ? room : null;
         }
         StreamRoom room = OperationType.isStreamType(type) ? shard.streams().find(name, length) : null;
         return room != null && room.isExpired(access.now()) ? room : null;
@@ -186,14 +196,14 @@ public final class RoomKeyspaceAdapter {
 
     /** @throws SynapException WRONG_TYPE unless the operation applies to a key of any type */
     private static void ensureTypeIndependent(long operation) {
-        boolean replaces = switch (EncodedOperation.type(operation)) {
+        boolean appliesToAnyType = switch (EncodedOperation.type(operation)) {
             case OperationType.SET, OperationType.DELETE -> !EncodedOperation.has(operation, OperationFlags.RETURN_OLD);
             case OperationType.EXPIRE -> true;
             case OperationType.COLLECTION ->
                 (CollectionOperationWriter.options(operation) & CollectionOperationWriter.REPLACE) != 0;
             default -> false;
         };
-        if (!replaces) {
+        if (!appliesToAnyType) {
             throw new SynapException(ErrorCode.WRONG_TYPE);
         }
     }
@@ -206,7 +216,10 @@ public final class RoomKeyspaceAdapter {
                         && EncodedOperation.valueLength(operation) > CollectionOperationWriter.HEAD_BYTES);
     }
 
-    /** The outcome of an operation that has removed a key. */
+    /**
+     * Fills in the outcome that a key operation has when it removes one key: applied, a count of 1, and two zero result
+     * items.
+     */
     private static OperationOutcome removalOutcome(OperationOutcome outcome) {
         outcome.clear();
         outcome.markApplied(0);
@@ -245,6 +258,7 @@ public final class RoomKeyspaceAdapter {
     private OperationOutcome expire(int index, StreamRoom room, long operation, OperationOutcome outcome) {
         boolean expires = EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE);
         long deadline = EncodedOperation.deadline(operation);
+        // Nothing changes if the NX, XX, GT or LT condition of EXPIRE fails, or if PERSIST finds no TTL.
         if (expires
                 ? !KeyOperationExecutor.expireConditionHolds(
                         EncodedOperation.flags(operation), room.expiresAt(), deadline)
@@ -313,7 +327,7 @@ public final class RoomKeyspaceAdapter {
     void remove(List<StreamRoom> rooms, byte type, @Nullable KeyspaceEventType event) {
         batch.clear();
         addRemoval(batch, rooms, type, event);
-        access.batches().applyAll(batch, false);
+        access.batches().applyAll(batch, /* isMemoryStable= */ false);
         batch.clear();
     }
 
@@ -323,7 +337,7 @@ public final class RoomKeyspaceAdapter {
         for (StreamRoom room : rooms) {
             long operation = writer.begin(type, Bytes.of(room.name())).end();
             EncodedOperation.setDatabase(operation, room.database());
-            if (event != null && access.mayUseLevel(2)) {
+            if (event != null && access.mayUseLevel(KEYSPACE_EVENT_FEATURE_LEVEL)) {
                 event.writeTo(operation);
             }
             batch.add(operation);
@@ -365,8 +379,8 @@ public final class RoomKeyspaceAdapter {
     }
 
     /**
-     * Excludes the shards that are already locked. A script may use a shard that is locked for its exclusive groups,
-     * although it has declared no key there.
+     * Excludes the shards that the transaction already holds. Requesting one again would fail for a script that has
+     * declared no key in it, even though it was locked for the script's exclusive groups.
      */
     private long notYetLocked(long shards) {
         return shards & ~access.transaction.locks.held();

@@ -21,9 +21,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the operations that seal and reseal events, one history file per call. Thread-safe; not for use in a
- * transaction. The caller checks {@link NodeHistory#canSeal}. A shard that is not served here, or that a script holds,
- * is skipped.
+ * Moves old events of rooms from memory into history files on disk (<em>sealing</em>), and rewrites such files without
+ * their deleted events (<em>resealing</em>), one file per call. Thread-safe; not for use in a transaction. The caller
+ * checks {@link NodeHistory#canSeal}. A shard that is not served here, or that a script holds, is skipped.
  */
 public final class RoomSealer {
     private final DataNode node;
@@ -72,11 +72,11 @@ public final class RoomSealer {
     }
 
     private long sealLargest(int index, ToLongFunction<StreamRoom> keepBytes, ShardAccessor access) {
-        Comparator<StreamRoom> byExcess =
+        Comparator<StreamRoom> largestExcessFirst =
                 Comparator.comparingLong(room -> keepBytes.applyAsLong(room) - room.unsealedBytes());
         return withLockedShard(index, access, shard -> {
             for (StreamRoom room : shard.streams().history().sealable().stream()
-                    .sorted(byExcess)
+                    .sorted(largestExcessFirst)
                     .toList()) {
                 long sealed = seal(shard, room, keepBytes.applyAsLong(room), access);
                 if (sealed > 0) {

@@ -13,23 +13,23 @@ final class ServerIdleDetector {
     }
 
     private final AtomicReference<State> state = new AtomicReference<>(State.ACTIVE);
-    private volatile @Nullable Thread watcher;
+    private volatile @Nullable Thread sweeperThread;
 
     /**
      * Called before the sweeper checks the shards. A write that the sweeper misses takes the shard's lock later, and so
      * sees this state and reports activity.
      */
     void beginRound() {
-        watcher = Thread.currentThread();
+        sweeperThread = Thread.currentThread();
         state.set(State.QUIET);
     }
 
     /** Called after each batch. */
     void reportActivity() {
         if (state.get() != State.ACTIVE
-                && !Thread.currentThread().equals(watcher)
+                && !Thread.currentThread().equals(sweeperThread)
                 && state.getAndSet(State.ACTIVE) == State.SLEEPING) {
-            LockSupport.unpark(watcher);
+            LockSupport.unpark(sweeperThread);
         }
     }
 

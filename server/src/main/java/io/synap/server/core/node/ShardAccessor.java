@@ -74,6 +74,8 @@ public final class ShardAccessor {
     private final HistoryReader historyReader;
     private final @Nullable WriteAheadLog log;
     private final WalSpaceGuard spaceGuard;
+
+    /** An idle transaction object that {@link #pause} reuses instead of allocating one; null if there is none. */
     private @Nullable ShardTransaction spareTransaction;
 
     final DataNode node;
@@ -90,8 +92,8 @@ public final class ShardAccessor {
 
     private final BatchClock clock;
     private final CrossShardKeyScanner keys;
-    private @Nullable Shard open;
-    private @Nullable KeyspaceEventType event;
+    private @Nullable Shard lockedShard;
+    private @Nullable KeyspaceEventType pendingEventType;
     private int database;
 
     /** The shards of the names that the current command has used; bit i is shard i. */
@@ -100,7 +102,7 @@ public final class ShardAccessor {
     /** Whether the current command has made a change that is not idempotent. */
     private boolean hasChanged;
 
-    /** Grows with each write of a command. */
+    /** The number of writes made through this accessor. */
     private long changes;
 
     /** See {@link #refusedShards()}. */
@@ -181,10 +183,13 @@ public final class ShardAccessor {
 
     /** Sets the keyspace event type of this command's next operation, for notifications and the change feed. */
     public void event(@Nullable KeyspaceEventType next) {
-        event = next;
+        pendingEventType = next;
     }
 
-    /** Sets an operation's event type and, for keys and rooms, its database; then checks its feature level. */
+    /**
+     * Prepares an encoded operation in place: sets its keyspace event type and database, lets it exceed the value size
+     * limit if its transaction has already written, and checks that the cluster's feature level supports it.
+     */
     void stamp(long operation) {
         stampEvent(operation);
         if (database != 0 && OperationType.hasDatabase(EncodedOperation.type(operation))) {
@@ -213,9 +218,9 @@ public final class ShardAccessor {
     }
 
     private void stampEvent(long operation) {
-        if (event != null) {
-            event.writeTo(operation);
-            event = null;
+        if (pendingEventType != null) {
+            pendingEventType.writeTo(operation);
+            pendingEventType = null;
         }
     }
 
@@ -256,7 +261,7 @@ public final class ShardAccessor {
      * @throws ShardNotServedException if this node does not serve it; then no shard is locked
      */
     public Shard open(long name, int length) {
-        return opened(lockNamed(name, length));
+        return markOpen(lockNamed(name, length));
     }
 
     private Shard lockNamed(long name, int length) {
@@ -267,7 +272,8 @@ public final class ShardAccessor {
 
     /**
      * Locks a shard, or throws if this node does not serve it. That is checked both before and after locking, because
-     * an incoming migration can hold the lock for a long time.
+     * an incoming migration can hold the lock for a long time. The loop repeats only if the shard has become served
+     * again in between.
      */
     Shard lockServed(int index) {
         Shard shard = node.shard(index);
@@ -306,6 +312,8 @@ public final class ShardAccessor {
         if (transaction.depth != 0) {
             transaction.locks.acquireMore(1L << shard.index());
         }
+        // A metrics reader never waits for a script, a thread that may block always waits, and an event loop gives up
+        // if a long script holds the shard.
         if (isMetricsReader) {
             shard.locking().lockForInspection();
         } else if (!shard.locking().lockUnless(mayBlock ? Integer.MAX_VALUE : ShardLock.LONG)) {
@@ -359,7 +367,7 @@ public final class ShardAccessor {
         historyReader.beginCommand();
         notifications.beginCommand();
         usedShards = 0;
-        event = null;
+        pendingEventType = null;
         hasChanged = false;
         refusedShards = 0;
     }
@@ -406,12 +414,13 @@ public final class ShardAccessor {
             return new SynapException(
                     ErrorCode.LEADER_LOST, "the shard has moved during the request, which may have been executed");
         }
+        // A command that has also used a shard of this group spans two groups, so neither can execute it.
         return (usedShards & ~(1L << shard) & node.groups().servedShards()) == 0
                 ? null
                 : new SynapException(ErrorCode.CROSS_SLOT);
     }
 
-    /** Like {@link #open}, by shard index. Returns an empty placeholder if this node does not serve the shard. */
+    /** Like {@link #lockedShard}, by shard index. Returns an empty placeholder if this node does not serve the shard. */
     public Shard openAt(int index) {
         Shard shard = node.shard(index);
         if (shard.isServed()) {
@@ -420,7 +429,7 @@ public final class ShardAccessor {
             shard = node.engine().placeholderShard();
             shard.lock();
         }
-        return opened(shard);
+        return markOpen(shard);
     }
 
     /** As {@link #openAt}, but null if it is not served here. {@link #close} must follow in any case. */
@@ -428,22 +437,22 @@ public final class ShardAccessor {
         return openAt(index).equals(node.shard(index)) && openShard().isServed() ? openShard() : null;
     }
 
-    /** Makes the results depend on the log positions of all shards. */
+    /** Makes the reply wait until the writes to all shards so far are durable, as if it had read every shard. */
     public void observeAll() {
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             walPositions.observe(index);
         }
     }
 
-    private Shard opened(Shard shard) {
-        open = shard;
+    private Shard markOpen(Shard shard) {
+        lockedShard = shard;
         walPositions.observe(shard.index());
         return shard;
     }
 
     /** The shard that is open. */
     public Shard openShard() {
-        Shard shard = open;
+        Shard shard = lockedShard;
         if (shard == null) {
             throw new IllegalStateException("no shard is open");
         }
@@ -453,8 +462,8 @@ public final class ShardAccessor {
 
     /** Unlocks the open shard, if any. None is open if opening it failed. */
     public void close() {
-        Shard shard = open;
-        open = null;
+        Shard shard = lockedShard;
+        lockedShard = null;
         if (shard != null) {
             shard.unlock();
         }
@@ -466,7 +475,7 @@ public final class ShardAccessor {
      */
     public long openEntry(long key, int keyLength) {
         Shard shard = lockNamed(key, keyLength);
-        open = shard;
+        lockedShard = shard;
         long entry = shard.find(key, keyLength, now);
         walPositions.observe(shard.index(), entry);
         return entry;
@@ -612,12 +621,15 @@ public final class ShardAccessor {
      * @throws SynapException as {@link #ensureServed}, or {@link ShardBusyException}; then no transaction has started
      */
     public void begin(long shards) {
-        begin(shards, false);
+        begin(shards, /* mayExpand= */ false);
     }
 
     /**
-     * @param mayExpand whether the transaction may lock any further shard. Only one such transaction runs at a time,
-     *     and none begins while a transaction is paused
+     * Like {@link #begin(long)}. Shard ownership is checked again after locking, because a shard can migrate in
+     * between.
+     *
+     * @param mayExpand whether the transaction may lock any further shard. Only one such transaction runs at a
+     *     time, and none begins while a transaction is paused
      */
     public void begin(long shards, boolean mayExpand) {
         ensureServed(shards);
@@ -701,7 +713,7 @@ public final class ShardAccessor {
 
     /** Like {@link #begin}, but without checking that this node serves the shards. */
     public void lockAny(long shards) {
-        transaction.enter(shards, false, mayBlock, now);
+        transaction.enter(shards, /* mayExpand= */ false, mayBlock, now);
     }
 
     // --- Writes ---
@@ -754,7 +766,10 @@ public final class ShardAccessor {
         return isInTransaction() || spaceGuard.hasCapacity(bytes);
     }
 
-    /** Makes sure that the log has space for one more operation than {@link #hasLogSpace} was called for. */
+    /**
+     * Checks that the log can take an additional operation, such as an eviction, beyond the size passed to
+     * {@link #hasLogSpace}.
+     */
     void ensureLogSpace() {
         // A transaction is one record, and must not stop halfway.
         if (!transaction.hasWritten()) {
@@ -817,6 +832,7 @@ public final class ShardAccessor {
         byte type = EncodedOperation.type(operation);
         if (writeTo(index, stamped, sink).applied()) {
             changes++;
+            // Creating or configuring a queue or room is idempotent, so the command can still be retried or forwarded.
             hasChanged |= type != OperationType.QUEUE_CONFIGURE && type != OperationType.ROOM_CONFIGURE;
         } else if (outcome.rejection() == ErrorCode.INVALID_ARGUMENT) {
             stamper.ensureNotReused(stamped, this);
@@ -844,6 +860,8 @@ public final class ShardAccessor {
         try {
             node.ensureServing();
             if (shard.streams().roomCount() != 0 && rooms.conflictingRoom(shard, operation) != null) {
+                // The name belongs to a room that Redis clients see as a key, or to an expired room. That is handled
+                // after unlocking, because it may need further shards.
                 hasConflictingRoom = true;
             } else if (OperationType.deliversEvents(EncodedOperation.type(operation))) {
                 deliver(shard, operation, sink);
@@ -879,9 +897,9 @@ public final class ShardAccessor {
             if (transaction.dryRun != null) {
                 throw transaction.dryRun.stop(shard, operation);
             }
-            transaction.ensureKeepsUndelivered(operation);
+            transaction.ensureUndeliveredNotRemoved(operation);
             transaction.ensureCapacity(1, EncodedOperation.length(operation));
-            var _ = applyInTransaction(shard, operation, sink, false);
+            var _ = applyInTransaction(shard, operation, sink, /* isMemoryStable= */ false);
         } else {
             notifications.apply(shard, operation, now, outcome, sink);
             append(shard, operation);
@@ -903,9 +921,10 @@ public final class ShardAccessor {
             if (!node.isServing() || !shard.isServed()) {
                 return outcome;
             }
-            long proposed = expiryBuilder.propose(itemsMax, shard.databases().earliestDueDatabase());
+            long proposed =
+                    expiryBuilder.beginOperation(itemsMax, shard.databases().earliestDueDatabase());
             notifications.apply(shard, proposed, now, outcome, expiryBuilder);
-            append(shard, expiryBuilder.applied(itemsMax, outcome.number()));
+            append(shard, expiryBuilder.operationToLog(itemsMax, outcome.number()));
         } catch (Throwable e) {
             throw node.fault(e);
         } finally {
@@ -930,6 +949,7 @@ public final class ShardAccessor {
                 walPositions.recordWrite(index, log.append(index, shard.sequence(), shard.time(), operation, length));
                 spaceGuard.recordAppend(length);
             } else if (outcome.deduplicated()) {
+                // A deduplicated retry logs nothing, but its reply must wait until the original write is durable.
                 walPositions.adoptShardPosition(index);
             }
             walPositions.observe(index);
@@ -961,14 +981,18 @@ public final class ShardAccessor {
         if (mayGrow) {
             // As in Redis, require free memory. Otherwise a first write that adds nothing, such as an overwrite, would
             // let all later writes exceed the maximum.
-            admitEntry(1, 0, 0);
+            admitEntry(/* bytes= */ 1, /* sparedKey= */ 0, /* sparedLength= */ 0);
         }
         if (!transaction.isAdmitted) {
             admission.admitScript();
         }
     }
 
-    /** @throws SynapException as {@link DataNode#refusal}; DISK_FULL if not even removals can be logged */
+    /**
+     * Checks that a write can be logged: the role allows writes, and the log and the disk have space.
+     *
+     * @throws SynapException as {@link DataNode#refusal}; DISK_FULL if not even removals can be logged
+     */
     public void ensureServing() {
         node.ensureServing();
         ensureLogSpace();
@@ -995,7 +1019,7 @@ public final class ShardAccessor {
         return node.budget().keptErrorBytes(error);
     }
 
-    /** Lets the writes of this accessor exceed {@code memory.max} by the audit log's part of the reserve. */
+    /** Lets this accessor's writes exceed {@code memory.max} by the headroom reserved for the audit log. */
     public void useAuditReserve() {
         admission.usesAuditReserve = true;
     }
@@ -1012,7 +1036,11 @@ public final class ShardAccessor {
         }
     }
 
-    /** @param isMemoryStable see {@link ShardTransaction#add} */
+    /**
+     * Applies an operation to a locked shard, and adds it to the transaction's log record.
+     *
+     * @param isMemoryStable see {@link ShardTransaction#add}
+     */
     OperationOutcome applyInTransaction(Shard shard, long operation, OperationResultSink sink, boolean isMemoryStable) {
         notifications.apply(shard, operation, now, outcome, sink);
         if (outcome.applied()) {
@@ -1056,8 +1084,9 @@ public final class ShardAccessor {
     }
 
     /**
-     * Treats all writes to a shard so far as this accessor's own, because another thread made them for its client. They
-     * must happen before this call. It takes no lock, so it cannot fail after the writes were executed.
+     * Makes the reply wait for the durability of all writes to a shard so far. Used after another thread has written on
+     * behalf of this accessor's client; those writes must happen before this call. It takes no lock, so it cannot fail
+     * after the writes were executed.
      */
     public void adoptWrites(int shard) {
         walPositions.adoptShardPosition(shard);

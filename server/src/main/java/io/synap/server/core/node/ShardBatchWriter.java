@@ -49,6 +49,7 @@ public final class ShardBatchWriter {
                 return false;
             }
             if (stamper.isDuplicate(batch)) {
+                // An earlier attempt has executed the batch. The reply must still wait until that write is durable.
                 access.walPositions.adoptShardPosition(Long.numberOfTrailingZeros(shards));
                 return true;
             }
@@ -58,6 +59,8 @@ public final class ShardBatchWriter {
             }
             ensureValuesFit(batch);
             access.rooms().removeConflictingRooms(batch);
+            // An outermost transaction commits before the batch's memory is reused, so its operations need not be
+            // copied.
             applyAll(batch, access.transaction().depth == 1);
             return true;
         } finally {
@@ -100,7 +103,7 @@ public final class ShardBatchWriter {
             access.rooms().remove(List.of(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
         }
         access.rooms().removeConflictingRooms(batch);
-        applyAll(batch, false);
+        applyAll(batch, /* isMemoryStable= */ false);
     }
 
     /**
@@ -127,7 +130,7 @@ public final class ShardBatchWriter {
             throw access.transaction.dryRun.stop();
         }
         for (int i = 0; i < batch.count(); i++) {
-            access.transaction.ensureKeepsUndelivered(batch.operation(i));
+            access.transaction.ensureUndeliveredNotRemoved(batch.operation(i));
         }
         access.markChanged();
         access.transaction().ensureCapacity(batch.count(), batch.bytes());
@@ -161,6 +164,7 @@ public final class ShardBatchWriter {
      * @param operation an operation to execute afterwards on every served shard, atomically; 0 for none
      */
     void runWithAllShardsLocked(Runnable change, long operation) {
+        // The bit mask -1 selects all shards.
         access.lockAny(-1L);
         try {
             change.run();
@@ -179,7 +183,10 @@ public final class ShardBatchWriter {
         long sum = 0;
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
             OperationOutcome outcome = access.applyInTransaction(
-                    node.shard(Long.numberOfTrailingZeros(remaining)), operation, OperationResultSink.NONE, false);
+                    node.shard(Long.numberOfTrailingZeros(remaining)),
+                    operation,
+                    OperationResultSink.NONE,
+                    /* isMemoryStable= */ false);
             sum += outcome.applied() ? outcome.number() : 0;
         }
         return sum;

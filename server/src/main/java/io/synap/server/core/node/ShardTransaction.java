@@ -51,6 +51,10 @@ public final class ShardTransaction {
             "the command could remove events whose read was refused (pending_max, memory.max);"
                     + " acknowledge pending events first";
 
+    /**
+     * How far a transaction that has already written may exceed a limit: the number of extra rooms or groups, and of
+     * commands that start above the size limit.
+     */
     private static final int OVERSHOOT_MAX = 16;
 
     /** The overhead of an operation in the {@link TransactionSizeLimit}, in addition to its size in the log. */
@@ -78,10 +82,10 @@ public final class ShardTransaction {
     /** The shards that were changed. */
     long writtenShards;
 
-    /** The memory that was admitted although it was not free. */
-    long overcommit;
+    /** The bytes that this transaction was allowed to write above the memory limit. */
+    long overcommitBytes;
 
-    /** See {@link #markAdmitted}. */
+    /** Whether the transaction has passed admission control as a whole, see {@link #markAdmitted}. */
     boolean isAdmitted;
 
     /** See {@link #afterCommit}. */
@@ -95,32 +99,35 @@ public final class ShardTransaction {
      */
     boolean hadDiskSpace;
 
-    /** How long its thread has waited for sealed events, see {@link HistoryReader}. */
+    /** How long the thread has blocked on reading stream events from disk, see {@link HistoryReader}. */
     long historyWaitNanos;
 
     /** The dry run in progress; null during real execution. */
     @Nullable
     TransactionDryRun dryRun;
 
-    /** See {@link #beginStep}. */
+    /** Whether later commands run even after one has failed, as in EXEC. */
     private boolean continuesAfterErrors;
 
-    /** The first refusal for capacity, see {@link #noteError}. */
+    /** The first error that forbids the writes of later steps; null if there was none. See {@link #noteError}. */
     private @Nullable SynapException refusal;
 
     /** Whether {@link #refusal} comes from an earlier step, so that this step may not write. */
     private boolean refusesWrites;
 
-    /** See {@link #noteFailedScriptRead}. */
+    /** The error of a script's read that Redis would have served; null if there was none. */
     private @Nullable SynapException failedScriptRead;
 
-    /** See {@link #ensureKeepsUndelivered}. */
+    /**
+     * The error of a queue receive or consumer group read that hit a capacity limit; null if there was none. While it
+     * is set, messages and events may not be removed.
+     */
     private @Nullable SynapException refusedReceive;
 
     /** See {@link #noteRefusedRead}. */
     final Set<Bytes> roomsWithRefusedRead = new HashSet<>();
 
-    /** See {@link #followsWrite}. */
+    /** Whether an earlier command of this transaction has written. */
     private boolean followsWrite;
 
     private boolean hasQueueOvershoot;
@@ -128,19 +135,21 @@ public final class ShardTransaction {
     /** The number of commands that were admitted above the {@link TransactionSizeLimit}. */
     private int commandsAboveLimit;
 
-    /** See {@link #allowSuspension}. */
+    /** Whether a long script may pause this transaction, see {@link #allowSuspension}. */
     private boolean allowsSuspension;
 
-    /** See {@link #completeSuspended}. */
+    /** Stores a paused script's reply in its idempotency session and commits; null unless such a script was paused. */
     @Nullable
     Consumer<byte[]> onSuspendedScriptEnd;
 
-    private boolean hasOtherEffects;
+    private boolean hasExternalEffects;
     // The address range that was passed to borrow().
     private long borrowedStart;
     private long borrowedEnd;
 
+    /** The first chunk of a bump allocator that holds copies of the applied operations until the commit. */
     private final NativeBuffer firstChunk = new NativeBuffer(FIRST_CHUNK_BYTES);
+
     private final List<Long> chunks = new ArrayList<>();
     private long chunkPosition = firstChunk.address();
     private long chunkEnd = chunkPosition + FIRST_CHUNK_BYTES;
@@ -233,12 +242,12 @@ public final class ShardTransaction {
      * is shard i.
      */
     public void restrictTo(long shards) {
-        locks.allowed = shards;
+        locks.allowedShards = shards;
     }
 
     /** Whether {@link #restrictTo} allows a shard. */
     public boolean isShardAllowed(int shard) {
-        return (locks.allowed & 1L << shard) != 0;
+        return (locks.allowedShards & 1L << shard) != 0;
     }
 
     /** The number of operations that the transaction has applied. */
@@ -332,11 +341,11 @@ public final class ShardTransaction {
     }
 
     /**
-     * Records an error of the current step. If it {@link #stopsWrites}, the writes of later steps fail with it too. A
-     * script that catches it can still restore the data it has removed.
+     * Records an error of the current step. If it {@link #stopsWrites}, the writes of later steps fail with it too. The
+     * current step may still write, so a script that catches the error can restore data that it has removed.
      *
-     * @param isReceive whether a receive was refused. A later acknowledgement can remove the cause, so most writes stay
-     *     allowed
+     * @param isReceive whether the command was a queue receive or consumer group read. Its capacity refusal only
+     *     forbids removing messages and events, because a later acknowledgement may free the capacity
      */
     public void noteError(SynapException error, boolean isReceive) {
         if (stopsWrites(error, isReceive)) {
@@ -389,10 +398,12 @@ public final class ShardTransaction {
     }
 
     /**
-     * @throws SynapException the error of an earlier refused receive, if the operation could remove messages or events
-     *     that the receive did not deliver
+     * Prevents data loss after a refused receive: a later trim, purge or delete would remove messages or events that
+     * were never delivered.
+     *
+     * @throws SynapException the error of that receive, if the operation is such a removal
      */
-    void ensureKeepsUndelivered(long operation) {
+    void ensureUndeliveredNotRemoved(long operation) {
         if (refusedReceive == null && roomsWithRefusedRead.isEmpty()) {
             return;
         }
@@ -441,12 +452,12 @@ public final class ShardTransaction {
 
     /** Notes an effect outside the shards, for example on a connection. */
     public void markEffect() {
-        hasOtherEffects = true;
+        hasExternalEffects = true;
     }
 
     /** Whether a retry would duplicate an effect. */
     boolean hasEffects() {
-        return writtenShards != 0 || hasOtherEffects || !afterCommitActions.isEmpty();
+        return writtenShards != 0 || hasExternalEffects || !afterCommitActions.isEmpty();
     }
 
     void enter(long shards, boolean mayExpand, boolean mayBlock, long now) {
@@ -463,7 +474,7 @@ public final class ShardTransaction {
     void end() {
         locks.release();
         writtenShards = 0;
-        overcommit = 0;
+        overcommitBytes = 0;
         isAdmitted = false;
         wasPaused = false;
         hadDiskSpace = false;
@@ -479,7 +490,7 @@ public final class ShardTransaction {
         allowsSuspension = false;
         onSuspendedScriptEnd = null;
         borrowedEnd = 0;
-        hasOtherEffects = false;
+        hasExternalEffects = false;
         chunkPosition = firstChunk.address();
         chunkEnd = chunkPosition + FIRST_CHUNK_BYTES;
         if (!chunks.isEmpty()) {

@@ -20,8 +20,8 @@ import io.synap.protocol.error.SynapException;
 final class ShardTransactionLocks {
     private final DataNode node;
     private final ShardLock expansionToken;
-    /** See {@link ShardTransaction#restrictTo}. */
-    long allowed = ShardTransaction.ANY_SHARD;
+    /** The shards that the transaction may use, see {@link ShardTransaction#restrictTo}. */
+    long allowedShards = ShardTransaction.ANY_SHARD;
 
     private long held;
     private int mode = ShardLock.BRIEF;
@@ -59,6 +59,7 @@ final class ShardTransactionLocks {
             if (!mayBlock) {
                 throw node.longScriptLocks().busy();
             }
+            // Wait, without holding any other lock, until the script releases this shard. Then start over.
             shardLock(busyShard).lock();
             shardLock(busyShard).unlock();
         }
@@ -68,10 +69,10 @@ final class ShardTransactionLocks {
      * Acquires further locks.
      *
      * @throws ShardBusyException if waiting for a lock could take long or deadlock
-     * @throws SynapException if a shard is not {@link #allowed}, even if it is already held
+     * @throws SynapException if a shard is not in {@link #allowedShards}, even if it is already held
      */
     void acquireMore(long shards) {
-        if ((shards & ~allowed) != 0) {
+        if ((shards & ~allowedShards) != 0) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
                     "Script attempted to access a key that it has not declared (scripts.undeclared_keys)");
@@ -85,6 +86,8 @@ final class ShardTransactionLocks {
                 shardLock(Long.numberOfTrailingZeros(remaining)).hold(mode);
             }
         }
+        // Without the expansion token, waiting out of order could deadlock, so give up at any transaction's lock. With
+        // the token, give up only at a paused script.
         int busyShard = acquireInOrder(shards & ~held, mode == ShardLock.BRIEF ? ShardLock.BRIEF : ShardLock.LONG);
         if (busyShard >= 0) {
             throw node.longScriptLocks().busy();
@@ -143,7 +146,7 @@ final class ShardTransactionLocks {
             expansionToken.unlock();
         }
         held = 0;
-        allowed = ShardTransaction.ANY_SHARD;
+        allowedShards = ShardTransaction.ANY_SHARD;
         mode = ShardLock.BRIEF;
     }
 

@@ -153,7 +153,7 @@ public final class SystemRecordService implements AutoCloseable {
                 pending.decrementAndGet();
                 try {
                     result.complete(execute(change));
-                } catch (Exception e) { // the caller receives it
+                } catch (Exception e) { // The caller receives the exception through the future.
                     result.completeExceptionally(e);
                 }
             });

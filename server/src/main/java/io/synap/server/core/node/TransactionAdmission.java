@@ -20,7 +20,10 @@ public final class TransactionAdmission {
     private long keyBytes;
     private long messageBytes;
 
-    /** The estimated size of the writes before the last one. A command that has started is not stopped by the limit. */
+    /**
+     * The estimated size of all writes but the last. The size limit is checked before each command, so the last write's
+     * own size never causes a refusal.
+     */
     private long earlierWriteBytes;
 
     private long lastWriteBytes;

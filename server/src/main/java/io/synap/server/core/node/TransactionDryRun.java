@@ -24,18 +24,22 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds the refusals of EXEC or {@code transaction.run} before the first change. Confined to the thread of its accessor, whose shard
- * transaction holds the locks and has changed nothing yet.
+ * Finds the limit errors of EXEC or {@code transaction.run} before the first change, because transactions have no
+ * rollback. Confined to the thread of its accessor, whose shard transaction holds the locks and has changed nothing
+ * yet.
  *
- * <p>The usual handler of a command runs until it would apply its first operation. A handler checks its limits and reads its sealed
- * events before that point, so the dry run meets the same refusals and cache misses as the execution. Errors that Redis also has, such
- * as a wrong type, are left to the execution.
+ * <p>The usual handler of a command runs until it would apply its first operation. A handler checks its limits and
+ * reads stream events from disk before that point, so the dry run meets the same refusals and cache misses as the
+ * execution. Errors that Redis also has, such as a wrong type, are left to the execution.
  *
- * <p>Each command sees the state before the transaction. A command is <em>dependent</em> if an earlier one may have changed one of its
- * names. Then the refusals that follow from the state are ignored, so that a transaction can acknowledge a message of a full queue and
- * publish another one.
+ * <p>Each command sees the state before the transaction. A command is <em>dependent</em> if an earlier one may have
+ * changed one of its names (keys, queues or rooms). Refusals that follow from the state are then ignored, so that a
+ * transaction can acknowledge a message of a full queue and publish another one.
  */
 public final class TransactionDryRun implements AutoCloseable {
+    /** The prime multiplier of the polynomial name hash. */
+    private static final int HASH_MULTIPLIER = 1_000_003;
+
     /** The commands that can hit a limit even with small arguments, and that no command flag identifies. */
     private static final Set<String> LIMIT_PRONE_COMMANDS = Set.of(
             "APPEND",
@@ -56,7 +60,10 @@ public final class TransactionDryRun implements AutoCloseable {
 
     private static final Set<String> QUEUE_PUBLISHES = Set.of("QPUBLISH", "QMPUBLISH");
 
-    /** The feature level of collections and databases. */
+    /**
+     * The feature level (cluster-wide format version) that collections and numbered databases need. Below it, any
+     * command may fail with FEATURE_NOT_READY.
+     */
     private static final int COLLECTIONS_LEVEL = 2;
 
     /** Once this many names have been changed, every command counts as dependent. */
@@ -68,14 +75,22 @@ public final class TransactionDryRun implements AutoCloseable {
      * The index of the first command that changes a name, keyed by the name's hash. A collision only makes a command
      * dependent.
      */
-    private final Map<Long, Integer> changedBy = new HashMap<>();
+    private final Map<Long, Integer> firstWriterByNameHash = new HashMap<>();
 
-    private final IdentityHashMap<Queue, PlannedMessages> messages = new IdentityHashMap<>();
+    private final IdentityHashMap<Queue, PlannedMessages> plannedMessagesByQueue = new IdentityHashMap<>();
     private final Set<Long> createdRooms = new HashSet<>();
 
     private int commandIndex;
+
+    /** Whether an earlier command of the transaction may write or publish. */
     private boolean followsChange;
+
+    /**
+     * Whether any name may have been changed: by a script, by a write without names such as FLUSHDB, or because too
+     * many names were recorded.
+     */
     private boolean mayHaveChangedAll;
+
     private boolean isDependent;
     private boolean isRoomDenied;
 
@@ -154,18 +169,18 @@ public final class TransactionDryRun implements AutoCloseable {
     /** Records a key, queue or room that the current command uses. */
     public void recordName(CommandSpec command, long name, int length) {
         long hash = hash(name, length);
-        isDependent |= changedBy.getOrDefault(hash, commandIndex) < commandIndex;
+        isDependent |= firstWriterByNameHash.getOrDefault(hash, commandIndex) < commandIndex;
         // A queue publish does not make later commands dependent; its messages are added up in PlannedMessages instead.
         if (command.writes() && !mayHaveChangedAll && !QUEUE_PUBLISHES.contains(command.redisName())) {
-            changedBy.putIfAbsent(hash, commandIndex);
-            mayHaveChangedAll = changedBy.size() == CHANGED_NAMES_MAX;
+            firstWriterByNameHash.putIfAbsent(hash, commandIndex);
+            mayHaveChangedAll = firstWriterByNameHash.size() == CHANGED_NAMES_MAX;
         }
     }
 
     private static long hash(long name, int length) {
         long hash = length;
         for (int i = 0; i < length; i++) {
-            hash = hash * 1_000_003 + RawMemory.getByte(name + i);
+            hash = hash * HASH_MULTIPLIER + RawMemory.getByte(name + i);
         }
         return hash;
     }
@@ -177,7 +192,7 @@ public final class TransactionDryRun implements AutoCloseable {
      * @throws SynapException if the whole transaction is refused, or must be retried
      */
     public boolean check(CommandSpec command, Runnable handler) {
-        long overcommit = access.transaction.overcommit;
+        long overcommit = access.transaction.overcommitBytes;
         try {
             handler.run();
             return !isDependent;
@@ -189,12 +204,17 @@ public final class TransactionDryRun implements AutoCloseable {
             }
             return false;
         } finally {
-            access.transaction.overcommit = overcommit;
+            // Undo the handler's side effects on the accessor: admitted memory and pending notification state.
+            access.transaction.overcommitBytes = overcommit;
             access.transaction.notifications.beginCommand();
             access.event(null);
         }
     }
 
+    /**
+     * Whether this error aborts the whole transaction. The listed limit errors always do. The others depend on the
+     * state, so they count only for an independent command.
+     */
     private boolean refusesTransaction(CommandSpec command, SynapException error) {
         return switch (error.code()) {
             case QUEUE_FULL,
@@ -244,7 +264,9 @@ public final class TransactionDryRun implements AutoCloseable {
         // A dependent publish may overshoot the queue capacity, unless the queue is already over capacity.
         ErrorCode rejection = queue == null || (isDependent && !queue.exceedsBounds())
                 ? null
-                : messages.computeIfAbsent(queue, PlannedMessages::new).add(operation, access.now());
+                : plannedMessagesByQueue
+                        .computeIfAbsent(queue, PlannedMessages::new)
+                        .add(operation, access.now());
         if (rejection == ErrorCode.MESSAGE_TOO_LARGE) {
             return new SynapException(
                     rejection, "the messages are larger than all that the queue may hold (max_depth, max_bytes)");
@@ -257,6 +279,10 @@ public final class TransactionDryRun implements AutoCloseable {
         return new SynapException(ErrorCode.INTERNAL, "a dry run applies no operation");
     }
 
+    /**
+     * Whether an APPEND or SETRANGE would grow a string beyond the value size limit. The argument of SETRANGE is its
+     * offset.
+     */
     private boolean growsAboveLimit(Shard shard, long operation) {
         byte type = EncodedOperation.type(operation);
         int length = EncodedOperation.valueLength(operation);
@@ -264,11 +290,11 @@ public final class TransactionDryRun implements AutoCloseable {
             return false;
         }
         long entry = shard.peek(EncodedOperation.key(operation), EncodedOperation.keyLength(operation), access.now());
-        long before = entry != 0 && KeyValueEntry.isString(entry) ? KeyValueEntry.valueLength(entry) : 0;
+        long currentLength = entry != 0 && KeyValueEntry.isString(entry) ? KeyValueEntry.valueLength(entry) : 0;
         int limit = access.node.engine().valueBytesMax();
         return type == OperationType.APPEND
-                ? !isDependent && before + length > limit
-                : EncodedOperation.argument(operation) > Math.max(limit, before) - length;
+                ? !isDependent && currentLength + length > limit
+                : EncodedOperation.argument(operation) > Math.max(limit, currentLength) - length;
     }
 
     @Override

@@ -42,7 +42,9 @@ public final class UnackedDeliveryTracker {
         public void removeSettled(OperationOutcome outcome) {
             synchronized (queue) {
                 for (int i = 0; i < outcome.count(); i++) {
-                    Entry entry = outcome.itemError(i) == null ? queue.entries.get(key(outcome.itemNumber(i))) : null;
+                    Entry entry = outcome.itemError(i) == null
+                            ? queue.entries.get(scrambledKey(outcome.itemNumber(i)))
+                            : null;
                     if (entry != null && entry.serial <= serial) {
                         queue.remove(entry.delivery.id);
                     }
@@ -91,7 +93,8 @@ public final class UnackedDeliveryTracker {
         Set<Holder> holders = new HashSet<>();
         synchronized (queue) {
             for (int i = 0; i < outcome.count(); i++) {
-                Entry entry = outcome.itemError(i) == null ? queue.entries.get(key(outcome.itemNumber(i))) : null;
+                Entry entry =
+                        outcome.itemError(i) == null ? queue.entries.get(scrambledKey(outcome.itemNumber(i))) : null;
                 if (entry != null) {
                     holders.add(entry.holder);
                 }
@@ -114,10 +117,10 @@ public final class UnackedDeliveryTracker {
     }
 
     /**
-     * Scrambles a message ID for the maps. They use linear probing on the low bits, so with consecutive IDs each
-     * removal would scan all held messages.
+     * Scrambles a message ID by Fibonacci hashing. The maps use linear probing on the low bits, so with consecutive IDs
+     * each removal would scan all held messages.
      */
-    private static long key(long id) {
+    private static long scrambledKey(long id) {
         return id * 0x9E3779B97F4A7C15L;
     }
 
@@ -139,7 +142,7 @@ public final class UnackedDeliveryTracker {
         }
 
         void remove(long id) {
-            Entry entry = entries.remove(key(id));
+            Entry entry = entries.remove(scrambledKey(id));
             if (entry != null) {
                 entry.holder.onRemoved(id);
             }
@@ -171,15 +174,15 @@ public final class UnackedDeliveryTracker {
                 queue.remove(id);
                 long serial = queue.serial + 1;
                 queue.serial = serial;
-                queue.entries.put(key(id), new Entry(this, delivery, serial));
-                held.put(key(id), delivery);
+                queue.entries.put(scrambledKey(id), new Entry(this, delivery, serial));
+                held.put(scrambledKey(id), delivery);
             }
         }
 
         /** Removes a delivery whose lease has expired. */
         public void removeExpired(Delivery delivery) {
             synchronized (queue) {
-                if (delivery.equals(held.get(key(delivery.id)))) {
+                if (delivery.equals(held.get(scrambledKey(delivery.id)))) {
                     queue.remove(delivery.id);
                 }
             }
@@ -224,7 +227,7 @@ public final class UnackedDeliveryTracker {
             unacked.sort(Comparator.comparingLong(Delivery::id));
             synchronized (queue) {
                 waiting = false;
-                unacked.forEach(delivery -> queue.entries.remove(key(delivery.id)));
+                unacked.forEach(delivery -> queue.entries.remove(scrambledKey(delivery.id)));
                 held.clear();
             }
             queues.computeIfPresent(queue.name, (name, deliveries) -> --deliveries.holders == 0 ? null : deliveries);
@@ -232,7 +235,7 @@ public final class UnackedDeliveryTracker {
         }
 
         private void onRemoved(long id) {
-            held.remove(key(id));
+            held.remove(scrambledKey(id));
             if (waiting) {
                 waiting = false;
                 loop.execute(onCapacity);

@@ -12,7 +12,12 @@ import org.jspecify.annotations.Nullable;
 final class WalPositionTracker {
     private final DataNode node;
     private final @Nullable WriteAheadLog log;
+
+    /**
+     * Whether replies wait for an fsync or a Raft commit. If so, a read must also wait for the writes that it has seen.
+     */
     private final boolean repliesAwaitSync;
+
     private long awaitedPosition;
     private long lastWritePosition;
 
@@ -61,9 +66,11 @@ final class WalPositionTracker {
     }
 
     /**
-     * Records that the results depend on one entry of a shard, or on its absence (0). A committed entry needs no wait.
-     * That holds even while the shard's migration is uncommitted, because the source group never changes the entry
-     * again.
+     * Records that the results depend on one key of a shard. If the key's last write is already committed, the reply
+     * need not wait for other writes to the shard. That also holds during a shard migration, because the source group
+     * never changes the key again.
+     *
+     * @param entry the native address of the key's entry; 0 if the key is absent
      */
     void observe(int shard, long entry) {
         if (repliesAwaitSync && (entry == 0 || !isCommitted(shard, KeyValueEntry.version(entry)))) {

@@ -18,8 +18,9 @@ final class WalSpaceGuard {
     private static final int RECORD_OVERHEAD_BYTES = 64;
 
     /**
-     * The bytes that may be appended before the next check, leaving the reserve for one large operation intact. With
-     * its overhead, this is the size of a small record, which fits into the ring buffer.
+     * The bytes that may be appended before the capacity must be checked again. Together with the record overhead this
+     * is 32 KiB: a small record, which fits into the ring buffer without using the space reserved for one large
+     * operation.
      */
     private static final int APPENDED_BYTES_MAX = 32 * 1024 - RECORD_OVERHEAD_BYTES;
 

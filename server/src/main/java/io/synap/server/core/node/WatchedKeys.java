@@ -54,14 +54,14 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
      * Watches a name in the database of the accessor.
      *
      * @param canReadRoom whether the client may read a room with this name
-     * @throws SynapException OVERLOADED if the watches use too much memory, or as {@link ShardAccessor#open}
+     * @throws SynapException OVERLOADED if the watches use too much memory, or as {@link ShardAccessor#lockedShard}
      */
     public void add(ShardAccessor access, long key, int length, boolean canReadRoom) {
         Name name = new Name(Bytes.of(RawMemory.toArray(key, length)), access.database());
         if (states.containsKey(name)) {
             return;
         }
-        if (notifier.watched.bytes() > BYTES_MAX) {
+        if (notifier.watchObservers.bytes() > BYTES_MAX) {
             // Mark the watch as dirty, so that a pipelined EXEC aborts instead of running unguarded.
             dirty = true;
             throw LimitHitCounter.WATCHED_KEYS.recordRefusal(
@@ -70,7 +70,7 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
         Shard shard = access.open(key, length);
         try {
             states.put(name, state(shard, key, length, canReadRoom, access.now()));
-            notifier.watched.add(shard.index(), name.bytes, this);
+            notifier.watchObservers.add(shard.index(), name.bytes, this);
             slot = HashSlots.slotOf(key, length);
             shards |= 1L << HashSlots.shardOfSlot(slot);
         } finally {
@@ -126,7 +126,7 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
 
     @Override
     public void close() {
-        states.forEach((name, state) -> notifier.watched.remove(state.shard, name.bytes, this));
+        states.forEach((name, state) -> notifier.watchObservers.remove(state.shard, name.bytes, this));
         states.clear();
     }
 }

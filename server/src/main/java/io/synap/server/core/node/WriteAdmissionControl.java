@@ -34,11 +34,15 @@ import org.jspecify.annotations.Nullable;
  * added. Other event loops write concurrently, so the limit can be exceeded by a few hundred kilobytes.
  */
 final class WriteAdmissionControl {
+    /** The estimated memory of a collection write, as a multiple of its encoded size. */
+    private static final int COLLECTION_GROWTH_FACTOR = 4;
+
     /** The memory of an entry in addition to key and value: header, deadline, index slot, timer, rounding. */
     private static final int ENTRY_OVERHEAD_BYTES = 64;
 
     /** The maximum memory of a new room, with its first chunk or group. */
     private static final int ROOM_OVERHEAD_BYTES = 2048;
+
     /** The memory of a message in addition to its encoded form: header, index slot, timers, rounding. */
     private static final int MESSAGE_OVERHEAD_BYTES = 80;
 
@@ -59,16 +63,20 @@ final class WriteAdmissionControl {
      * With this much memory free, the usage is read only once per interval, because reading it costs as much as several
      * commands.
      */
-    private static final long PLENTY_BYTES = 256L << 20;
+    private static final long AMPLE_FREE_BYTES = 256L << 20;
 
     private static final long READ_INTERVAL_NANOS = 1_000_000;
 
     /**
-     * The audit log may use a quarter of the reserve. Any client can cause audit events, so the rest is kept for
-     * notifications and results.
+     * The audit log may use a quarter of the reserve, the headroom above {@code memory.max} for internal writes. Any
+     * client can cause audit events, so the rest is kept for notifications and job results.
      */
     private static final int AUDIT_RESERVE_DIVISOR = 4;
 
+    /**
+     * Stored in {@link #freeBytes} while the disk is full. No write then fits, so each takes the slow path, which
+     * reports DISK_FULL.
+     */
     private static final long DISK_FULL_MARKER = Long.MIN_VALUE;
 
     private final @Nullable WriteAheadLog log;
@@ -102,9 +110,12 @@ final class WriteAdmissionControl {
         this.evictor = evictor;
     }
 
-    /** Starts a batch. */
+    /**
+     * Starts a batch. Reads the memory usage again if memory is tight, the limit has changed, the disk is short of
+     * space, or the last reading is too old.
+     */
     void tick() {
-        if (Math.min(freeBytes, messagingFreeBytes) < PLENTY_BYTES
+        if (Math.min(freeBytes, messagingFreeBytes) < AMPLE_FREE_BYTES
                 || maxBytesAtRefresh != budget.maxBytes()
                 || logCapacity() != LogCapacity.ENOUGH
                 || (maxBytesAtRefresh != 0 && System.nanoTime() - refreshedNanos > READ_INTERVAL_NANOS)) {
@@ -123,6 +134,10 @@ final class WriteAdmissionControl {
         }
     }
 
+    /**
+     * Returns the log's disk capacity. A transaction that had space at its first write keeps it, so that it does not
+     * stop halfway.
+     */
     private LogCapacity logCapacity() {
         return log == null || hadDiskSpace() ? LogCapacity.ENOUGH : log.capacity();
     }
@@ -177,12 +192,14 @@ final class WriteAdmissionControl {
         if (!isKeyWrite) {
             node.history().admit(operation, access);
         }
+        // Internal rooms and queues have their own budget. It may grant an overdraft: bytes by which this write may
+        // exceed the memory limits.
         long overdraft = !isKeyWrite && ExtensionMemoryBudget.covers(operation) && logCapacity() == LogCapacity.ENOUGH
                 ? budget.extensions().admit(operation, node, evictor, access)
                 : 0;
         if (!fits(neededBytes, isKeyWrite)) {
             neededBytes = Math.max(0, growth(operation, access));
-            freeMemory(
+            freeMemoryOrRefuse(
                     neededBytes,
                     usesAuditReserve ? budget.extensions().reserveBytes() / AUDIT_RESERVE_DIVISOR : overdraft,
                     isKeyWrite,
@@ -190,7 +207,7 @@ final class WriteAdmissionControl {
                     EncodedOperation.keyLength(operation),
                     access);
         }
-        charge(neededBytes, EncodedOperation.length(operation));
+        checkDiskAndCharge(neededBytes, EncodedOperation.length(operation));
     }
 
     /**
@@ -213,11 +230,12 @@ final class WriteAdmissionControl {
         if (!fits(neededBytes, isKeyWrite)) {
             neededBytes = growth(batch, condition, access);
             for (int round = 0; round < ROUNDS_MAX && !fits(neededBytes, isKeyWrite); round++) {
-                freeMemory(neededBytes, 0, isKeyWrite, 0, 0, access);
+                freeMemoryOrRefuse(
+                        neededBytes, /* overdraft= */ 0, isKeyWrite, /* sparedKey= */ 0, /* sparedLength= */ 0, access);
                 neededBytes = growth(batch, condition, access);
             }
         }
-        charge(neededBytes, batch.bytes());
+        checkDiskAndCharge(neededBytes, batch.bytes());
     }
 
     /**
@@ -226,10 +244,10 @@ final class WriteAdmissionControl {
      * @param sparedKey the address of a key that must not be evicted for it
      */
     void admitEntry(long growth, long sparedKey, int sparedLength, ShardAccessor access) {
-        if (!fits(growth, true)) {
-            freeMemory(growth, 0, true, sparedKey, sparedLength, access);
+        if (!fits(growth, /* isKeyWrite= */ true)) {
+            freeMemoryOrRefuse(growth, 0, /* isKeyWrite= */ true, sparedKey, sparedLength, access);
         }
-        charge(growth, growth);
+        checkDiskAndCharge(growth, growth);
     }
 
     /**
@@ -239,10 +257,12 @@ final class WriteAdmissionControl {
      */
     void admitScript() {
         ensureDiskSpace();
-        if (fits(1, false)) {
+        if (fits(1, /* isKeyWrite= */ false)) {
             return;
         }
         refresh();
+        // Refuse if over half of the overcommit limit is used and eviction cannot recover it: either messaging data,
+        // which is never evicted, is above its limit, or there are too few evictable keys.
         if (freeBytes != DISK_FULL_MARKER
                 && budget.overcommitted(-Math.min(freeBytes, messagingFreeBytes)) > OVERCOMMIT_BYTES_MAX / 2
                 && (messagingFreeBytes < 0 || -freeBytes > node.engine().evictableBytes(budget.effectivePolicy()))) {
@@ -256,16 +276,27 @@ final class WriteAdmissionControl {
 
     /** Admits growth of queues, rooms and topics. */
     void admitBytes(long bytes, long logBytes, ShardAccessor access) {
-        if (!fits(bytes, false)) {
-            freeMemory(bytes, 0, false, 0, 0, access);
+        if (!fits(bytes, /* isKeyWrite= */ false)) {
+            freeMemoryOrRefuse(
+                    bytes,
+                    /* overdraft= */ 0,
+                    /* isKeyWrite= */ false,
+                    /* sparedKey= */ 0,
+                    /* sparedLength= */ 0,
+                    access);
         }
-        charge(bytes, logBytes);
+        checkDiskAndCharge(bytes, logBytes);
     }
 
-    /** Admits a group's read or claim in its locked shard, and may lower its count. See {@link GroupMemoryPressure}. */
+    /**
+     * Returns whether a consumer group's read or claim may run in its locked shard. Under memory pressure it may lower
+     * the operation's event count, see {@link GroupMemoryPressure}.
+     */
     boolean admitsDelivery(Shard shard, long operation) {
-        long period = fits(1, false) && !budget.groupPressure.isActive() ? 0 : budget.groupPressure.update(node);
-        return period == 0 || shard.streams().throttle(operation, period);
+        long throttlingPeriod = fits(1, /* isKeyWrite= */ false) && !budget.groupPressure.isActive()
+                ? 0
+                : budget.groupPressure.update(node);
+        return throttlingPeriod == 0 || shard.streams().throttle(operation, throttlingPeriod);
     }
 
     /**
@@ -274,7 +305,7 @@ final class WriteAdmissionControl {
      */
     void chargeDelivery(long bytes) {
         if (bytes > 0 && freeBytes != DISK_FULL_MARKER) {
-            overcommittedBytes += fits(bytes, false) ? 0 : bytes;
+            overcommittedBytes += fits(bytes, /* isKeyWrite= */ false) ? 0 : bytes;
             freeBytes -= bytes;
             messagingFreeBytes -= bytes;
         }
@@ -291,7 +322,7 @@ final class WriteAdmissionControl {
         return neededBytes <= freeBytes && (isKeyWrite || neededBytes <= messagingFreeBytes);
     }
 
-    private void charge(long bytes, long logBytes) {
+    private void checkDiskAndCharge(long bytes, long logBytes) {
         if (log != null && !hadDiskSpace() && !log.hasDiskCapacity(logBytes)) {
             throw LimitHitCounter.DISK.recordRefusal(new SynapException(ErrorCode.DISK_FULL));
         }
@@ -300,11 +331,15 @@ final class WriteAdmissionControl {
     }
 
     /**
-     * Seals events and evicts keys for an operation. If the operation needs nothing, this may still bring memory back below its maximum.
+     * Makes memory available for an operation, by sealing events to disk, then overcommitting (in a transaction) or
+     * evicting keys (outside one). An operation that needs no bytes is never refused for memory, but may still trigger
+     * eviction.
      *
-     * @param overdraft by how much the operation may exceed the limits if nothing can be evicted
+     * @param overdraft the bytes by which the operation may exceed the limits if nothing can be evicted
+     * @param sparedKey the address of a key that must not be evicted; 0 for none
+     * @throws SynapException OUT_OF_MEMORY, DISK_FULL
      */
-    private void freeMemory(
+    private void freeMemoryOrRefuse(
             long neededBytes,
             long overdraft,
             boolean isKeyWrite,
@@ -324,12 +359,16 @@ final class WriteAdmissionControl {
             throw LimitHitCounter.MESSAGES_MEMORY.recordRefusal(new SynapException(
                     ErrorCode.OUT_OF_MEMORY, "queues, rooms and topics have reached memory.messages_percent_max"));
         }
+        // This condition performs the eviction. Refuse if eviction fails or is not allowed, and the overdraft does not
+        // cover the shortfall.
         if (neededBytes > freeBytes
                 && (access.isInTransaction()
                         || !evictor.freeMemory(neededBytes, freeBytes, sparedKey, sparedLength, access))
                 && neededBytes > 0
                 && neededBytes - overdraft > freeBytes) {
             if (!access.isInTransaction()) {
+                // If the evictable keys are in shards that a script holds, make the command wait instead of refusing
+                // it.
                 evictor.ensureNotHeld(neededBytes - freeBytes);
             }
             throw LimitHitCounter.MEMORY.recordRefusal(new SynapException(
@@ -342,7 +381,10 @@ final class WriteAdmissionControl {
         freeBytes = Math.max(freeBytes, neededBytes);
     }
 
-    /** Other threads seal and write at the same time, so the free memory is read again after each attempt. */
+    /**
+     * Seals events to disk until the operation fits or nothing more can be sealed. Other threads seal and write
+     * concurrently, so the free memory is read again after each attempt.
+     */
     private void sealFor(long neededBytes, long overdraft, boolean isKeyWrite, ShardAccessor access) {
         boolean hasSealed = true;
         while (hasSealed && !fits(neededBytes, isKeyWrite)) {
@@ -370,18 +412,20 @@ final class WriteAdmissionControl {
         }
         if ((!isKeyWrite && neededBytes > messagingFreeBytes)
                 || neededBytes - freeBytes > node.engine().evictableBytes(budget.effectivePolicy())) {
+            // Eviction cannot recover this memory later. Allow it only if the transaction must finish or sealing can
+            // recover it, and only within the node-wide overcommit limit.
             if (!(transaction.isPastFirstWrite() || transaction.isAdmitted || canSealFor(neededBytes))
                     || (neededBytes > 0
                             && budget.overcommitted(-Math.min(freeBytes, messagingFreeBytes)) + neededBytes
                                     > OVERCOMMIT_BYTES_MAX)) {
                 return false;
             }
-        } else if (transaction.overcommit > OVERCOMMIT_BYTES_MAX + node.transactionLimit.bytesMax()) {
-            // This bound is needed because the transaction's own keys count as evictable, and a small operation can
-            // create a large key.
+        } else if (transaction.overcommitBytes > OVERCOMMIT_BYTES_MAX + node.transactionLimit.bytesMax()) {
+            // Eviction can recover the memory, but one transaction still needs a bound: its own keys count as
+            // evictable, and a small operation can create a large key.
             return false;
         }
-        transaction.overcommit += neededBytes;
+        transaction.overcommitBytes += neededBytes;
         overcommittedBytes += neededBytes;
         return true;
     }
@@ -402,10 +446,13 @@ final class WriteAdmissionControl {
         refresh();
         try {
             if (freeBytes != DISK_FULL_MARKER
-                    && node.history().freeMemory(-Math.min(freeBytes, messagingFreeBytes), false, access)) {
+                    && node.history()
+                            .freeMemory(-Math.min(freeBytes, messagingFreeBytes), /* mayWait= */ false, access)) {
                 refresh();
             }
             if (freeBytes < 0 && freeBytes != DISK_FULL_MARKER) {
+                // The overcommitted bytes are already stored, so add them back to get the free memory before those
+                // writes.
                 evictor.freeOvercommitted(neededBytes, freeBytes + neededBytes, access);
             }
         } catch (SynapException e) {
@@ -452,7 +499,7 @@ final class WriteAdmissionControl {
                     OperationType.ROOM_SET_ID,
                     OperationType.ROOM_SEAL,
                     OperationType.ROOM_RESEAL,
-                    // Pending events have their own check, admitsDelivery.
+                    // Consumer group reads add pending entries, but admitsDelivery() checks those separately.
                     OperationType.SHARED_DELETE,
                     OperationType.SHARED_CONFIGURE,
                     OperationType.SHARED_SET_POSITION,
@@ -499,7 +546,9 @@ final class WriteAdmissionControl {
             case OperationType.ROOM_CONFIGURE, OperationType.ROOM_APPEND, OperationType.SHARED_CREATE ->
                 baseBytes(operation) + ROOM_OVERHEAD_BYTES;
             // An item can occupy a slot in two trees, whose pages are only partly filled.
-            case OperationType.COLLECTION -> CollectionVerb.of(operation).removes() ? 0 : 4 * baseBytes(operation);
+            case OperationType.COLLECTION ->
+                CollectionVerb.of(operation).removes() ? 0 : COLLECTION_GROWTH_FACTOR * baseBytes(operation);
+            // The argument is the offset, up to which the string may have to be zero-padded.
             case OperationType.SET_RANGE ->
                 baseBytes(operation) + Math.clamp(EncodedOperation.argument(operation), 0, Integer.MAX_VALUE);
             case OperationType.QUEUE_PUBLISH ->

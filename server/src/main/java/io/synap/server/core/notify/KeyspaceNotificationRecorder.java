@@ -36,14 +36,14 @@ public final class KeyspaceNotificationRecorder {
     private long bufferedBytes;
     private boolean needsWake;
 
-    // The current operation.
+    // The following fields describe the operation that is being applied.
     private int enabledFlags;
     private PermissionDomain domain = PermissionDomain.KV;
     private int database;
-    private long key;
+    private long keyAddress;
     private int keyLength;
     /** A copy of the key; null until it is needed. */
-    private byte @Nullable [] copy;
+    private byte @Nullable [] cachedKeyCopy;
     /** Whether the key or the room existed before the operation. */
     private boolean existed;
 
@@ -141,9 +141,9 @@ public final class KeyspaceNotificationRecorder {
     }
 
     private void setKey(long name, int length) {
-        key = name;
+        keyAddress = name;
         keyLength = length;
-        copy = null;
+        cachedKeyCopy = null;
     }
 
     private void applyAndRecord(
@@ -176,8 +176,8 @@ public final class KeyspaceNotificationRecorder {
                     OperationType.SET_RANGE,
                     OperationType.COLLECTION,
                     OperationType.TAKE -> {
-                existed = shard.peek(key, keyLength, now) != 0;
-                wasExpired = !existed && shard.isExpired(key, keyLength, now);
+                existed = shard.peek(keyAddress, keyLength, now) != 0;
+                wasExpired = !existed && shard.isExpired(keyAddress, keyLength, now);
             }
             case OperationType.ROOM_APPEND, OperationType.ROOM_CONFIGURE, OperationType.SHARED_CREATE ->
                 existed = room(shard) != null;
@@ -190,7 +190,7 @@ public final class KeyspaceNotificationRecorder {
     }
 
     private @Nullable StreamRoom room(Shard shard) {
-        return shard.streams().find(key, keyLength);
+        return shard.streams().find(keyAddress, keyLength);
     }
 
     private int consumerCount(Shard shard, long operation) {
@@ -266,10 +266,11 @@ public final class KeyspaceNotificationRecorder {
 
     private void recordExplicitEvent(KeyspaceEventType event, long operation, OperationOutcome outcome) {
         byte type = EncodedOperation.type(operation);
+        // Version 0 means that the key no longer exists: the collection became empty.
         boolean emptied = type == OperationType.COLLECTION && outcome.version() == 0;
         switch (event) {
             case RENAME_TO, MOVE_TO, COPY_TO, RESTORE -> {
-                // A key that is replaced counts as deleted.
+                // As in Redis, an overwritten destination counts as deleted first, so it gets a "new" event.
                 existed = false;
                 recordKeyCreated();
                 if (event == KeyspaceEventType.COPY_TO || event == KeyspaceEventType.RESTORE) {
@@ -286,7 +287,8 @@ public final class KeyspaceNotificationRecorder {
                 }
             }
             default -> {
-                // An empty result only deletes its destination.
+                // A STORE command with an empty result emits only "del". SPOP always emits its own event, even if it is
+                // encoded as a replacement.
                 if (!emptied
                         || event == KeyspaceEventType.SPOP
                         || (CollectionOperationWriter.options(operation) & CollectionOperationWriter.REPLACE) == 0) {
@@ -310,7 +312,7 @@ public final class KeyspaceNotificationRecorder {
         if (!EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
             add(KeyspaceEventType.PERSIST);
         } else {
-            // A deadline in the past deletes the key.
+            // Version 0 means that the deadline was in the past, so the key was deleted.
             add(outcome.version() == 0 ? KeyspaceEventType.DEL : KeyspaceEventType.EXPIRE);
         }
     }
@@ -326,6 +328,7 @@ public final class KeyspaceNotificationRecorder {
             case OperationType.ROOM_APPEND -> {
                 recordRoomCreated();
                 add(KeyspaceEventType.XADD);
+                // The outcome's number is the count of events that the append has trimmed.
                 if (outcome.number() > 0) {
                     add(KeyspaceEventType.XTRIM);
                 }
@@ -359,7 +362,10 @@ public final class KeyspaceNotificationRecorder {
         }
     }
 
-    /** A consumer with many pending events is deleted in steps; after the last one nothing is pending. */
+    /**
+     * Emits the event once the consumer is fully deleted. A consumer with many pending entries is deleted in steps, and
+     * the outcome's first item is the number still pending.
+     */
     private void recordConsumerDeleted(OperationOutcome outcome) {
         if (outcome.itemNumber(0) == 0) {
             add(KeyspaceEventType.XGROUP_DELCONSUMER);
@@ -388,10 +394,10 @@ public final class KeyspaceNotificationRecorder {
     }
 
     private byte[] keyCopy() {
-        byte[] bytes = copy;
+        byte[] bytes = cachedKeyCopy;
         if (bytes == null) {
-            bytes = RawMemory.toArray(key, keyLength);
-            copy = bytes;
+            bytes = RawMemory.toArray(keyAddress, keyLength);
+            cachedKeyCopy = bytes;
         }
         return bytes;
     }

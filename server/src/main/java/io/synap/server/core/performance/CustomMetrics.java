@@ -146,6 +146,7 @@ public final class CustomMetrics {
         if (!change.type().equals(HISTOGRAM) || !change.buckets().isEmpty()) {
             return new Entry(change.type(), change.buckets());
         }
+        // The default bounds are milliseconds; convert them if the metric's name ends with _seconds.
         double unit = Math.max(1, unitMillisOf(change.name()));
         return new Entry(
                 HISTOGRAM, DEFAULT_BUCKETS.stream().map(bound -> bound / unit).toList());

@@ -61,6 +61,7 @@ final class PerformanceAssessment {
         this.config = config;
         this.window = window;
         PerformanceProbe.Reading latest = window.to().server();
+        // CPU thresholds are not checked during startup, when the JIT compiler keeps the processors busy.
         boolean isWarm = !window.includesStart();
         assessPercent("cpu", window.cpuPercent(), config.cpuPercent(), isWarm, "the process uses %s of the processors");
         assessPercent(
@@ -69,9 +70,14 @@ final class PerformanceAssessment {
                 config.cpuPercent(),
                 isWarm,
                 "an event loop is busy %s of the time");
-        space("memory", latest.memory(), config.memoryPercent(), "the process uses %s of the memory");
-        space("data", latest.data(), latest.evicts() ? null : config.memoryPercent(), "the data uses %s of its limit");
-        space("disk", latest.disk(), config.diskPercent(), "the disk is %s full");
+        assessUsage("memory", latest.memory(), config.memoryPercent(), "the process uses %s of the memory");
+        // With eviction, full memory is the normal state, so it has no threshold.
+        assessUsage(
+                "data",
+                latest.data(),
+                latest.evicts() ? null : config.memoryPercent(),
+                "the data uses %s of its limit");
+        assessUsage("disk", latest.disk(), config.diskPercent(), "the disk is %s full");
         assessPercent(
                 "error_rate",
                 window.errorPercent(),
@@ -90,15 +96,16 @@ final class PerformanceAssessment {
     private void assessPercent(
             String name, double percent, int threshold, boolean hasEnoughSamples, String summaryTemplate) {
         String level = hasEnoughSamples ? checkThreshold(name, percent, threshold, summaryTemplate) : OK;
-        resources.add(new Resource(name, hundredths(percent), threshold, level, null, null));
+        resources.add(new Resource(name, roundToHundredths(percent), threshold, level, null, null));
     }
 
     /** Assesses a resource that has a size limit. */
-    private void space(String name, PerformanceProbe.Usage space, @Nullable Integer threshold, String summaryTemplate) {
+    private void assessUsage(
+            String name, PerformanceProbe.Usage space, @Nullable Integer threshold, String summaryTemplate) {
         if (space.maxBytes() > 0) {
             String level = threshold == null ? OK : checkThreshold(name, space.percent(), threshold, summaryTemplate);
             resources.add(new Resource(
-                    name, hundredths(space.percent()), threshold, level, space.usedBytes(), space.maxBytes()));
+                    name, roundToHundredths(space.percent()), threshold, level, space.usedBytes(), space.maxBytes()));
         }
     }
 
@@ -107,7 +114,7 @@ final class PerformanceAssessment {
      * between the threshold and 100 %.
      */
     private String checkThreshold(String name, double exact, int threshold, String summaryTemplate) {
-        double percent = hundredths(exact);
+        double percent = roundToHundredths(exact);
         String summary = summaryTemplate.replace("%s", text(percent) + " %");
         evaluated.add(new Metric(name, new TreeMap<>(Map.of("metric", name)), percent, threshold, summary));
         if (percent <= threshold) {
@@ -125,7 +132,8 @@ final class PerformanceAssessment {
         Double change = null;
         String level = OK;
         if (baseline != null) {
-            change = hundredths(100 * (mean / baseline.meanMs() - 1));
+            change = roundToHundredths(100 * (mean / baseline.meanMs() - 1));
+            // A regression needs enough samples, and a minimum absolute slowdown in microseconds.
             if (count >= config.samplesMin() && (mean - baseline.meanMs()) * 1000 >= config.floorMicros()) {
                 level = checkRegression(
                         name,
@@ -185,7 +193,7 @@ final class PerformanceAssessment {
     }
 
     /** Rounds a percentage to two decimal places. */
-    static double hundredths(double value) {
+    static double roundToHundredths(double value) {
         return Math.round(value * 100) / 100.0;
     }
 

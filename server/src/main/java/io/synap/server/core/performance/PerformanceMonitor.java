@@ -116,12 +116,12 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
             history.add(new Point(
                     step.to().millis(),
                     PerformanceAssessment.rounded(step.perSecond(step.requests())),
-                    PerformanceAssessment.hundredths(step.cpuPercent()),
-                    PerformanceAssessment.hundredths(step.loopPercent()),
-                    PerformanceAssessment.hundredths(reading.memory().percent()),
-                    PerformanceAssessment.hundredths(reading.data().percent()),
-                    PerformanceAssessment.hundredths(reading.disk().percent()),
-                    PerformanceAssessment.hundredths(step.errorPercent())));
+                    PerformanceAssessment.roundToHundredths(step.cpuPercent()),
+                    PerformanceAssessment.roundToHundredths(step.loopPercent()),
+                    PerformanceAssessment.roundToHundredths(reading.memory().percent()),
+                    PerformanceAssessment.roundToHundredths(reading.data().percent()),
+                    PerformanceAssessment.roundToHundredths(reading.disk().percent()),
+                    PerformanceAssessment.roundToHundredths(step.errorPercent())));
             isFailing = false;
         } catch (RuntimeException e) {
             if (!isFailing && !executor.isShutdown()) {

@@ -42,7 +42,15 @@ public interface PerformanceProbe {
             boolean evicts,
             Usage disk) {
         static final Reading START = new Reading(
-                0, 0, 0, Map.of(), new CpuTime(0, 1, 0, List.of()), Usage.NONE, Usage.NONE, false, Usage.NONE);
+                /* nanos= */ 0,
+                /* requests= */ 0,
+                /* faults= */ 0,
+                Map.of(),
+                new CpuTime(/* uptimeNanos= */ 0, /* processors= */ 1, /* processNanos= */ 0, List.of()),
+                Usage.NONE,
+                Usage.NONE,
+                /* evicts= */ false,
+                Usage.NONE);
     }
 
     /** Takes a reading. It reads files, so it must not be called on an event loop. */

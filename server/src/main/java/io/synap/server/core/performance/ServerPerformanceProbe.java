@@ -56,7 +56,8 @@ public final class ServerPerformanceProbe implements PerformanceProbe {
         DataMemoryBudget budget = node.budget();
         Usage allData = new Usage(budget.usedBytes(), budget.maxBytes());
         Usage messages = new Usage(node.engine().nonKeyBytes(), budget.messagingMaxBytes());
-        // Messages have a limit of their own, and are never evicted.
+        // Queues and streams have their own memory limit and are never evicted. Report their usage instead of the total
+        // if it is closer to its limit, or if key eviction makes a full total normal.
         boolean evictsKeys = budget.policy() != EvictionPolicy.NOEVICTION;
         boolean showsMessages = messages.maxBytes() > 0 && (evictsKeys || messages.percent() > allData.percent());
         return new Reading(

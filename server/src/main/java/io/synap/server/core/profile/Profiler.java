@@ -43,7 +43,10 @@ public final class Profiler {
     private static final int INTERVAL_MILLIS_MIN = 4;
     private static final int ALLOCATIONS_PER_SECOND = 500;
 
-    /** The reader of a recording holds the stacks of two chunks on the heap, up to 10 KB for each sample. */
+    /**
+     * The maximum number of samples in one JFR chunk (a segment of the recording): one per 128 KiB of heap, at most
+     * 2000. The parser holds the stacks of two chunks on the heap, up to 10 KB per sample.
+     */
     private static final int CHUNK_SAMPLES_MAX = RecordedProfile.heapShare(128 << 10, 2000);
 
     private final JfrSampleType sampleType;
@@ -132,6 +135,7 @@ public final class Profiler {
     private void record(Recording recording) throws InterruptedException {
         int cores = Runtime.getRuntime().availableProcessors();
         long intervalMillis = Math.max(INTERVAL_MILLIS_MIN, Math.ceilDiv(1000 * cores, CHUNK_SAMPLES_MAX));
+        // The time in which a chunk reaches its sample limit at the highest sampling rate.
         Duration chunk = Duration.ofMillis(
                 sampleType == JfrSampleType.ALLOCATION
                         ? 1000L * CHUNK_SAMPLES_MAX / ALLOCATIONS_PER_SECOND
@@ -144,7 +148,7 @@ public final class Profiler {
         while (!cancelled.await(Math.min(chunk.toNanos(), end - System.nanoTime()), TimeUnit.NANOSECONDS)
                 && end - System.nanoTime() > 0
                 && recording.getSize() < FILE_BYTES_MAX) {
-            // A snapshot ends the chunk.
+            // Taking a snapshot makes JFR start another chunk.
             FlightRecorder.getFlightRecorder().takeSnapshot().close();
         }
         // The recorder stops its recordings itself when the process gets a signal to end.

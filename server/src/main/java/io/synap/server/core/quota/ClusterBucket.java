@@ -27,6 +27,7 @@ final class ClusterBucket {
     /** Covers the report interval and the jitter of reports. */
     private static final long HEADROOM_MILLIS = 250;
 
+    /** The base limit of a negative balance, in milliseconds of refill. */
     private static final long DEBT_MILLIS = 1_000;
 
     private final QuotaLedger ledger;
@@ -55,6 +56,7 @@ final class ClusterBucket {
         this.tokens = bucket(capacity, capacity, 1);
     }
 
+    /** Creates a token bucket that refills at the rate divided by {@code nodes}. */
     private Bucket bucket(long size, long initial, int nodes) {
         Rate rate = ledger.rate();
         return Bucket.builder()
@@ -67,7 +69,7 @@ final class ClusterBucket {
     }
 
     boolean tryConsume(int cost) {
-        boolean isFirst;
+        boolean isFirstUnreportedChange;
         synchronized (this) {
             if (!tokens.tryConsume(cost)) {
                 if (!guaranteedShare().tryConsume(cost)) {
@@ -75,31 +77,31 @@ final class ClusterBucket {
                 }
                 debit(cost);
             }
-            isFirst = addUnreported(cost);
+            isFirstUnreportedChange = addUnreported(cost);
         }
-        if (isFirst) {
+        if (isFirstUnreportedChange) {
             ledger.enqueue(this);
         }
         return true;
     }
 
     void refund(long spent) {
-        boolean isFirst;
+        boolean isFirstUnreportedChange;
         synchronized (this) {
             tokens.addTokens(spent);
-            isFirst = addUnreported(-spent);
+            isFirstUnreportedChange = addUnreported(-spent);
         }
-        if (isFirst) {
+        if (isFirstUnreportedChange) {
             ledger.enqueue(this);
         }
     }
 
     /** Returns whether this is the first change since the last report. */
     private boolean addUnreported(long spent) {
-        boolean isFirst = !awaitsReport;
+        boolean isFirstUnreportedChange = !awaitsReport;
         unreported += spent;
         awaitsReport = true;
-        return isFirst;
+        return isFirstUnreportedChange;
     }
 
     private Bucket guaranteedShare() {
@@ -113,7 +115,8 @@ final class ClusterBucket {
     }
 
     /** Debits what another node has reported, or credits its refund. */
-    synchronized void settle(long spent) {
+    synchronized void applyRemoteUsage(long spent) {
+        // The main bucket has recovered, so drop the guaranteed share; its saved tokens would add to the next burst.
         if (tokens.getAvailableTokens() >= ledger.rate().burst()) {
             guaranteedShare = null;
         }
@@ -126,6 +129,8 @@ final class ClusterBucket {
 
     private void debit(long spent) {
         Rate rate = ledger.rate();
+        // Limit the debt to one second of refill, plus what each other node can spend between two reports: one
+        // interval's refill and one request.
         long unreportedPerNode = rate.refill(QuotaLedger.REPORT_MILLIS) + ledger.costMax();
         long debtMax = rate.refill(DEBT_MILLIS) + ledger.otherNodes() * unreportedPerNode;
         long debited = Math.min(spent, tokens.getAvailableTokens() + debtMax);

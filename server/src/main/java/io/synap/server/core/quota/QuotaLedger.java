@@ -22,7 +22,10 @@ public final class QuotaLedger {
     static final int CLIENTS_MAX = 2 * RateLimiterRegistry.CLIENTS_MAX;
 
     static final int ENTRY_BYTES = Long.BYTES + Integer.BYTES;
-    /** Sized so that full reports of both classes use half of a node's publish budget on the grid. */
+    /**
+     * The maximum number of entries per report. Full reports of both rate limit classes then use half of the bandwidth
+     * that a node may publish on the cluster's event bus.
+     */
     static final int REPORT_ENTRIES_MAX = 2_048;
 
     private final Rate rate;
@@ -85,7 +88,7 @@ public final class QuotaLedger {
         }
         ByteBuffer entries = ByteBuffer.wrap(report);
         while (entries.hasRemaining()) {
-            of(entries.getLong()).settle(entries.getInt());
+            of(entries.getLong()).applyRemoteUsage(entries.getInt());
         }
         return true;
     }

@@ -24,16 +24,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The effective permissions of a client, compiled from its grants into glob patterns per domain and permission.
- * Immutable, thread-safe. Checking a name in native memory allocates nothing.
+ * The effective permissions of a client, compiled from its grants into glob patterns per domain (such as keys or
+ * queues) and permission. Immutable, thread-safe. A {@code long name} is a native address; checking it allocates
+ * nothing.
  *
  * <p>A name is allowed if a grant matches it, and none of these restrictions excludes it:
  *
  * <ul>
- *   <li>The upper bound, such as the permissions of an API key's owner, must allow it too; see {@link #within}.
- *   <li>Audit rooms are hidden from non-administrators, and some uses of internal rooms and queues need an explicit
- *       grant instead of a wildcard; see {@link #withoutRoom}.
- *   <li>A namespace can reserve its names for backends; see {@link #guardedBy}.
+ * <li>The upper bound, such as the permissions of an API key's owner, must allow it too; see {@link #within}.
+ * <li>Audit rooms are hidden from non-administrators, and some uses of internal rooms and queues need an explicit grant
+ * instead of a wildcard; see {@link #withInternalNamesProtected}.
+ * <li>A namespace (a name prefix) <em>guards</em> its names if it has an authorization webhook or a publisher rule. A
+ * grant alone then suffices only for a <em>backend</em>: an account with the admin permission on the name. See
+ * {@link #guardedBy}.
  * </ul>
  */
 public final class EffectivePermissions {
@@ -84,7 +87,10 @@ public final class EffectivePermissions {
     private final String user;
     /** The upper bound of these permissions; null for none. */
     private final @Nullable EffectivePermissions upperBound;
-    /** The audit room, which is hidden from this client; empty if nothing is hidden. */
+    /**
+     * The audit room, which is hidden from this client. Empty if internal names are not protected at all, as for an
+     * administrator.
+     */
     private final String hiddenRoom;
 
     private final byte[] hiddenName;
@@ -105,7 +111,12 @@ public final class EffectivePermissions {
     /** The namespace guard; null if no namespace restricts these permissions. */
     private final @Nullable Guard guard;
 
-    /** @param granted the permissions without the guard */
+    /**
+     * Excludes the names that namespaces guard, unless the client is a backend for them.
+     *
+     * @param granted the permissions without the guard
+     * @param mayBeBackend whether the client has a server account, which a backend needs
+     */
     private record Guard(NamespaceResolver namespaces, EffectivePermissions granted, boolean mayBeBackend) {
         boolean appliesToPermission(PermissionDomain domain, Permission permission) {
             return namespaces.guards(domain, permission) && !isBackend(domain, "*");
@@ -116,9 +127,9 @@ public final class EffectivePermissions {
         }
 
         boolean excludes(PermissionDomain domain, Permission permission, long name, int length) {
-            Namespace found = namespaces.of(name, length);
-            return found != null
-                    && found.guards(permission)
+            Namespace namespace = namespaces.of(name, length);
+            return namespace != null
+                    && namespace.guards(permission)
                     && !(mayBeBackend && granted.allows(domain, Permission.ADMIN, name, length));
         }
 
@@ -160,9 +171,9 @@ public final class EffectivePermissions {
                 List<Glob> explicitGlobs = new ArrayList<>();
                 boolean denied = deniesDangerous && domain == PermissionDomain.ADMIN && permission == Permission.ADMIN;
                 for (PermissionGrant grant : applicable) {
-                    boolean holds =
+                    boolean grantsPermission =
                             !denied && grant.permissions().stream().anyMatch(granted -> granted.includes(permission));
-                    if (holds) {
+                    if (grantsPermission) {
                         allowsAllNames[index] |= grant.pattern().equals("*");
                         globs.add(new Glob(patternFor(grant, user).getBytes(StandardCharsets.UTF_8)));
                         if (isAdmin || grant.pattern().startsWith(ReservedNames.PREFIX)) {
@@ -170,8 +181,10 @@ public final class EffectivePermissions {
                         }
                     }
                 }
+                // The all-names fast path applies only if no upper bound, internal name or namespace can exclude a
+                // name.
                 allowsAllNames[index] &= upperBound == null || upperBound.allowsAllNames[index];
-                allowsAllNames[index] &= !hasInternalNames(domain);
+                allowsAllNames[index] &= !protectsInternalNames(domain);
                 guards[index] = guard != null && guard.appliesToPermission(domain, permission) ? guard : null;
                 allowsAllNames[index] &= guards[index] == null;
                 patterns[index] = globs.toArray(new Glob[0]);
@@ -198,7 +211,7 @@ public final class EffectivePermissions {
      * queues: the server acts on their content, so only an explicit grant allows changing them or reading their
      * secrets.
      */
-    public EffectivePermissions withoutRoom(String auditRoom) {
+    public EffectivePermissions withInternalNamesProtected(String auditRoom) {
         String hidden = auditRoom.isEmpty() ? AUDIT_PREFIX : auditRoom;
         return allowsAll(PermissionDomain.ADMIN, Permission.ADMIN)
                 ? this
@@ -291,7 +304,7 @@ public final class EffectivePermissions {
         if (allowsAllNames[index]) {
             return true;
         }
-        if (hasInternalNames(domain)
+        if (protectsInternalNames(domain)
                 && ((domain == PermissionDomain.STREAM && isHidden(name, length))
                         || (needsExplicitGrant(domain, permission, name, length)
                                 && !allowsExplicitly(index, name, length)))) {
@@ -310,10 +323,14 @@ public final class EffectivePermissions {
     }
 
     /** Whether the domain has names that a wildcard of this client does not match. */
-    private boolean hasInternalNames(PermissionDomain domain) {
+    private boolean protectsInternalNames(PermissionDomain domain) {
         return (domain == PermissionDomain.STREAM || domain == PermissionDomain.QUEUE) && !hiddenRoom.isEmpty();
     }
 
+    /**
+     * Whether a wildcard grant is not enough for this name. That holds for internal queues except job queues, for rooms
+     * with secrets, and for every use of another internal room except reading.
+     */
     private static boolean needsExplicitGrant(PermissionDomain domain, Permission permission, long name, int length) {
         if (!startsWith(name, length, INTERNAL_PREFIX)) {
             return false;
@@ -332,7 +349,7 @@ public final class EffectivePermissions {
     /** @throws SynapException NO_PERMISSION unless the client is an administrator, or has a grant that names the internal queue */
     public void requireNamedQueue(Permission permission, NativeRange name) {
         if (!allowsExplicitly(index(PermissionDomain.QUEUE, permission), name.address(), name.length())) {
-            throw refusal(false, PermissionDomain.QUEUE, permission, name.toArray());
+            throw refusal(/* isGranted= */ false, PermissionDomain.QUEUE, permission, name.toArray());
         }
     }
 
@@ -427,14 +444,14 @@ public final class EffectivePermissions {
      * star wildcards, and a star must cover each requested wildcard.
      */
     private static boolean covers(Glob[] patterns, String requested) {
-        String example = WILDCARDS.matcher(requested).replaceAll(WILDCARD_MARKER);
-        // The pattern a.# of channels also matches a.
-        boolean hasParent = requested.endsWith(".#") && example.endsWith("." + WILDCARD_MARKER);
-        String parent = hasParent ? example.substring(0, example.length() - 2) : example;
-        boolean isName = example.equals(requested);
+        String sampleName = WILDCARDS.matcher(requested).replaceAll(WILDCARD_MARKER);
+        // The channel pattern "a.#" also matches its parent channel "a", so the grant must match that too.
+        boolean hasParent = requested.endsWith(".#") && sampleName.endsWith("." + WILDCARD_MARKER);
+        String parent = hasParent ? sampleName.substring(0, sampleName.length() - 2) : sampleName;
+        boolean isName = sampleName.equals(requested);
         return Arrays.stream(patterns)
                 .anyMatch(pattern ->
-                        (isName || pattern.hasOnlyStars()) && pattern.matches(example) && pattern.matches(parent));
+                        (isName || pattern.hasOnlyStars()) && pattern.matches(sampleName) && pattern.matches(parent));
     }
 
     /** @throws SynapException NO_PERMISSION if the permission does not hold for every name */

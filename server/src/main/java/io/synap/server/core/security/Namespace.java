@@ -4,7 +4,9 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.operation.StreamOperation.Settings;
 
 /**
- * The defaults and rules of the rooms and channels whose names start with a prefix. Immutable.
+ * The defaults and access rules of the rooms (streams) and channels whose names start with a prefix. A hook is a
+ * webhook that asks the application to allow a request. A backend is an account with the admin permission on the name;
+ * it bypasses the rules. Immutable.
  *
  * @param retention the settings of a room that is created without its own
  */

@@ -42,7 +42,10 @@ public final class NamespaceResolver {
         return null;
     }
 
-    /** Whether a namespace guards this permission. */
+    /**
+     * Whether any namespace guards this permission, that is, requires a webhook's approval or a publisher rule in
+     * addition to a grant.
+     */
     public boolean guards(PermissionDomain domain, Permission permission) {
         return (domain == PermissionDomain.STREAM || domain == PermissionDomain.PUBSUB)
                 && all.stream().anyMatch(namespace -> namespace.guards(permission));
@@ -54,11 +57,13 @@ public final class NamespaceResolver {
      * @param literalPrefix the pattern up to its first wildcard, or all of it
      */
     boolean guards(Permission permission, String pattern, String literalPrefix) {
-        // The pattern a.# of channels also matches a.
+        // The channel pattern "a.#" also matches its parent channel "a".
         String parent = pattern.equals(literalPrefix + "#") && literalPrefix.endsWith(".")
                 ? literalPrefix.replaceFirst("\\.$", "")
                 : literalPrefix;
         for (Namespace namespace : all) {
+            // A pattern reaches a namespace if its wildcard can extend into the prefix, or if its literal part or
+            // parent channel already lies in the namespace.
             boolean isWithinPattern =
                     !pattern.equals(literalPrefix) && namespace.prefix().startsWith(literalPrefix);
             if (namespace.guards(permission)

@@ -38,7 +38,7 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
     }
 
     public PermissionGrant(String resource, Set<Permission> permissions) {
-        this(resource, permissions, false);
+        this(resource, permissions, /* deniesDangerous= */ false);
     }
 
     /**

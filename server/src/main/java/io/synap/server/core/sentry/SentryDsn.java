@@ -11,6 +11,7 @@ public final class SentryDsn {
     /** The DSN format, for error messages. */
     public static final String FORM = "https://KEY@HOST/PROJECT";
 
+    /** Captures the scheme (1), public key (2), optional secret (3), host with path (4) and project ID (5). */
     private static final Pattern PARTS =
             Pattern.compile("(https?://)([\\w.-]+)(?::([\\w.-]*))?@([^\\s@?#]+?)/+([\\w.-]+)/?");
 

@@ -75,7 +75,8 @@ final class SentryEventPayloads {
         event.putObject("logentry")
                 .put(
                         "formatted",
-                        TextTruncation.line(new TextRedactor(TextRedactor.settings(true, Map.of())).apply(message)));
+                        TextTruncation.line(new TextRedactor(TextRedactor.settings(/* personal= */ true, Map.of()))
+                                .apply(message)));
         return event;
     }
 }

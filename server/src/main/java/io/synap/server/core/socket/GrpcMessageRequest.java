@@ -61,6 +61,7 @@ public abstract class GrpcMessageRequest extends HttpServerRequestWrapper {
                 handler == null
                         ? null
                         : chunk -> {
+                            // Strip the gRPC message prefix, which can span chunks, and pass on the rest.
                             int start = Math.min(chunk.length(), PREFIX_BYTES - prefix.length());
                             prefix.appendBuffer(chunk, 0, start);
                             messageBytes += chunk.length() - start;
@@ -84,6 +85,8 @@ public abstract class GrpcMessageRequest extends HttpServerRequestWrapper {
                 handler == null
                         ? null
                         : _ -> {
+                            // The message is complete if its size equals the length in the prefix, which follows the
+                            // one-byte compression flag.
                             if (response().ended()
                                     || (prefix.length() == PREFIX_BYTES && prefix.getUnsignedInt(1) == messageBytes)) {
                                 handler.handle(null);

@@ -9,12 +9,13 @@ import io.netty.channel.socket.ChannelInputShutdownReadComplete;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 
 /**
- * Serves clients that close their side of a connection and still read, as {@code printf … | nc} does. Confined to the
+ * Serves clients that half-close a TCP connection and still read, as {@code printf … | nc} does. Confined to the
  * connection's event loop. Such a client may also have disconnected completely, which is only noticed when something is
  * sent.
  *
- * <p>With epoll, such a client only receives what its socket accepts without waiting, some megabytes on the same
- * machine: Netty 4.2.17 unregisters a socket without events, fails to register it again, and closes the connection.
+ * <p>Known limit: with epoll, the reply is cut off once the socket's send buffer is full (some megabytes on loopback).
+ * Netty 4.2.17 unregisters a socket that has no events of interest, fails to register it again for writing, and closes
+ * the connection.
  */
 public abstract class HalfCloseHandler extends ChannelInboundHandlerAdapter {
     /**

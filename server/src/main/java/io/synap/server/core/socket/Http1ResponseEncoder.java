@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * bypass its map, and all are copied at once. A complete response is flushed through a {@link ReplyFlushQueue}.
  */
 public final class Http1ResponseEncoder extends HttpResponseEncoder {
+    /** The colon, space, CR and LF of a header line. */
+    private static final int HEADER_DELIMITER_BYTES = 4;
+
     /** Vert.x removes the encoder by this name when a connection switches to another protocol. */
     private static final String NAME = "httpEncoder";
 
@@ -30,7 +33,7 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
     public static final class Shared {
         private final ReplyFlushQueue<Http1ResponseEncoder> flushes;
         /** Grows to the largest response header block, which the request header limits bound. */
-        private byte[] head = new byte[1024];
+        private byte[] headerBuffer = new byte[1024];
 
         public Shared(Executor eventLoop) {
             this.flushes = new ReplyFlushQueue<>(eventLoop, Http1ResponseEncoder::flushQueued);
@@ -89,23 +92,23 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
             Map.Entry<CharSequence, CharSequence> header = iterator.next();
             size = appendHeader(header.getKey(), header.getValue(), size);
         }
-        target.writeBytes(shared.head, 0, size);
+        target.writeBytes(shared.headerBuffer, 0, size);
     }
 
     /** Appends a header line to the shared buffer, and returns the resulting size. */
     private int appendHeader(CharSequence name, CharSequence value, int size) {
         int colon = size + name.length();
-        int end = colon + value.length() + 4;
-        if (end > shared.head.length) {
-            shared.head = Arrays.copyOf(shared.head, 2 * end);
+        int end = colon + value.length() + HEADER_DELIMITER_BYTES;
+        if (end > shared.headerBuffer.length) {
+            shared.headerBuffer = Arrays.copyOf(shared.headerBuffer, 2 * end);
         }
-        byte[] head = shared.head;
-        copy(name, head, size);
-        head[colon] = ':';
-        head[colon + 1] = ' ';
-        copy(value, head, colon + 2);
-        head[end - 2] = '\r';
-        head[end - 1] = '\n';
+        byte[] headerBuffer = shared.headerBuffer;
+        copy(name, headerBuffer, size);
+        headerBuffer[colon] = ':';
+        headerBuffer[colon + 1] = ' ';
+        copy(value, headerBuffer, colon + 2);
+        headerBuffer[end - 2] = '\r';
+        headerBuffer[end - 1] = '\n';
         return end;
     }
 

@@ -21,17 +21,20 @@ import org.slf4j.LoggerFactory;
 /** The proxies that {@code HTTP_PROXY}, {@code HTTPS_PROXY} and {@code NO_PROXY} name. Lower case wins, as in curl. Immutable. */
 public final class ProxyEnvironment {
     private static final Logger LOG = LoggerFactory.getLogger(ProxyEnvironment.class);
+
+    /** Captures the user (1), password (2), host name (3) or IPv6 address (4), and port (5) of a proxy URL. */
     private static final Pattern PROXY = Pattern.compile(
             "(?i)(?:http://)?(?:([^:/]*)(?::([^/]*))?@)?(?:([\\w.-]+)|\\[([\\da-f:.]+)])(?::(\\d{1,5}))?/?");
 
     private final Optional<ProxyOptions> http;
     private final Optional<ProxyOptions> https;
-    private final List<String> exempt;
+    private final List<String> noProxyEntries;
 
     public ProxyEnvironment(Map<String, String> environment) {
         http = parse(environment, "HTTP_PROXY");
         https = parse(environment, "HTTPS_PROXY");
-        exempt = List.of(value(environment, "NO_PROXY").toLowerCase(Locale.ROOT).split("[,\\s]+", -1));
+        noProxyEntries =
+                List.of(value(environment, "NO_PROXY").toLowerCase(Locale.ROOT).split("[,\\s]+", -1));
     }
 
     private static String value(Map<String, String> environment, String name) {
@@ -58,6 +61,7 @@ public final class ProxyEnvironment {
         return Optional.of(proxy);
     }
 
+    /** Percent-decodes a user name or password, keeping plus signs and stray percent signs literally. */
     private static String decode(String text) {
         return URLDecoder.decode(
                 text.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B"), StandardCharsets.UTF_8);
@@ -79,7 +83,7 @@ public final class ProxyEnvironment {
         String host = AllowedHosts.host(url).toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
         InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
         List<InetAddress> addresses = literal == null ? resolved : List.of(literal);
-        for (String entry : exempt) {
+        for (String entry : noProxyEntries) {
             String suffix = "." + entry.replaceFirst("^\\*?\\.", "");
             if (entry.equals("*")
                     || ("." + host).endsWith(suffix)
@@ -98,6 +102,7 @@ public final class ProxyEnvironment {
             return false;
         }
         int hostBits = parts.length == 1 ? 0 : first.length * Byte.SIZE - Integer.parseInt(parts[1]);
+        // The address is in the network if the two differ only in the host bits.
         return new BigInteger(1, first)
                         .xor(new BigInteger(1, address.getAddress()))
                         .bitLength()

@@ -9,7 +9,10 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.NodeHistory;
 import java.util.Map;
 
-/** The metrics of history on disk; none without persistence. Thread-safe. */
+/**
+ * Reports the metrics of room history: older stream events that were moved ("sealed") from memory into immutable files.
+ * Reports nothing without persistence. Thread-safe.
+ */
 public record HistoryMetrics(DataNode node) implements MetricSource {
     @Override
     public void collect(MetricFamilies families) {
@@ -66,6 +69,7 @@ public record HistoryMetrics(DataNode node) implements MetricSource {
         return !node.history().hasDiskSpace() && node.history().isUsed();
     }
 
+    /** Returns the memory used by the in-memory indexes ("outlines") of all history files. */
     private long outlineBytes() {
         long bytes = 0;
         for (int index = 0; index < HashSlots.SHARDS; index++) {

@@ -6,16 +6,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies a history file before it is resealed, one file at a time. Confined to the sealing thread, which it never
- * blocks. A reseal gives the file an ID that no backup has, so a damaged or missing file must keep its ID until it is
- * restored.
+ * Verifies a history file (an immutable file of older stream events) before it is resealed, that is, rewritten without
+ * its removed events. A reseal gives the file an ID that no backup contains, so a damaged or missing file must keep its
+ * ID until it is restored.
+ *
+ * <p>One file at a time is read on a separate thread. The methods are confined to the sealing thread, and never block.
  */
 final class ResealSourceVerifier {
-    /** How long a verification stays valid. After that it is outdated, or its file was trimmed. */
+    /**
+     * How long a verified file may wait for its reseal. The limit keeps a file that is never resealed, for example
+     * because it was trimmed, from blocking other verifications.
+     */
     private static final long VALID_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final DiskHistoryFileStore store;
     private final Runnable onVerified;
+
+    /** The file that is being verified or waits for its reseal; null if there is none. */
     private @Nullable HistoryFileId fileId;
 
     // Also written by the thread that reads the file.
@@ -27,8 +34,11 @@ final class ResealSourceVerifier {
         this.onVerified = onVerified;
     }
 
-    /** Whether the file was just verified. Otherwise this starts its verification, unless another one is pending. */
-    boolean isIntact(HistoryFileId candidate) {
+    /**
+     * Returns true, once, if this file has just passed verification. Otherwise starts to verify it, unless another
+     * verification is pending, and returns false.
+     */
+    boolean pollVerified(HistoryFileId candidate) {
         if (isReading || !store.isStored(candidate)) {
             return false;
         }

@@ -16,9 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The background thread of a primary or leader that seals the events by which rooms exceed their {@code memory_bytes},
- * and reseals history files that contain removed events. Thread-safe. It has no state that a failover could lose, and
- * sleeps without a timer while no room has history.
+ * The background thread that moves stream events to disk on a primary or leader. To <em>seal</em> is to move the oldest
+ * events of a room (a stream) that exceeds its {@code memory_bytes} into an immutable history file. To <em>reseal</em>
+ * is to rewrite such a file without the events that have since been removed.
+ *
+ * <p>Thread-safe. The thread has no state that a failover could lose, and sleeps without a timer while no room has
+ * history.
  */
 public final class SealingThread implements AutoCloseable {
     /** Delays a reseal, so that further removals from the same file share one rewrite. */
@@ -43,7 +46,7 @@ public final class SealingThread implements AutoCloseable {
     private volatile boolean closed;
 
     /** When history files are next checked for removed events; used only by the thread. */
-    private long resealAt;
+    private long nextResealCheckMillis;
 
     /** The shard at which the next round starts, so that no shard starves on a slow disk; used only by the thread. */
     private int nextShard;
@@ -90,7 +93,7 @@ public final class SealingThread implements AutoCloseable {
                 }
             }
         } catch (InterruptedException | RuntimeException e) {
-            // Without this thread, appends would wait forever.
+            // Fail the node: without this thread, appends that wait for sealing would wait forever.
             var _ = node.fault(e);
         }
     }
@@ -110,7 +113,7 @@ public final class SealingThread implements AutoCloseable {
     /** Executes at most one operation on each shard; returns whether there was any. */
     private boolean runRound(ShardAccessor access) {
         access.tick();
-        boolean isResealDue = access.now() >= resealAt;
+        boolean isResealDue = access.now() >= nextResealCheckMillis;
         boolean madeProgress = false;
         try {
             for (int step = 0;
@@ -118,6 +121,7 @@ public final class SealingThread implements AutoCloseable {
                     step++, nextShard = (nextShard + 1) % HashSlots.SHARDS) {
                 ShardHistory history = historyOf(nextShard);
                 if (history.isSealDue() || (isResealDue && history.hasResealable())) {
+                    // Let requests that are waiting for this shard's lock run first.
                     node.engine().shard(nextShard).locking().yieldToParked();
                     if (!node.history().canSeal() || !access.hasLogSpace(OPERATION_BYTES)) {
                         return madeProgress;
@@ -126,16 +130,20 @@ public final class SealingThread implements AutoCloseable {
                     madeProgress |= (history.isSealDue() && sealer.sealDue(nextShard, access))
                             || (isResealDue
                                     && sealer.reseal(
-                                            nextShard, access.now() - resealDelayMillis, verifier::isIntact, access));
+                                            nextShard,
+                                            access.now() - resealDelayMillis,
+                                            verifier::pollVerified,
+                                            access));
                 }
             }
             if (isResealDue && !madeProgress && !verifier.isPending()) {
-                resealAt = access.now() + RESEAL_CHECK_MILLIS;
+                nextResealCheckMillis = access.now() + RESEAL_CHECK_MILLIS;
             }
         } catch (SynapException e) {
             LOG.debug("sealing pauses: {}", e.getMessage());
         } finally {
             access.endBatch();
+            // Discard the log position to wait for, because no client reply depends on these writes.
             var _ = access.takeAwaitedPosition();
         }
         return madeProgress;

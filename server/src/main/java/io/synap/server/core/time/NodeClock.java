@@ -34,18 +34,23 @@ public final class NodeClock {
     private static final Logger LOG = LoggerFactory.getLogger(NodeClock.class);
     /** Differences up to this are ignored: two clocks are read one after the other, in whole milliseconds. */
     private static final long READ_JITTER_MILLIS_MAX = 5;
+
     /** Smaller steps of the wall clock are not logged. */
     private static final long STEP_MILLIS_MIN = 1000;
+
     /** Wall clocks that differ by at most this count as synchronized. */
     private static final long SKEW_MILLIS_MAX = 500;
+
     /** The maximum rate at which the cluster clock is slewed, in percent of elapsed time. */
     private static final int SLEW_PERCENT = 10;
 
     private static final long SLEW_INTERVAL_MILLIS_MAX = 1000;
+
     /** Small changes of the offset are stored at most this often. */
     private static final long PERSIST_INTERVAL_MILLIS = 1000;
+
     /** A wall clock that shows an earlier time has not been set since boot. */
-    private static final long PLAUSIBLE_TIME_MILLIS_MIN = 1_577_836_800_000L; // 2020
+    private static final long PLAUSIBLE_TIME_MILLIS_MIN = 1_577_836_800_000L; // 2020-01-01T00:00:00Z
 
     /** A simultaneous reading of all clocks. */
     private record Reading(long nanos, Instant wall, long uptimeMillis) {
@@ -89,7 +94,10 @@ public final class NodeClock {
      * by this.
      */
     private boolean slewing;
-    /** Whether this member has its time from the wall clock, and not from the cluster; guarded by this. */
+    /**
+     * Whether this member has only estimated engine time from its wall clock after a reboot, and has not yet received
+     * it from the cluster; guarded by this.
+     */
     private boolean estimated;
 
     /**
@@ -132,6 +140,8 @@ public final class NodeClock {
         bootedMillis = startMillis - reading.uptimeMillis();
         long ahead = wallMillis - startMillis;
         wallOffsetMillis = isStep(ahead - persisted.wallAheadMillis()) ? ahead : persisted.wallAheadMillis();
+        // shownAheadMillis is the persisted client offset, and wallAheadMillis the persisted offset of this machine's
+        // wall clock.
         clientOffsetMillis = isMember
                 ? persisted.shownAheadMillis()
                 : wallOffsetMillis + toleratedSkew(persisted.shownAheadMillis() - persisted.wallAheadMillis());
@@ -142,7 +152,7 @@ public final class NodeClock {
 
     /** Creates a node clock from a clock that is never adjusted. */
     public static NodeClock of(Clock clock) {
-        return new NodeClock(ClockSources.of(clock), PersistedClock.NONE, 0, false, state -> {});
+        return new NodeClock(ClockSources.of(clock), PersistedClock.NONE, 0, /* isMember= */ false, state -> {});
     }
 
     /**
@@ -214,6 +224,8 @@ public final class NodeClock {
             return;
         }
         long now = now();
+        // The leader's engine time lies between the value it sent and that value plus the transit time. Move into that
+        // range.
         shift(Math.clamp(now, leader.stateMillis(), leader.stateMillis() + transitMillisMax) - now);
         leaderOffsetMillis = leader.wallAheadMillis();
         clientOffsetMillis = leader.shownAheadMillis();
@@ -250,11 +262,12 @@ public final class NodeClock {
         clientOffsetMillis = wallOffsetMillis + toleratedSkew(clientOffsetMillis - wallOffsetMillis);
     }
 
-    /** The skew between synchronized clocks; 0 for a larger difference. */
+    /** Returns the skew if it is small enough for the two clocks to count as synchronized, otherwise 0. */
     private static long toleratedSkew(long skewMillis) {
         return Math.abs(skewMillis) <= SKEW_MILLIS_MAX ? skewMillis : 0;
     }
 
+    /** Moves engine time forward, or backward for a negative amount. */
     private synchronized void shift(long millis) {
         startMillis += millis;
         bootedMillis += millis;
@@ -270,11 +283,13 @@ public final class NodeClock {
             lastSlewNanos = nanos;
             Long leader = leaderOffsetMillis;
             long remainingMillis = (leader == null ? wallOffsetMillis : leader) - clientOffsetMillis;
-            boolean wasSet = engineTimeAt(nanos) + clientOffsetMillis >= PLAUSIBLE_TIME_MILLIS_MIN;
+            boolean isPlausibleTime = engineTimeAt(nanos) + clientOffsetMillis >= PLAUSIBLE_TIME_MILLIS_MIN;
+            // Hysteresis: slewing starts above the skew limit, and continues until no difference remains.
             slewing = Math.abs(remainingMillis) > (slewing ? 0 : SKEW_MILLIS_MAX);
             if (slewing) {
+                // A cluster clock that was never set jumps at once, because slewing would take years.
                 clientOffsetMillis +=
-                        wasSet ? Math.clamp(remainingMillis, -stepMillisMax, stepMillisMax) : remainingMillis;
+                        isPlausibleTime ? Math.clamp(remainingMillis, -stepMillisMax, stepMillisMax) : remainingMillis;
             }
         }
     }
@@ -282,10 +297,11 @@ public final class NodeClock {
     /** Checks whether the machine has slept and whether the wall clock was set. */
     private synchronized void detectClockJumps() {
         Reading reading = Reading.of(clocks);
-        long slept =
+        // Uptime includes suspension and the monotonic clock does not, so their difference is the time suspended.
+        long suspendedMillis =
                 reading.uptimeMillis() < 0 ? 0 : reading.uptimeMillis() + bootedMillis - engineTimeAt(reading.nanos());
-        if (slept > READ_JITTER_MILLIS_MAX) {
-            startMillis += slept;
+        if (suspendedMillis > READ_JITTER_MILLIS_MAX) {
+            startMillis += suspendedMillis;
         }
         long step = reading.wall().toEpochMilli() - engineTimeAt(reading.nanos()) - wallOffsetMillis;
         if (isStep(step)) {
@@ -304,24 +320,32 @@ public final class NodeClock {
         }
     }
 
+    /**
+     * Whether a difference between clocks is too large to be read jitter, so that the wall clock must have been
+     * adjusted.
+     */
     private static boolean isStep(long millis) {
         return Math.abs(millis) > READ_JITTER_MILLIS_MAX;
     }
 
     /**
-     * Returns the state from which to resume the clock of a primary that has sent its {@link #now} and
-     * {@link #wallAheadMillis()}.
+     * Returns the clock state with which a replica continues its primary's engine time.
+     *
+     * @param primaryEngineMillis the primary's {@link #now}
+     * @param offsetMillis the primary's client offset, if it has sent one
      */
-    public PersistedClock persistedAt(long stateMillis, OptionalLong offsetMillis) {
+    public PersistedClock persistedAt(long primaryEngineMillis, OptionalLong offsetMillis) {
         Reading reading = Reading.of(clocks);
-        long ahead = reading.wall().toEpochMilli() - stateMillis;
-        // The offset is zero unless the clock of the primary was set.
-        long clientOffset = offsetMillis.orElse(ahead - toleratedSkew(ahead));
-        long transitMillis = Math.max(0, toleratedSkew(ahead - clientOffset));
+        long localWallOffset = reading.wall().toEpochMilli() - primaryEngineMillis;
+        // If the primary sent no offset, assume 0, unless its engine time differs from the local wall clock by more
+        // than the tolerated skew.
+        long clientOffset = offsetMillis.orElse(localWallOffset - toleratedSkew(localWallOffset));
+        // A small remaining lag of the primary's time is attributed to the message's time in transit.
+        long transitMillis = Math.max(0, toleratedSkew(localWallOffset - clientOffset));
         return new PersistedClock(
                 clocks.bootId(),
-                stateMillis + transitMillis - reading.uptimeMillis(),
-                ahead - transitMillis,
+                primaryEngineMillis + transitMillis - reading.uptimeMillis(),
+                localWallOffset - transitMillis,
                 clientOffset);
     }
 

@@ -19,6 +19,7 @@ final class SystemUptime {
     /** The uptime in milliseconds; -1 if the system has no such clock. */
     static long millis() {
         try (Arena arena = Arena.ofConfined()) {
+            // A struct timespec: seconds, then nanoseconds.
             MemorySegment time = arena.allocate(ValueLayout.JAVA_LONG, 2);
             if ((int) CLOCK_GETTIME.invokeExact(CLOCK, time) != 0) {
                 return -1;

@@ -29,6 +29,8 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
 
     // Confined to the scheduler's thread.
     private PemFiles lastCheckedFiles;
+
+    /** The last rejection reason that was logged; empty if none was logged since the files changed. */
     private String lastLoggedError = "";
 
     private CertificateReloader(TlsConfig config, PemFiles files, TlsKeyMaterial current) {
@@ -75,7 +77,7 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
     private void update(Server server) {
         NetServerOptions options = new NetServerOptions();
         current.addTo(options);
-        server.updateSSLOptions(options.getSslOptions(), true)
+        server.updateSSLOptions(options.getSslOptions(), /* force= */ true)
                 .onFailure(failed -> LOG.error("a listener still uses the earlier certificate", failed));
     }
 

@@ -88,7 +88,7 @@ final class TlsKeyMaterial {
                     keyCertOptions(files).getKeyManagerFactory(null).getKeyManagers()[0];
             String[] aliases = keyManager.getServerAliases(publicKey.getAlgorithm(), null);
             matches = aliases != null && isKeyPair(keyManager.getPrivateKey(aliases[0]), publicKey);
-        } catch (Exception e) { // also checked ones, which getKeyManagerFactory declares
+        } catch (Exception e) { // getKeyManagerFactory declares Exception.
             throw new IOException(
                     errorPrefix + "the file contains no unencrypted private key in PEM format: " + e.getMessage(), e);
         }

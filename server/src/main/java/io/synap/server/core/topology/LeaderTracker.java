@@ -41,7 +41,10 @@ public final class LeaderTracker {
     /** The timeout for finding a leader. An election takes two to three seconds. */
     public static final long LEADER_WAIT_MILLIS_MAX = 10_000;
 
-    /** The maximum staleness of a stale read from a member or a spare. */
+    /**
+     * The maximum lag behind the leader at which a follower or a spare (a standby node without a vote) may serve stale
+     * reads.
+     */
     public static final long STALENESS_MILLIS_MAX = 3_000;
 
     /** The interval at which a waiting request polls for a leader. */
@@ -61,7 +64,9 @@ public final class LeaderTracker {
     private final MemberSessionTable sessionTable = new MemberSessionTable(System::nanoTime);
     private final MemberSessionClient sessionClient;
 
+    /** The leader's name; empty if it is not known. */
     private volatile String leaderName = "";
+
     private volatile boolean leaderUnreachable;
     private volatile @Nullable String resignedLeader;
     private volatile LongSupplier stalenessMillis = () -> Long.MAX_VALUE;

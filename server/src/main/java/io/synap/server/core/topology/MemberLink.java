@@ -2,7 +2,10 @@ package io.synap.server.core.topology;
 
 import java.nio.ByteBuffer;
 
-/** One end of the connection between a member or spare and its leader. Messages of all kinds keep their order. Thread-safe. */
+/**
+ * One end of the persistent connection between the Raft leader and a follower or spare (a standby node without a vote).
+ * Messages of all kinds keep their order. Thread-safe.
+ */
 public interface MemberLink {
     /** The subject of a message, which selects its handler. The ordinal is sent, so kinds are only appended. */
     enum Kind {

@@ -17,7 +17,12 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The member links of a node, and their handlers. A leader has links only while it accepts writes. Thread-safe. */
+/**
+ * Holds this node's {@link MemberLink}s and their message handlers. A member link is the persistent connection from a
+ * follower or a spare (a standby node without a vote) to the Raft leader. It lets that node serve its own clients, by
+ * carrying pub/sub messages, presence, and read fences (see {@link #fence}, similar to Raft's ReadIndex). A leader has
+ * links only while it accepts writes. Thread-safe.
+ */
 public final class MemberLinks {
     /**
      * A member's RPCs to its leader. Requests survive a failover, and fail with NO_LEADER after
@@ -87,7 +92,10 @@ public final class MemberLinks {
         }
     }
 
-    /** Without a fence, a follower is assumed to have the accounts of its leader after this time. */
+    /**
+     * If no read fence is available, a follower waits this long and then assumes that it has replicated the leader's
+     * user accounts.
+     */
     private static final long ACCOUNT_LAG_MILLIS_MAX = 600;
 
     private final Side asLeader = new Side();
@@ -96,7 +104,10 @@ public final class MemberLinks {
     private final Map<Event, LongAdder> counters = new ConcurrentHashMap<>();
     private volatile @Nullable Client client;
     private volatile boolean servesReads;
+
+    /** Whether this node's data is known to differ from the leader's. */
     private volatile boolean diverged;
+
     private volatile boolean reloading;
 
     /** The links from members and spares to this node. */
@@ -123,8 +134,8 @@ public final class MemberLinks {
     }
 
     /**
-     * Whether this node serves its own clients, even during a failover. This requires a sufficient feature level and an
-     * HTTP port.
+     * Whether this node uses a member link to serve its own clients, even during a failover. This requires an HTTP port
+     * and a cluster feature level that supports member links.
      */
     public boolean isEnabled() {
         Client currentClient = client;
@@ -139,7 +150,10 @@ public final class MemberLinks {
         return Objects.requireNonNull(client).fence();
     }
 
-    /** Completes when a follower has the accounts of its leader, or when it cannot get them. */
+    /**
+     * Completes when this follower has replicated the leader's changes to user accounts, or has given up waiting for
+     * them. Never fails.
+     */
     public CompletableFuture<Long> accountsCaughtUp() {
         return isEnabled() && !isCutOff()
                 ? fence().exceptionally(noLeader -> 0L)
@@ -152,7 +166,10 @@ public final class MemberLinks {
         return currentClient != null && currentClient.isEnabled() && (diverged || currentClient.isCutOff());
     }
 
-    /** Whether this member has stepped down without a transfer, so that it stops to reload its data. */
+    /**
+     * Whether this member has lost leadership without a leadership transfer, and is shutting down in order to reload
+     * its data.
+     */
     public boolean isReloading() {
         return reloading;
     }

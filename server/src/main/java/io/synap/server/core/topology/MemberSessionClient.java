@@ -17,10 +17,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sessions of this node on the leaders to which it forwards requests, see {@link MemberSessionTable}. Thread-safe.
+ * Maintains this node's sessions on the leaders to which it forwards client requests, so that an abandoned request
+ * cannot execute after its retry. The leader's side is {@link MemberSessionTable}. Thread-safe.
  *
- * <p>A ticket is issued only after the leader has confirmed all earlier revocations. A request that this node has
- * abandoned therefore cannot start after its retry. Each session has at most one heartbeat in flight.
+ * <p>Heartbeats open and renew a session, and the leader replies with the session's ID, called its <em>epoch</em>. Each
+ * forwarded connection or HTTP request carries a <em>ticket</em>: a fencing token made of the epoch and a sequence
+ * number. To abandon a request, this node <em>revokes</em> its ticket in the next heartbeat. Further tickets are issued
+ * only after the leader has confirmed all earlier revocations. Each session has at most one heartbeat in flight.
  */
 public final class MemberSessionClient {
     /** Sends heartbeats to one of the leader's client ports. */
@@ -75,10 +78,16 @@ public final class MemberSessionClient {
     private static final Logger LOG = LoggerFactory.getLogger(MemberSessionClient.class);
     private static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Tickets are issued for this long after a confirmed heartbeat was sent, so that they rarely arrive after the session's end. */
+    /**
+     * Tickets are issued only this long after the last confirmed heartbeat was sent. Half the session timeout leaves a
+     * ticket time to reach the leader before the session expires there.
+     */
     private static final long CONFIRMED_NANOS_MAX = MemberSessionTable.TIMEOUT_NANOS / 2;
 
-    /** The unused session of a leader stays open this long, because it fences the former leaders of its group. */
+    /**
+     * The idle timeout of a session on another shard group while this node leads its own group. It is long because the
+     * Raft term in the session's heartbeats makes the other group reject this group's former leaders.
+     */
     private static final long LEADING_IDLE_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
 
     private final String self;
@@ -123,15 +132,16 @@ public final class MemberSessionClient {
     }
 
     /**
-     * Issues a ticket, usually at once. The result fails if the leader does not confirm the session. It completes under this
-     * object's lock, so dependent actions need an executor.
+     * Issues a ticket, usually at once. The future fails if the leader does not confirm the session. It completes under
+     * this object's lock, so dependent actions need an executor.
      *
      * @param ownGroup the number of this node's shard group
-     * @param isRequired whether the feature level guarantees that the leader has sessions. Otherwise {@link Ticket#NONE} replaces a
-     *     failure until the leader has assigned an epoch
+     * @param isRequired whether the cluster's feature level guarantees that the leader supports sessions. If false,
+     *     and the leader has never assigned an epoch, a failure yields {@link Ticket#NONE}
      */
     public synchronized CompletableFuture<Ticket> requestTicket(Server leader, int ownGroup, boolean isRequired) {
         Session session = getOrCreateSession(leader, ownGroup);
+        // If sessions are guaranteed, disregard an earlier response that the leader does not support them.
         session.unsupported &= !isRequired;
         if (session.unsupported) {
             return CompletableFuture.completedFuture(Ticket.NONE);
@@ -149,7 +159,8 @@ public final class MemberSessionClient {
     public synchronized void leaderChanged(int group, String name) {
         for (Session session : sessions.values()) {
             if (session.leader.group() == group && !session.leader.name().equals(name)) {
-                // The failed waiters stay in the list, because the heartbeat in flight has counted them.
+                // The failed waiters stay in the list, because the heartbeat in flight identifies its waiters by their
+                // list positions.
                 session.failWaiters();
             }
         }
@@ -171,6 +182,7 @@ public final class MemberSessionClient {
 
     /** The session on one leader. Guarded by the enclosing client, except for the volatile fields. */
     private final class Session {
+        /** A random ID that distinguishes this session from this node's earlier sessions on the same leader. */
         final long incarnation = random.getAsLong();
 
         /**
@@ -192,7 +204,9 @@ public final class MemberSessionClient {
         long confirmedNanos;
         long confirmedTerm;
         boolean inFlight;
-        boolean failing;
+        boolean lastHeartbeatFailed;
+
+        /** Whether the leader has responded that its version has no sessions. */
         boolean unsupported;
 
         Session(Server leader) {
@@ -200,10 +214,12 @@ public final class MemberSessionClient {
         }
 
         boolean isConfirmed() {
-            return epoch != NO_EPOCH && !hasChanges() && nanoClock.getAsLong() - confirmedNanos < CONFIRMED_NANOS_MAX;
+            return epoch != NO_EPOCH
+                    && !hasUnconfirmedChanges()
+                    && nanoClock.getAsLong() - confirmedNanos < CONFIRMED_NANOS_MAX;
         }
 
-        private boolean hasChanges() {
+        private boolean hasUnconfirmedChanges() {
             return !revoked.isEmpty() || confirmedTerm != term;
         }
 
@@ -219,8 +235,9 @@ public final class MemberSessionClient {
         }
 
         /**
-         * Updates the time of last use, and returns whether the session is idle. An idle session can be dropped with
-         * its revocations, because the first heartbeat of its successor ends it on the leader.
+         * Updates the time of last use, and returns whether the session is idle. An idle session can be dropped even
+         * with unconfirmed revocations: opening the next session ends this one on the leader, which invalidates all its
+         * tickets.
          */
         boolean checkIdle() {
             long now = nanoClock.getAsLong();
@@ -229,19 +246,22 @@ public final class MemberSessionClient {
                 lastUsedNanos = now;
             }
             boolean fencesFormerLeaders =
-                    term != SessionHeartbeat.NOT_LEADING && group != ShardGroupTopology.OWN && !failing;
+                    term != SessionHeartbeat.NOT_LEADING && group != ShardGroupTopology.OWN && !lastHeartbeatFailed;
             return now - lastUsedNanos
                     > (fencesFormerLeaders ? LEADING_IDLE_NANOS_MAX : MemberSessionTable.TIMEOUT_NANOS);
         }
 
         void sendIfDue() {
             long now = nanoClock.getAsLong();
-            boolean isDue = !waiters.isEmpty() || (hasChanges() && !failing) || now - sentNanos >= HEARTBEAT_NANOS;
+            boolean isDue = !waiters.isEmpty()
+                    || (hasUnconfirmedChanges() && !lastHeartbeatFailed)
+                    || now - sentNanos >= HEARTBEAT_NANOS;
             if (!isDue || inFlight || unsupported) {
                 return;
             }
             List<Long> batch = revoked.stream().limit(REVOCATIONS_PER_HEARTBEAT).toList();
-            // Later waiters can depend on revocations that this heartbeat does not carry.
+            // The response may release only the current waiters, and only if this heartbeat carries all pending
+            // revocations. Later waiters can depend on later revocations.
             int coveredWaiters = batch.size() == revoked.size() ? waiters.size() : 0;
             SessionHeartbeat heartbeat = new SessionHeartbeat(self, group, incarnation, epoch == NO_EPOCH, term, batch);
             inFlight = true;
@@ -270,7 +290,7 @@ public final class MemberSessionClient {
         }
 
         private void onHeartbeatConfirmed(SessionHeartbeat heartbeat, long assignedEpoch, int coveredWaiters) {
-            failing = false;
+            lastHeartbeatFailed = false;
             epoch = assignedEpoch;
             confirmedNanos = sentNanos;
             confirmedTerm = heartbeat.term();
@@ -283,7 +303,7 @@ public final class MemberSessionClient {
         }
 
         private void onHeartbeatFailed() {
-            failing = true;
+            lastHeartbeatFailed = true;
             failWaiters();
             waiters.clear();
         }

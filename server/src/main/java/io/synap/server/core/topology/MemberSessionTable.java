@@ -40,7 +40,8 @@ public final class MemberSessionTable {
     static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * A session stores at most this many revoked tickets. It refuses all ticket numbers up to the highest evicted one.
+     * The maximum number of revoked tickets stored per session. Beyond it, the lowest number is evicted, and all
+     * numbers up to the highest evicted one count as revoked.
      */
     static final int REVOKED_MAX = 4096;
 
@@ -57,6 +58,8 @@ public final class MemberSessionTable {
         final NavigableSet<Long> revoked = new TreeSet<>();
         SessionHeartbeat heartbeat;
         long highestEvicted;
+
+        /** The time since the last heartbeat, excluding pauses of this process. */
         long silentNanos;
 
         Session(long epoch, SessionHeartbeat heartbeat) {

@@ -10,7 +10,10 @@ import java.util.function.Supplier;
 
 /** Fans a command out to all shard groups and merges the results. Implementations are thread-safe. */
 public interface ScatterGather {
-    /** Refuses every call. Used by a server that has a member's data but is not a cluster member. */
+    /**
+     * Refuses every call. Used by a standalone server that was started on a cluster member's data, and so may lack some
+     * shards.
+     */
     ScatterGather NONE = new ScatterGather() {
         @Override
         public <T> CompletionStage<T> start(Job<T> job) {

@@ -22,13 +22,16 @@ public record SessionHeartbeat(
 
     private static final int FIELDS = 6;
 
-    /** The encoding for an HTTP header or an argument of the Redis protocol. */
+    /**
+     * Encodes the heartbeat for an HTTP header or a RESP argument, as
+     * {@code group;incarnation;isFirst;term;revoked;member}.
+     */
     public String text() {
         String numbers = revoked.stream().map(String::valueOf).collect(Collectors.joining(","));
         return group + ";" + incarnation + ";" + isFirst + ";" + term + ";" + numbers + ";" + member;
     }
 
-    /** @throws SynapException MALFORMED */
+    /** Parses the output of {@link #text}. @throws SynapException MALFORMED */
     public static SessionHeartbeat parse(String text) {
         String[] fields = text.split(";", FIELDS);
         if (fields.length < FIELDS) {

@@ -56,8 +56,8 @@ public final class ShardGroupTopology {
     public static final int LEADER = -1;
 
     /**
-     * The feature level assumed for a group that has reported none. Versions that do not report a level support at most
-     * this level.
+     * The feature level (the version of the cluster's RPCs and data formats) assumed for a group that has reported
+     * none. Server versions that do not report a level support at most this one.
      */
     public static final int UNREPORTED_LEVEL = 3;
 
@@ -293,7 +293,10 @@ public final class ShardGroupTopology {
         return servedShards() != 0 && !isLeaderFenced;
     }
 
-    /** Sets whether this group was restored, and waits for the other groups. Only its leader fences the shards. */
+    /**
+     * Sets whether this group's leader refuses requests because the group was restored from a backup and the other
+     * groups have not responded yet.
+     */
     public void setLeaderFenced(boolean fenced) {
         isLeaderFenced = fenced;
     }
@@ -359,6 +362,7 @@ public final class ShardGroupTopology {
             int shardOwner = state == State.SERVED ? ownGroup : owner(shard);
             spansGroups |= owner != 0 && shardOwner != owner;
             owner = shardOwner;
+            // Choose the remote shard to report: the shard of the given slot if it is remote, otherwise the last one.
             remoteShard = state == State.SERVED || (remoteShard >= 0 && remoteShard == HashSlots.shardOfSlot(slot))
                     ? remoteShard
                     : shard;
@@ -370,8 +374,8 @@ public final class ShardGroupTopology {
     }
 
     /**
-     * Explains why this node is a copy, and how an operator can make it serve its data; empty if the node is not a
-     * copy.
+     * If this node is a copy of its group, such as a backup restored at other addresses (see {@link GroupRecognition}),
+     * explains that and how an operator can make it serve its data. Otherwise returns an empty string.
      */
     public String describeCopy() {
         return recognition.isCopy() && !others.isEmpty() && isAnySuspended()
@@ -380,7 +384,10 @@ public final class ShardGroupTopology {
                 : recognition.notice();
     }
 
-    /** Explains why a superseded shard is not served, and what an operator can do. */
+    /**
+     * Returns the error text for a superseded shard: one that this group still stores, but that an operator's
+     * {@code cluster take-over} has assigned to another group.
+     */
     public String describeSuperseded(int shard) {
         return "group %d has got shard %d after a take-over, so group %d does not serve its own copy."
                         .formatted(engine.shard(shard).placement().group(), shard, ownGroup)

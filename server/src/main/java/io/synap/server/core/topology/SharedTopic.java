@@ -19,11 +19,12 @@ import org.jspecify.annotations.Nullable;
  * @param settings the settings with which its partitions are created; empty if the topic was shared after its creation
  */
 public record SharedTopic(Bytes name, State state, int partitions, long createdMillis, long id, Settings settings) {
-    private static final Settings NO_SETTINGS = new Settings(null, null, null, null);
+    private static final Settings NO_SETTINGS =
+            new Settings(/* eventsMax= */ null, /* bytesMax= */ null, /* ageMillisMax= */ null, /* compacted= */ null);
 
     /**
-     * Replaces the compaction byte, and means that {@code memory_bytes} follows. A topic with history is never
-     * compacted.
+     * A value of the serialized compaction flag (otherwise -1 unset, 0 false, 1 true) which means that
+     * {@code memory_bytes} follows. The byte can be shared because a topic with history on disk is never compacted.
      */
     private static final byte HAS_HISTORY = 2;
 
@@ -32,8 +33,8 @@ public record SharedTopic(Bytes name, State state, int partitions, long createdM
         /** The partitions are being created. The topic is invisible to clients. */
         CREATING,
         /**
-         * The topic may already exist in one group. The shard of its name holds the metadata, and must not delete the
-         * topic on its own.
+         * A topic that may already exist in a single group is being made known to all groups. The shard that the
+         * topic's name hashes to holds the metadata, and must not delete the topic on its own.
          */
         SHARING,
         ACTIVE,
@@ -59,14 +60,14 @@ public record SharedTopic(Bytes name, State state, int partitions, long createdM
     }
 
     /**
-     * Identifies a deleted topic. The id alone is not enough, because a later topic that survives the deletion inherits
-     * it.
+     * Returns the value that identifies this topic after its deletion. It includes the creation time, because a topic
+     * of the same name that is created later and survives the deletion inherits the ID.
      */
     public long tombstone() {
         return id + createdMillis;
     }
 
-    /** The shards of its name and of its partitions; bit i is shard i. */
+    /** Returns the shards that the topic's name and its partitions hash to; bit i is shard i. */
     public long shards() {
         return shards(name, partitions);
     }

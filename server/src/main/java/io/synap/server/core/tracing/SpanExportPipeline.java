@@ -57,6 +57,7 @@ public final class SpanExportPipeline implements AutoCloseable {
                             return sampler;
                         }
                         sampleRatio[0] = sampleRatio(config);
+                        // RequestTracer applies the ratio itself, so the SDK must not sample a second time.
                         return Sampler.parentBased(Sampler.alwaysOn());
                     })
                     .addSpanExporterCustomizer((created, ignored) -> exporter.wrap(created))

@@ -91,7 +91,7 @@ public final class BoundedJsonParser {
                     "the body is nested deeper than " + DEPTH_MAX + ", or a number or name in it is longer than "
                             + NUMBER_CHARS_MAX + " or " + NAME_CHARS_MAX + " characters");
         } catch (MismatchedInputException e) {
-            // The syntax is valid. Only the two additional checks of the mapper can have failed.
+            // The syntax is valid, so one of the mapper's own checks has failed: duplicate keys or trailing tokens.
             throw malformed("a name comes twice in an object, or something follows the document" + describeLocation(e));
         } catch (JsonProcessingException e) {
             throw malformed("the body is not the JSON expected: " + JsonErrorMessages.simplify(e.getOriginalMessage())

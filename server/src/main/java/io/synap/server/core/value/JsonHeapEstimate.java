@@ -14,12 +14,14 @@ public final class JsonHeapEstimate {
     /** An upper limit for any value of limits.command_batch_max. */
     private static final int ELEMENTS_MAX = 100_000;
 
-    /** Arguments that can be any JSON of any length. */
+    /** The names of arguments that may hold arbitrary JSON, and so are exempt from the element limit. */
     private static final Set<String> FREE_FORM_ARGUMENTS =
             Set.of("value", "payload", "data", "info", "metadata", "headers");
 
     /**
-     * The estimated heap bytes for each character outside of strings, assuming compact object headers and references.
+     * The estimated heap bytes that each ASCII character outside of strings causes, such as an object node for an
+     * opening brace. It assumes compact object headers and references. A cost of 1 only makes {@link #scan} pass the
+     * character to {@link #trackStructure}.
      */
     private static final int[] COSTS = costs();
 
@@ -36,11 +38,13 @@ public final class JsonHeapEstimate {
     private boolean inString;
     private boolean escaped;
     private int depth;
-    /** The position of the last string at the depth of arguments. */
+    /**
+     * The start of the last string at {@link #argumentDepth}. When a list opens, that string is the argument's name.
+     */
     private int nameStart;
 
     private int nameEnd;
-    private boolean inList;
+    private boolean isCountingElements;
     private int elements;
 
     /** @param argumentDepth the nesting depth of arguments; 0 for JSON without arguments */
@@ -67,6 +71,7 @@ public final class JsonHeapEstimate {
      * @throws SynapException INVALID_ARGUMENT if a list has too many elements
      */
     public void scan(byte[] document, int from, int to) {
+        // Each input byte costs one heap byte, in addition to the cost of the structure.
         long sum = (long) to - from;
         for (int i = from; i < to; i++) {
             byte character = document[i];
@@ -103,13 +108,13 @@ public final class JsonHeapEstimate {
             }
             case '{', '[' -> {
                 if (depth++ == argumentDepth && argumentDepth > 0) {
-                    inList = !FREE_FORM_ARGUMENTS.contains(argumentName(document));
+                    isCountingElements = !FREE_FORM_ARGUMENTS.contains(argumentName(document));
                     elements = 0;
                 }
             }
             case '}', ']' -> depth--;
             case ',' -> {
-                if (inList && depth == argumentDepth + 1 && ++elements >= ELEMENTS_MAX) {
+                if (isCountingElements && depth == argumentDepth + 1 && ++elements >= ELEMENTS_MAX) {
                     throw new SynapException(
                             ErrorCode.INVALID_ARGUMENT,
                             "field '" + JsonObjectReader.shorten(argumentName(document))

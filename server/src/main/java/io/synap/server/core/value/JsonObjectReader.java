@@ -20,9 +20,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of a JSON object, read by name and type. Thread-safe as long as the node does not change, except for
- * {@link #tracked} fields, which are confined to one thread. A null field counts as absent, except where any JSON value
- * is allowed.
+ * Reads the fields of a JSON object by name and type. A null field counts as absent, except where any JSON value is
+ * allowed. Thread-safe as long as the node does not change, except for a reader from {@link #tracked}, which is
+ * confined to one thread.
  */
 public final class JsonObjectReader implements RequestParameters {
     private static final JsonObjectReader NONE = new JsonObjectReader(JsonNodeFactory.instance.objectNode(), null);
@@ -30,7 +30,10 @@ public final class JsonObjectReader implements RequestParameters {
     private static final int IGNORED_MAX = 16;
 
     private final JsonNode node;
-    /** The names that were read, with the fields of nested objects; null if reads are not tracked. */
+    /**
+     * Maps each field that was read to the readers of its nested objects (an empty list for plain values); null if
+     * reads are not tracked.
+     */
     private final @Nullable Map<String, List<JsonObjectReader>> readFields;
 
     private JsonObjectReader(JsonNode node, @Nullable Map<String, List<JsonObjectReader>> readFields) {

@@ -19,6 +19,9 @@ import java.util.Base64;
  * objects and arrays in order.
  */
 public final class JsonResultEncoder implements BufferedResultEncoder {
+    /** The longest decimal long, with its sign. */
+    private static final int LONG_CHARS_MAX = 20;
+
     private static final int RETAINED_BYTES_MAX = 256 * 1024;
 
     /** Large arrays grow in steps of this size, because the heap must hold the old and the new one. */
@@ -33,6 +36,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
     private static final long ONES = 0x0101010101010101L;
     private static final long HIGH_BITS = 0x8080808080808080L;
+
     /**
      * The character that follows the backslash for each byte: 0 for bytes without an escape, 'u' for other control
      * characters.
@@ -158,6 +162,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
     }
 
     private void writeTextChunk(long address, int length) {
+        // An escaped byte takes at most six bytes.
         ensureCapacity(length * 6L + 10);
         int i = 0;
         while (i < length) {
@@ -190,6 +195,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
 
     @Override
     public void octets(long address, int length) {
+        // Each byte takes at most three digits and a comma.
         ensureCapacity(length * 4L + 4);
         for (int i = 0; i < length; i++) {
             writeCommaIfNeeded();
@@ -200,7 +206,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
     @Override
     public JsonResultEncoder number(long number) {
         writeCommaIfNeeded();
-        ensureCapacity(20);
+        ensureCapacity(LONG_CHARS_MAX);
         if (number < 0) {
             if (number == Long.MIN_VALUE) {
                 return raw("-9223372036854775808".getBytes(StandardCharsets.US_ASCII));
@@ -280,6 +286,8 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
 
     /** Whether none of eight bytes needs an escape: all ASCII, no control, no quote, no backslash. */
     private static boolean isPlain(long word) {
+        // SWAR test: the XOR turns a matching byte into 0, and each subtraction sets the high bit of a byte that is
+        // below the subtracted value.
         long quotes = word ^ ONES * '"';
         long slashes = word ^ ONES * '\\';
         long special = (word - ONES * 0x20) | (quotes - ONES) | (slashes - ONES) | word;
@@ -303,7 +311,10 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
         }
     }
 
-    /** Writes the character at an index. Returns how many additional chars it has. */
+    /**
+     * Writes the code point at an index as UTF-8. Returns 1 if it is a surrogate pair, whose second char the caller
+     * must skip, otherwise 0.
+     */
     private int writeNonAscii(String text, int index) {
         int codePoint = text.codePointAt(index);
         if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {

@@ -45,6 +45,7 @@ public final class NativeByteString implements NativeRange {
      *     replacement character would change what the client sent
      */
     public NativeByteString set(String text) {
+        // A UTF-16 char takes at most three bytes in UTF-8.
         long start = reserve(Math.multiplyExact(text.length(), 3));
         long position = start;
         for (int i = 0; i < text.length(); i++) {

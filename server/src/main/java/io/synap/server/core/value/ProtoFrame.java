@@ -9,17 +9,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A client's frame. Confined to one thread at a time.
+ * A protobuf frame from a client: a batch of requests. Confined to one thread at a time.
  *
  * @param requests in the order of the frame
- * @param session NONE if the frame has none
- * @param answeredBelow the client has the replies to all requests of the session with a lower number; 0 if unknown
+ * @param session the idempotency session, within which the server deduplicates retries by request number; NONE if
+ *     the frame has none
+ * @param answeredBelow the client has received the replies to all requests of the session that are numbered below
+ *     this; 0 if unknown
  */
 public record ProtoFrame(List<ProtoRequest> requests, IdempotencySessionId session, long answeredBelow) {
     /** The maximum number of requests in a frame. It limits the memory of requests that are almost empty. */
     public static final int REQUESTS_MAX = 10_000;
 
-    static final ProtobufReader.Policy POLICY = new ProtobufReader.Policy(true, ProtoFrame::malformed);
+    static final ProtobufReader.Policy POLICY =
+            new ProtobufReader.Policy(/* strictUtf8= */ true, ProtoFrame::malformed);
 
     /** Larger frames are read on a worker thread, which also parses their arguments. */
     private static final int LAZY_PARSE_BYTES_MAX = 256 * 1024;

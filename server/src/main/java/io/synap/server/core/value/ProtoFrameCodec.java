@@ -11,10 +11,11 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the frames of clients, and writes replies and events as parts of a frame. Concatenated parts are one frame.
- * Thread-safe.
+ * Encodes and decodes the frames of the protobuf API. A frame from the server is a repeated field of messages, each a
+ * response or a subscription event, so concatenated messages form a valid frame. Thread-safe.
  */
 public final class ProtoFrameCodec {
+    /** The encoded size of the success field: its tag and its value. */
     private static final int SUCCESS_BYTES = 2;
 
     private ProtoFrameCodec() {}
@@ -82,7 +83,7 @@ public final class ProtoFrameCodec {
         writeField(target, ProtobufTags.ANSWER_ERROR, errorText);
     }
 
-    /** The common start of all events of one subscription; empty if it has no name. */
+    /** Encodes the subscription's name, with which each of its events starts; empty if the name is null. */
     public static byte[] eventHead(@Nullable String subscription) {
         if (subscription == null) {
             return new byte[0];
@@ -117,6 +118,10 @@ public final class ProtoFrameCodec {
         return ByteBufUtil.getBytes(event);
     }
 
+    /**
+     * Writes two nested field headers: that of the message in the frame, and that of the response or event in the
+     * message.
+     */
     private static void writeMessageHeader(ByteBuf target, int bodyTag, int length) {
         target.writeByte(ProtobufTags.FRAME_MESSAGE);
         writeVarint(target, fieldBytes(length));
@@ -124,6 +129,7 @@ public final class ProtoFrameCodec {
         writeVarint(target, length);
     }
 
+    /** Returns the encoded size of a length-delimited field: a one-byte tag, the length and the content. */
     private static int fieldBytes(int length) {
         return Math.addExact(1 + ProtoResultEncoder.varintBytes(length), length);
     }

@@ -42,7 +42,7 @@ final class ProtoHeapEstimate {
      */
     private long estimateArguments() {
         try {
-            scanFields(ProtobufTags.REQUEST_PAYLOAD, true);
+            scanFields(ProtobufTags.REQUEST_PAYLOAD, /* areMapEntries= */ true);
         } catch (SynapException e) {
             return bytes;
         }
@@ -60,7 +60,7 @@ final class ProtoHeapEstimate {
         while (in.find(fieldTag)) {
             if (areMapEntries) {
                 bytes += ENTRY_BYTES;
-                scanMessage(ProtobufTags.VALUE, false);
+                scanMessage(ProtobufTags.VALUE, /* areMapEntries= */ false);
             } else {
                 scanValue();
             }

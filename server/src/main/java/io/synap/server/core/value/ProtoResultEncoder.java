@@ -12,19 +12,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the reply to a request, or the members of an event, in protobuf's wire format. Confined to its owner, which
+ * Writes the result of a request, or the members of an event, in protobuf's wire format. Confined to its owner, which
  * can reuse it after {@link #clear}.
  *
- * <p>Protobuf writes the length of a message before its content. The length of an object or list is known only at its
- * end, so one byte is reserved for it. That is enough for most. Otherwise the content moves by a few bytes, once per
- * level.
+ * <p>A list element is encoded as {@code [element tag][value length][type tag][content length][content]}. An object
+ * member is a map entry, which has {@code [entry length][name field][VALUE tag]} after the element tag.
+ *
+ * <p>The lengths of an object or list are known only at its end, so one byte is reserved for each varint. If a length
+ * exceeds 127, the content is shifted to make space.
  */
 public final class ProtoResultEncoder implements BufferedResultEncoder {
+    private static final int NAME_BYTES_SLOT = 1;
+    private static final int CONTENT_START_SLOT = 2;
     private static final int RETAINED_BYTES_MAX = 256 * 1024;
     private static final int CACHED_NAMES_MAX = 1024;
     private static final int VARINT_BYTES_MAX = 5;
 
-    /** The slots in {@link #levels} for each open object or list. */
+    /** The slots in {@link #containerStack} for each open object or list. */
     private static final int SLOTS_PER_LEVEL = 3;
 
     private static final int NO_NAME = -1;
@@ -34,10 +38,10 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     private int size;
 
     /**
-     * For each open object or list: the position of its first tag, the length of its encoded name, and the position of
-     * its content.
+     * The stack of open objects and lists, with three slots each: the position of its first tag, the length of its
+     * encoded name (or NO_NAME), and the position of its content.
      */
-    private int[] levels = new int[8 * SLOTS_PER_LEVEL];
+    private int[] containerStack = new int[8 * SLOTS_PER_LEVEL];
 
     private int depth;
 
@@ -52,7 +56,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     private long id;
 
-    /** The position of the value that is sent separately, or -1. */
+    /** The position of the large value that {@link #reserveGap} has left out; -1 if there is none. */
     private int gapOffset = -1;
 
     private int gapBytes;
@@ -67,7 +71,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         ProtoResultEncoder copy = new ProtoResultEncoder(size + 256, rootTag);
         System.arraycopy(bytes, 0, copy.bytes, 0, size);
         copy.size = size;
-        copy.levels = levels.clone();
+        copy.containerStack = containerStack.clone();
         copy.depth = depth;
         copy.name = name;
         copy.isPayload = isPayload;
@@ -114,7 +118,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         }
     }
 
-    /** Appends a part of a frame. */
+    /** Appends bytes that are already encoded. */
     void raw(ByteBuf content) {
         int length = content.readableBytes();
         ensureCapacity(length);
@@ -122,7 +126,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         size += length;
     }
 
-    /** Appends a part of a frame. */
+    /** Appends bytes from native memory unchanged. */
     void raw(long address, int length) {
         ensureCapacity(length);
         RawMemory.copy(address, bytes, size, length);
@@ -257,7 +261,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
      */
     @Override
     public void octets(long address, int length) {
-        int start = levels[(depth - 1) * SLOTS_PER_LEVEL + 2];
+        int start = containerStack[(depth - 1) * SLOTS_PER_LEVEL + CONTENT_START_SLOT];
         // The byte before the content is reserved for the length, and the one before that is the type.
         int typeOffset = start - 2;
         if (size == start) {
@@ -392,7 +396,10 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         return taken == null ? EMPTY : taken;
     }
 
-    /** Writes what precedes content of unknown length, with one byte reserved for each length. */
+    /**
+     * Writes the header of an object or list. Each {@code size++} reserves one byte for a length that
+     * {@link #closeContainer} fills in.
+     */
     private void openContainer(int typeTag) {
         byte[] pendingName = takeName();
         ensureCapacity(pendingName.length + 8L);
@@ -408,12 +415,12 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         put(typeTag);
         size++;
         int level = depth * SLOTS_PER_LEVEL;
-        if (level == levels.length) {
-            levels = Arrays.copyOf(levels, levels.length * 2);
+        if (level == containerStack.length) {
+            containerStack = Arrays.copyOf(containerStack, containerStack.length * 2);
         }
-        levels[level] = start;
-        levels[level + 1] = pendingName.length == 0 ? NO_NAME : pendingName.length;
-        levels[level + 2] = size;
+        containerStack[level] = start;
+        containerStack[level + NAME_BYTES_SLOT] = pendingName.length == 0 ? NO_NAME : pendingName.length;
+        containerStack[level + CONTENT_START_SLOT] = size;
         depth++;
     }
 
@@ -421,13 +428,14 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     private void closeContainer() {
         depth--;
         int level = depth * SLOTS_PER_LEVEL;
-        int start = levels[level];
-        int nameBytes = levels[level + 1];
-        int contentStart = levels[level + 2];
+        int start = containerStack[level];
+        int nameBytes = containerStack[level + NAME_BYTES_SLOT];
+        int contentStart = containerStack[level + CONTENT_START_SLOT];
         boolean containsGap = gapOffset >= contentStart;
         int contentBytes = Math.addExact(size - contentStart, containsGap ? gapBytes : 0);
         int valueBytes = Math.addExact(1 + varintBytes(contentBytes), contentBytes);
         int entryBytes = nameBytes == NO_NAME ? 0 : Math.addExact(nameBytes + 1 + varintBytes(valueBytes), valueBytes);
+        // The content is preceded by its type tag and one reserved length byte.
         int typeTag = bytes[contentStart - 2];
         int nameShift = nameBytes == NO_NAME ? 0 : varintBytes(entryBytes) - 1;
         int contentShift = nameShift + varintBytes(valueBytes) - 1 + varintBytes(contentBytes) - 1;
@@ -438,6 +446,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
             gapOffset += containsGap ? contentShift : 0;
         }
         int end = size;
+        // Rewind to just after the element tag, and rewrite the header with the real lengths.
         size = start + 1;
         if (nameBytes != NO_NAME) {
             int nameOffset = start + 2;
@@ -465,6 +474,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         bytes[size++] = (byte) rest;
     }
 
+    /** Returns the size of a varint: the number of significant bits divided by 7, rounded up. */
     static int varintBytes(long value) {
         return (70 - Long.numberOfLeadingZeros(value | 1)) / 7;
     }

@@ -29,6 +29,7 @@ public final class Utf8 {
      */
     public static String requireEncodable(String text) {
         for (int at = 0; at < text.length(); at++) {
+            // A valid pair yields a supplementary code point, and the increment skips its second half.
             if (Character.isSurrogate(text.charAt(at)) && Character.isBmpCodePoint(text.codePointAt(at++))) {
                 throw unpairedSurrogate();
             }
@@ -97,6 +98,10 @@ public final class Utf8 {
         return i;
     }
 
+    /**
+     * Returns the state after the first byte of a multi-byte character. The narrower ranges exclude overlong forms (E0,
+     * F0), surrogates (ED) and code points above U+10FFFF (F4).
+     */
     private static int afterLeadByte(int octet) {
         return switch (octet) {
             case 0xe0 -> packState(2, 0xa0, 0xbf);

@@ -28,6 +28,7 @@ public final class ValueJsonCodec {
         String encoded = fields.textOrNull("value_base64");
         JsonNode value = fields.find("value");
         if (encoded == null) {
+            // If the field is missing, any() throws the error for it.
             read(value == null ? fields.any("value") : value, target);
             return;
         }

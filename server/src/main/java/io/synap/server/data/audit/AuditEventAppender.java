@@ -22,7 +22,7 @@ final class AuditEventAppender {
         accessor.useAuditReserve();
         this.roomWriter = new InternalRoomWriter(new StreamService(accessor, eventBytesMax).allowServerWrites());
         this.room = room.getBytes(StandardCharsets.UTF_8);
-        this.settings = new Settings(eventsMax, null, null, null);
+        this.settings = new Settings(eventsMax, /* bytesMax= */ null, /* ageMillisMax= */ null, /* compacted= */ null);
     }
 
     byte[] roomName() {

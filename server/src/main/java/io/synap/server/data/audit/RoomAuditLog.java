@@ -46,6 +46,8 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private static final int EVENT_BYTES_MAX = 64 * 1024;
     private static final long CLOSE_MILLIS_MAX = 5_000;
     private static final String RPC_NAME = "audit event";
+
+    /** The poison pill that stops the audit thread. */
     private static final AuditEvent STOP = new AuditEvent("", "", "", Map.of());
 
     /** Counts the duplicates of an event since it was written. */
@@ -68,7 +70,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private final long duplicateWindowNanos;
     private final Thread thread;
 
-    /** Null outside a cluster. */
+    /** The client for RPCs to other shard groups; null outside a cluster. */
     private volatile @Nullable ShardGroupRpcClient groupRpcClient;
 
     /** The duplicate counters, in order of first occurrence. Confined to the audit thread. */
@@ -105,7 +107,10 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
         }
     }
 
-    /** Exchanges events with the other shard groups; one of them serves the room. */
+    /**
+     * Enables forwarding of events to the shard group that serves the audit room, and accepts the events that other
+     * groups forward.
+     */
     public void connect(ShardGroupRpcClient rpcClient) {
         groupRpcClient = rpcClient;
         rpcClient.on(RPC_NAME, in -> {

@@ -13,7 +13,11 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandHandler;
 import java.util.random.RandomGenerator;
 
-/** Reads and writes the collections that the arguments of a command name. Confined to one event loop, whose handlers share it. */
+/**
+ * Reads and writes the hashes, lists, sets and sorted sets whose keys are the arguments of a Redis command. A
+ * {@code long} named entry or operation is a native memory address: of the key's stored entry, or of an encoded write.
+ * Confined to one event loop, whose handlers share it.
+ */
 public final class CollectionAccessor {
     /** A record size that is large enough to trigger the log's capacity check for large records. */
     private static final int LARGE_RECORD_BYTES = 1024 * 1024;
@@ -47,8 +51,9 @@ public final class CollectionAccessor {
     }
 
     /**
-     * Checks the log's capacity for a command that logs stored data, not only its arguments. Call it before the shard
-     * transaction. If it returns false, the handler must return, and is called again later.
+     * Checks the write-ahead log's capacity for a command that logs stored data, so that its record can be much larger
+     * than its arguments. Call it before the shard transaction. If it returns false, the handler must return, and is
+     * called again later.
      */
     public static boolean hasLogSpace(RespCommandContext request) {
         return request.hasLogSpace(LARGE_RECORD_BYTES);

@@ -7,6 +7,7 @@ import io.synap.server.transport.resp.RespCommandContext;
 
 /** Parses the arguments that the commands of several collection types share. Stateless. */
 public final class CollectionArgumentParser {
+    /** The longest floating-point argument that Redis parses. */
     private static final int NUMBER_BYTES_MAX = 5119;
 
     private CollectionArgumentParser() {}

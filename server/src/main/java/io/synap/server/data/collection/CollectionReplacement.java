@@ -14,11 +14,13 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds, in steps, the operation that replaces a key with a collection. Confined to its command, which must close it.
+ * Builds, in time slices, the write operation that replaces a key with a collection, as SUNIONSTORE does. Confined to
+ * its command, which must close it.
  *
- * <p>Each step encodes a chunk of items. The items of a large collection are also inserted into a
- * {@link StagedCollection}, so that the final write only has to log the operation. Staging is abandoned if the memory
- * budget for results is short or a script holds the shard; the final write then inserts the items itself.
+ * <p>Each step encodes a chunk of items. A large collection is also <em>staged</em>: built in advance as a
+ * {@link StagedCollection} that no key refers to yet, so that the final write need not insert every item under the
+ * shard lock. Staging is abandoned if the memory budget for results runs low or a script holds the shard; the final
+ * write then inserts the items itself.
  */
 public final class CollectionReplacement implements AutoCloseable {
     /** Smaller collections are not staged, because their items can be inserted within one time slice. */
@@ -33,10 +35,10 @@ public final class CollectionReplacement implements AutoCloseable {
     }
 
     /**
-     * The key and what it will hold.
+     * The destination key and the type of its collection.
      *
-     * @param deadline of the key; 0 for none
-     * @param options of {@link CollectionOperationWriter#replace}
+     * @param deadline the key's expiry time; 0 for none
+     * @param options the option flags of {@link CollectionOperationWriter#replace}
      */
     public record Target(int database, NativeRange key, ValueType type, int options, long deadline) {}
 
@@ -86,6 +88,7 @@ public final class CollectionReplacement implements AutoCloseable {
         return isComplete;
     }
 
+    /** Appends the next items to the operation, and returns the address of the encoded chunk. */
     private long encodeNextChunk() {
         NativeRange key = target.key();
         var _ = writer.replace(target.type(), key.address(), key.length(), target.options(), target.deadline());
@@ -122,7 +125,11 @@ public final class CollectionReplacement implements AutoCloseable {
         }
     }
 
-    /** Passes the complete operation to a write, in a shard transaction that holds the key's shard and ends before {@link #close}. */
+    /**
+     * Passes the address of the complete operation to {@code write}. The caller must be in a shard transaction that
+     * locks the key's shard, and must end it before {@link #close}, because the transaction borrows this object's
+     * buffer.
+     */
     public void write(LongConsumer write) {
         long encoded = operation.build();
         accessor.transaction().borrow(encoded, EncodedOperation.length(encoded));

@@ -8,7 +8,10 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.KeySpec;
 
-/** The commands on hashes. Immutable. */
+/**
+ * Declares the hash commands. The number after a Redis name is its arity as in COMMAND INFO; a negative one is a
+ * minimum. Immutable.
+ */
 public final class HashDescriptors {
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.HASH);
 

@@ -9,11 +9,11 @@ import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.node.ShardAccessor;
 
 /**
- * Builds an operation whose items come from stored data, so that no request limits its size. Confined to its command,
- * which must close it.
+ * Builds an encoded write operation whose items come from stored data, as for SPOP, so that it can be much larger than
+ * its request. Confined to its command, which must close it.
  *
  * <p>The items are flushed in chunks from the writer to native memory, which counts towards the limit of
- * {@link OffHeapMemberBuffer}.
+ * {@link OffHeapMemberBuffer}. Operations and chunks are passed as native addresses.
  */
 final class LargeOperationBuilder implements AutoCloseable {
 
@@ -21,7 +21,7 @@ final class LargeOperationBuilder implements AutoCloseable {
 
     private final CollectionOperationWriter writer;
     private final TransactionSizeLimit limit;
-    private long data;
+    private long bufferAddress;
     private long capacity;
     private long usedBytes;
 
@@ -44,7 +44,8 @@ final class LargeOperationBuilder implements AutoCloseable {
     }
 
     /**
-     * The whole operation; valid until this is closed or the writer is used again.
+     * Ends the operation and returns its address, which is valid until this builder is closed or the writer is used
+     * again.
      *
      * @throws SynapException LIMIT_REACHED
      */
@@ -58,14 +59,15 @@ final class LargeOperationBuilder implements AutoCloseable {
 
     /** Returns the address of the operation, with the items of all appended chunks. */
     long build() {
-        EncodedOperation.setValueLength(data, (int) (data + usedBytes - EncodedOperation.value(data)));
-        return data;
+        EncodedOperation.setValueLength(
+                bufferAddress, (int) (bufferAddress + usedBytes - EncodedOperation.value(bufferAddress)));
+        return bufferAddress;
     }
 
     private void flushChunk() {
         append(writer.end());
         // Starts the next chunk with a dummy header, because only its items are copied.
-        var _ = writer.put(ValueType.LIST, 0, 0, 0);
+        var _ = writer.put(ValueType.LIST, /* key= */ 0, /* keyLength= */ 0, /* options= */ 0);
     }
 
     /**
@@ -79,16 +81,16 @@ final class LargeOperationBuilder implements AutoCloseable {
         limit.check(usedBytes + length, "the members that the command stores or removes");
         if (usedBytes + length > capacity) {
             long newCapacity = Math.min(limit.bytesMax(), (usedBytes + length) * 3 / 2);
-            data = OffHeapMemberBuffer.resize(data, capacity, newCapacity);
+            bufferAddress = OffHeapMemberBuffer.resize(bufferAddress, capacity, newCapacity);
             capacity = newCapacity;
         }
-        RawMemory.copy(from, data + usedBytes, length);
+        RawMemory.copy(from, bufferAddress + usedBytes, length);
         usedBytes += length;
     }
 
     @Override
     public void close() {
-        OffHeapMemberBuffer.free(data, capacity);
+        OffHeapMemberBuffer.free(bufferAddress, capacity);
         capacity = 0;
     }
 }

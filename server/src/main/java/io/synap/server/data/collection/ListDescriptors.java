@@ -9,7 +9,10 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.KeySpec;
 
-/** The commands on lists. Immutable. */
+/**
+ * Declares the list commands. The number after a Redis name is its arity as in COMMAND INFO; a negative one is a
+ * minimum. Immutable.
+ */
 public final class ListDescriptors {
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.LIST);
 

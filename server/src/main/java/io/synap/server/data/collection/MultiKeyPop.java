@@ -18,28 +18,25 @@ public final class MultiKeyPop {
         void popFrom(int keyIndex, CollectionCursor items);
     }
 
-    /**
-     * The arguments of LMPOP and ZMPOP.
-     *
-     * @param isFirst whether it pops from the end with the lowest ranks
-     */
+    /** The arguments of LMPOP and ZMPOP. @param isFirst true for LEFT or MIN, false for RIGHT or MAX */
     public record Arguments(int firstKey, int lastKey, boolean isFirst, long count) {
-        /** Reads {@code numkeys key… first|last [COUNT count]} from an argument on. */
-        public static Arguments parse(RespCommandContext request, int startIndex, String first, String last) {
+        /** Parses {@code numkeys key… headKeyword|tailKeyword [COUNT count]}, starting at an argument index. */
+        public static Arguments parse(
+                RespCommandContext request, int startIndex, String headKeyword, String tailKeyword) {
             long keyCount = CollectionArgumentParser.numberOfKeys(request, startIndex);
             if (keyCount >= request.count() - startIndex - 1) {
                 throw CollectionArgumentParser.syntaxError();
             }
-            int end = startIndex + (int) keyCount + 1;
-            boolean isFirst = CollectionArgumentParser.isFirstOf(request, end, first, last);
-            boolean hasCount = end + 2 < request.count() && request.is(end + 1, "COUNT");
+            int directionIndex = startIndex + (int) keyCount + 1;
+            boolean isFirst = CollectionArgumentParser.isFirstOf(request, directionIndex, headKeyword, tailKeyword);
+            boolean hasCount = directionIndex + 2 < request.count() && request.is(directionIndex + 1, "COUNT");
             long count = hasCount
-                    ? CollectionArgumentParser.atLeast(request, end + 2, 1, "count should be greater than 0")
+                    ? CollectionArgumentParser.atLeast(request, directionIndex + 2, 1, "count should be greater than 0")
                     : 1;
-            if (request.count() > end + (hasCount ? 3 : 1)) {
+            if (request.count() > directionIndex + (hasCount ? 3 : 1)) {
                 throw CollectionArgumentParser.syntaxError();
             }
-            return new Arguments(startIndex + 1, end - 1, isFirst, count);
+            return new Arguments(startIndex + 1, directionIndex - 1, isFirst, count);
         }
     }
 

@@ -23,14 +23,20 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     private static final long SEED = new SecureRandom().nextLong();
     private static final int BYTES_MIN = 512;
 
-    /** Each member is an i32 length and the bytes. */
-    private long data;
+    /**
+     * The native buffer of the members, each stored as an i32 length and its bytes. A member's address points to its
+     * bytes.
+     */
+    private long dataAddress;
 
     private long capacity;
     private long end;
     private int size;
-    /** Open addressing. A slot has a member's hash in its upper half, and the position of its bytes in the lower one; 0 if it is free. */
-    private long table;
+    /**
+     * The hash index, with linear probing. A 64-bit slot holds a member's hash in its upper half and its offset in the
+     * data buffer in its lower half; 0 means free.
+     */
+    private long tableAddress;
 
     private int slots;
     private int usedSlots;
@@ -54,22 +60,23 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         long needed = end + Integer.BYTES + length;
         if (needed > capacity) {
             long newCapacity = Math.max(needed, capacity + capacity / 2 + BYTES_MIN);
-            data = resize(data, capacity, newCapacity);
+            dataAddress = resize(dataAddress, capacity, newCapacity);
             capacity = newCapacity;
         }
-        RawMemory.putInt(data + end, length);
+        RawMemory.putInt(dataAddress + end, length);
         end = needed;
         size++;
-        return data + end - length;
+        return dataAddress + end - length;
     }
 
     /** Adds and indexes a member, unless an equal one is already indexed. Returns whether it was added. */
     public boolean addIfAbsent(long address, int length) {
+        // The maximum load factor is 3/4.
         if (usedSlots >= slots / 4 * 3) {
             growTable(2L * slots);
         }
         int hash = (int) KeyHash.hash(address, length, SEED);
-        long slot = slot(hash, address, length);
+        long slot = findSlot(hash, address, length);
         if (RawMemory.getLong(slot) != 0) {
             return false;
         }
@@ -80,11 +87,13 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     }
 
     /**
-     * Prepares {@link #addIfAbsent} for at least this many members, because a large table is rehashed in one step.
+     * Sizes the hash index for this many members in advance, because rehashing a large table would block the event
+     * loop.
      *
      * @throws SynapException LIMIT_REACHED
      */
     public void presize(long members) {
+        // Choose the next power of two that keeps the load factor below 3/4.
         long needed = Long.highestOneBit(members * 4 / 3) * 2;
         if (needed > slots) {
             growTable(needed);
@@ -98,19 +107,20 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
 
     /** The address of the equal member that {@link #addIfAbsent} has added; 0 if there is none. */
     public long find(long address, int length) {
-        long slotValue =
-                slots == 0 ? 0 : RawMemory.getLong(slot((int) KeyHash.hash(address, length, SEED), address, length));
-        return slotValue == 0 ? 0 : data + (int) slotValue;
+        long slotValue = slots == 0
+                ? 0
+                : RawMemory.getLong(findSlot((int) KeyHash.hash(address, length, SEED), address, length));
+        return slotValue == 0 ? 0 : dataAddress + (int) slotValue;
     }
 
     /**
      * Returns the address of the member's slot, or of the free slot for it. A length of -1 always finds a free slot.
      */
-    private long slot(int hash, long address, int length) {
+    private long findSlot(int hash, long address, int length) {
         for (int index = hash; ; index++) {
-            long slot = table + (long) Long.BYTES * (index & (slots - 1));
+            long slot = tableAddress + (long) Long.BYTES * (index & (slots - 1));
             long slotValue = RawMemory.getLong(slot);
-            long member = data + (int) slotValue;
+            long member = dataAddress + (int) slotValue;
             if (slotValue == 0
                     || ((int) (slotValue >> Integer.SIZE) == hash
                             && length >= 0
@@ -122,15 +132,15 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     }
 
     private void growTable(long wantedSlots) {
-        long oldTable = table;
+        long oldTable = tableAddress;
         long oldBytes = (long) Long.BYTES * slots;
         long bytes = Math.max(BYTES_MIN, Long.BYTES * wantedSlots);
-        table = allocate(bytes);
+        tableAddress = allocate(bytes);
         slots = (int) (bytes / Long.BYTES);
         for (long oldSlot = oldTable; oldSlot < oldTable + oldBytes; oldSlot += Long.BYTES) {
             long slotValue = RawMemory.getLong(oldSlot);
             if (slotValue != 0) {
-                RawMemory.putLong(slot((int) (slotValue >> Integer.SIZE), 0, -1), slotValue);
+                RawMemory.putLong(findSlot((int) (slotValue >> Integer.SIZE), 0, -1), slotValue);
             }
         }
         free(oldTable, oldBytes);
@@ -138,7 +148,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
 
     /** The address of the first member; valid until the next one is added. */
     public long first() {
-        return data + Integer.BYTES;
+        return dataAddress + Integer.BYTES;
     }
 
     /** Returns a supplier of the members' addresses, in order. It must be called at most {@link #size} times. */
@@ -185,8 +195,8 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     }
 
     /**
-     * Reserves memory for an optimization until {@link #release}. Returns false if more than half of the limit would be
-     * in use.
+     * Counts optional memory, which the caller can do without, towards the limit until {@link #release}. Returns false
+     * if more than half of the limit would be in use.
      */
     static boolean tryReserve(long bytes) {
         if (USED_BYTES.addAndGet(bytes) <= BYTES_MAX.get() / 2) {
@@ -210,8 +220,8 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     /** Frees the memory, and leaves it empty. */
     @Override
     public void close() {
-        free(data, capacity);
-        free(table, (long) Long.BYTES * slots);
+        free(dataAddress, capacity);
+        free(tableAddress, (long) Long.BYTES * slots);
         capacity = 0;
         end = 0;
         size = 0;

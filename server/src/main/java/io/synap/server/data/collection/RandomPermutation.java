@@ -9,7 +9,10 @@ import java.util.random.RandomGenerator;
  */
 final class RandomPermutation {
     private static final int ROUNDS = 6;
-    /** With fewer bits, the network reaches only some of the orders. */
+    /**
+     * The minimum width of a Feistel half. With fewer bits, the network could produce only some of the possible
+     * permutations.
+     */
     private static final int HALF_BITS_MIN = 3;
 
     private final long size;
@@ -36,6 +39,7 @@ final class RandomPermutation {
         long left = number >>> halfBits;
         long right = number - (left << halfBits);
         for (int round = 0; round < ROUNDS; round++) {
+            // The round function is a multiply-xorshift hash of the key, the right half and the round number.
             long mixed = (key + right * ROUNDS + round) * 0x9e3779b97f4a7c15L;
             mixed = (mixed ^ mixed >>> 32) * 0xd6e8feb86659fd93L;
             mixed = (mixed ^ mixed >>> 32) * 0xd6e8feb86659fd93L;

@@ -7,7 +7,7 @@ import io.synap.server.transport.resp.codec.StreamedReplyElements;
 
 /** Replies with many items of a collection. Stateless. */
 public final class RangeReplyWriter {
-    /** The items of a large collection beyond these limits are written later, without the lock. */
+    /** The most items that are written under the shard lock. The rest of the reply is streamed from a snapshot. */
     private static final int LOCKED_ITEMS_MAX = 1024;
 
     static final int LOCKED_BYTES_MAX = 64 * 1024;
@@ -52,7 +52,7 @@ public final class RangeReplyWriter {
 
     /** Like {@link #reply}, for all items. */
     public static void replyAll(RespCommandContext request, CollectionCursor items, CollectionItemWriter itemWriter) {
-        reply(request, items, 0, items.size(), false, itemWriter);
+        reply(request, items, 0, items.size(), /* backwards= */ false, itemWriter);
     }
 
     private static final class RemainingItems implements StreamedReplyElements {

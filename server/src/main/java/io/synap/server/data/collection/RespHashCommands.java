@@ -126,6 +126,7 @@ final class RespHashCommands {
         }
         long base = exists ? RespText.toLong(hash.value(), hash.valueLength()) : 0;
         long sum = base + delta;
+        // Overflow: the sum's sign differs from that of both operands.
         if (((base ^ sum) & (delta ^ sum)) < 0) {
             throw new SynapException(ErrorCode.OVERFLOW);
         }

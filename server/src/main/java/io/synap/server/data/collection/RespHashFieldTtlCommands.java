@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The commands for hash field TTLs, and HGETDEL. Confined to one event loop. */
+/**
+ * The commands for hash field TTLs, and HGETDEL. A field's deadline is its expiry time in milliseconds on the state
+ * machine's clock, or 0 if it has no TTL. Confined to one event loop.
+ */
 final class RespHashFieldTtlCommands {
     private static final ValueType HASH = ValueType.HASH;
 
@@ -45,9 +48,9 @@ final class RespHashFieldTtlCommands {
 
     private static final Set<Option> TIME_OPTIONS = EnumSet.of(Option.EX, Option.PX, Option.EXAT, Option.PXAT);
     private static final Set<Option> CONDITIONS = EnumSet.range(Option.NX, Option.LT);
-    private static final List<Set<Option>> HGETEX_OPTION_GROUPS = List.of(timesOr(Option.PERSIST));
-    private static final List<Set<Option>> HSETEX_OPTION_GROUPS =
-            List.of(timesOr(Option.KEEPTTL), EnumSet.of(Option.NX, Option.XX), EnumSet.of(Option.FNX, Option.FXX));
+    private static final List<Set<Option>> HGETEX_OPTION_GROUPS = List.of(timeOptionsPlus(Option.PERSIST));
+    private static final List<Set<Option>> HSETEX_OPTION_GROUPS = List.of(
+            timeOptionsPlus(Option.KEEPTTL), EnumSet.of(Option.NX, Option.XX), EnumSet.of(Option.FNX, Option.FXX));
 
     private final CollectionAccessor collections;
     private final OperationBatch batch = new OperationBatch();
@@ -63,7 +66,7 @@ final class RespHashFieldTtlCommands {
         this.collections = collections;
     }
 
-    private static Set<Option> timesOr(Option other) {
+    private static Set<Option> timeOptionsPlus(Option other) {
         Set<Option> all = EnumSet.copyOf(TIME_OPTIONS);
         all.add(other);
         return all;
@@ -80,8 +83,8 @@ final class RespHashFieldTtlCommands {
         table.add(HashDescriptors.HPEXPIRETIME, locked(1, request -> replyDeadlines(request, Option.PXAT)));
         table.add(HashDescriptors.HPERSIST, locked(1, this::persist));
         table.add(HashDescriptors.HGETDEL, locked(1, this::getAndRemove));
-        table.add(HashDescriptors.HGETEX, locked(1, this::get));
-        table.add(HashDescriptors.HSETEX, locked(1, this::set));
+        table.add(HashDescriptors.HGETEX, locked(1, this::getEx));
+        table.add(HashDescriptors.HSETEX, locked(1, this::setEx));
     }
 
     /** Validates the clause {@code FIELDS count …} at an argument index, and returns the index of the first field. */
@@ -117,20 +120,21 @@ final class RespHashFieldTtlCommands {
         timeIndex = 0;
         int end = indexOfFieldsKeyword(request, 2);
         for (int i = 2; i < end && end < request.count(); i++) {
-            Option found = null;
-            for (int group = 0; found == null && group < groups.size(); group++) {
-                found = matchOption(request, i, groups.get(group));
-                if (found != null && !options.contains(found) && !Collections.disjoint(options, groups.get(group))) {
+            Option option = null;
+            for (int group = 0; option == null && group < groups.size(); group++) {
+                option = matchOption(request, i, groups.get(group));
+                if (option != null && !options.contains(option) && !Collections.disjoint(options, groups.get(group))) {
                     throw CollectionArgumentParser.syntaxError();
                 }
             }
-            if (found == null || (TIME_OPTIONS.contains(found) && ++i == end)) {
+            // A time option consumes the next argument, which must come before FIELDS.
+            if (option == null || (TIME_OPTIONS.contains(option) && ++i == end)) {
                 throw CollectionArgumentParser.syntaxError();
             }
-            options.add(found);
-            if (TIME_OPTIONS.contains(found)) {
+            options.add(option);
+            if (TIME_OPTIONS.contains(option)) {
                 timeIndex = i;
-                unit = found;
+                unit = option;
             }
         }
         return end;
@@ -178,11 +182,13 @@ final class RespHashFieldTtlCommands {
                 eventFor(request, deadline),
                 (hash, oldDeadline) -> {
                     boolean changes = oldDeadline != ABSENT && meetsConditions(oldDeadline, deadline);
+                    // The reply is 0 if the condition is not met, and 1 if the TTL is set.
                     request.reply().integer(oldDeadline == ABSENT ? ABSENT : !changes ? 0 : removes ? REMOVED : 1);
                     return changes;
                 });
     }
 
+    /** Evaluates NX, XX, GT and LT. As in Redis, a field without a TTL counts as expiring infinitely late. */
     private boolean meetsConditions(long oldDeadline, long deadline) {
         return oldDeadline == 0
                 ? !options.contains(Option.XX) && !options.contains(Option.GT)
@@ -223,7 +229,7 @@ final class RespHashFieldTtlCommands {
                 (hash, oldDeadline) -> replyValue(request, hash, oldDeadline));
     }
 
-    private void get(RespCommandContext request) {
+    private void getEx(RespCommandContext request) {
         int first = parseFieldsClause(request, parseOptions(request, HGETEX_OPTION_GROUPS), 1);
         CollectionCursor opened = collections.read(request, 1, HASH);
         long deadline = timeIndex == 0 ? 0 : parseDeadline(request, timeIndex, unit);
@@ -289,9 +295,10 @@ final class RespHashFieldTtlCommands {
         }
     }
 
-    private void set(RespCommandContext request) {
+    private void setEx(RespCommandContext request) {
         int first = parseFieldsClause(request, parseOptions(request, HSETEX_OPTION_GROUPS), 2);
         CollectionCursor hash = collections.open(request, 1, HASH);
+        // XX requires that the key exists, and NX that it does not. FXX and FNX do the same for every field.
         if (options.contains(hash.size() == 0 ? Option.XX : Option.NX)) {
             request.reply().integer(0);
             return;
@@ -338,6 +345,7 @@ final class RespHashFieldTtlCommands {
     }
 
     private void replyDeadlines(RespCommandContext request, Option timeUnit) {
+        // The arguments are: command key FIELDS numfields field…
         if (request.integer(3) != request.count() - 4) {
             throw CollectionArgumentParser.syntaxError();
         }
@@ -354,6 +362,7 @@ final class RespHashFieldTtlCommands {
                     ? deadline - accessor.now()
                     : accessor.toWall(deadline);
             boolean seconds = timeUnit == Option.EX || timeUnit == Option.EXAT;
+            // Round to the nearest second. The division is unsigned because the addition can overflow.
             request.reply().integer(seconds ? Long.divideUnsigned(millis + 500, 1000) : millis);
         }
     }

@@ -24,10 +24,14 @@ final class RespListCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ListDescriptors.LPUSH, request -> push(request, true, 0));
-        table.add(ListDescriptors.RPUSH, request -> push(request, false, 0));
-        table.add(ListDescriptors.LPUSHX, request -> push(request, true, CollectionOperationWriter.IF_PRESENT));
-        table.add(ListDescriptors.RPUSHX, request -> push(request, false, CollectionOperationWriter.IF_PRESENT));
+        table.add(ListDescriptors.LPUSH, request -> push(request, /* atHead= */ true, 0));
+        table.add(ListDescriptors.RPUSH, request -> push(request, /* atHead= */ false, 0));
+        table.add(
+                ListDescriptors.LPUSHX,
+                request -> push(request, /* atHead= */ true, CollectionOperationWriter.IF_PRESENT));
+        table.add(
+                ListDescriptors.RPUSHX,
+                request -> push(request, /* atHead= */ false, CollectionOperationWriter.IF_PRESENT));
         table.add(
                 ListDescriptors.LLEN,
                 locked(
@@ -98,7 +102,7 @@ final class RespListCommands {
                 list,
                 RangeReplyWriter.firstRank(start, list.size()),
                 count,
-                false,
+                /* backwards= */ false,
                 CollectionItemWriter.MEMBER);
     }
 
@@ -106,16 +110,18 @@ final class RespListCommands {
         long start = request.integer(2);
         long stop = request.integer(3);
         long size = collections.open(request, 1, LIST).size();
-        long kept = RangeReplyWriter.count(start, stop, size);
-        if (kept < size) {
-            long firstKept = kept == 0 ? 0 : RangeReplyWriter.firstRank(start, size);
+        long retainedCount = RangeReplyWriter.count(start, stop, size);
+        if (retainedCount < size) {
+            long firstRetained = retainedCount == 0 ? 0 : RangeReplyWriter.firstRank(start, size);
             CollectionOperationWriter writer =
                     collections.writer().removeRanges(LIST, request.key(1), request.length(1));
+            // Remove the head, then the tail. Each range is a start and a count in the list as the previous removal
+            // left it.
             write(
                     request,
                     KeyspaceEventType.LTRIM,
-                    writer.range(0, firstKept)
-                            .range(kept, size - firstKept - kept)
+                    writer.range(0, firstRetained)
+                            .range(retainedCount, size - firstRetained - retainedCount)
                             .end());
         }
         request.reply().ok();

@@ -21,16 +21,22 @@ final class RespListPopCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ListDescriptors.LPOP, locked(1, request -> pop(request, true)));
-        table.add(ListDescriptors.RPOP, locked(1, request -> pop(request, false)));
-        table.add(ListDescriptors.BLPOP, request -> popOrWait(request, true));
-        table.add(ListDescriptors.BRPOP, request -> popOrWait(request, false));
-        table.add(ListDescriptors.LMPOP, request -> multiPop(request, false));
-        table.add(ListDescriptors.BLMPOP, request -> multiPop(request, true));
-        table.add(ListDescriptors.RPOPLPUSH, request -> move(request, false, true, MultiKeyPop.NO_WAIT));
+        table.add(ListDescriptors.LPOP, locked(1, request -> pop(request, /* left= */ true)));
+        table.add(ListDescriptors.RPOP, locked(1, request -> pop(request, /* left= */ false)));
+        table.add(ListDescriptors.BLPOP, request -> popOrWait(request, /* left= */ true));
+        table.add(ListDescriptors.BRPOP, request -> popOrWait(request, /* left= */ false));
+        table.add(ListDescriptors.LMPOP, request -> multiPop(request, /* isBlocking= */ false));
+        table.add(ListDescriptors.BLMPOP, request -> multiPop(request, /* isBlocking= */ true));
+        table.add(
+                ListDescriptors.RPOPLPUSH,
+                request -> move(request, /* fromLeft= */ false, /* toLeft= */ true, MultiKeyPop.NO_WAIT));
         table.add(
                 ListDescriptors.BRPOPLPUSH,
-                request -> move(request, false, true, CollectionArgumentParser.timeoutMillis(request, 3)));
+                request -> move(
+                        request,
+                        /* fromLeft= */ false,
+                        /* toLeft= */ true,
+                        CollectionArgumentParser.timeoutMillis(request, 3)));
         table.add(
                 ListDescriptors.LMOVE,
                 request -> move(request, isLeft(request, 3), isLeft(request, 4), MultiKeyPop.NO_WAIT));
@@ -67,7 +73,7 @@ final class RespListPopCommands {
         long timeoutMillis = CollectionArgumentParser.timeoutMillis(request, request.count() - 1);
         MultiKeyPop.execute(collections, request, LIST, 1, request.count() - 2, timeoutMillis, (keyIndex, list) -> {
             MultiKeyPop.beginReply(request, 2, keyIndex);
-            popAndReply(request, keyIndex, list, left, 1, false);
+            popAndReply(request, keyIndex, list, left, 1, /* asArray= */ false);
         });
     }
 
@@ -77,7 +83,7 @@ final class RespListPopCommands {
         MultiKeyPop.execute(
                 collections, request, LIST, pop.firstKey(), pop.lastKey(), timeoutMillis, (keyIndex, list) -> {
                     MultiKeyPop.beginReply(request, 2, keyIndex);
-                    popAndReply(request, keyIndex, list, pop.isFirst(), pop.count(), true);
+                    popAndReply(request, keyIndex, list, pop.isFirst(), pop.count(), /* asArray= */ true);
                 });
     }
 
@@ -131,6 +137,7 @@ final class RespListPopCommands {
 
     /** Pushes before it pops, because the push can be refused, and a list that is rotated must never become empty. */
     private void move(RespCommandContext request, CollectionCursor source, boolean fromLeft, boolean toLeft) {
+        // If source and destination are the same list, it is one element longer after the push.
         long size = source.size() + (request.argumentsEqual(1, 2) ? 1 : 0);
         source.seek(fromLeft ? 0 : source.size() - 1);
         CollectionItemWriter.MEMBER.write(source, request.reply());

@@ -9,7 +9,10 @@ import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import java.util.List;
 
-/** A command that looks for equal elements in a list. Confined to one event loop; an instance is one command. */
+/**
+ * Base class of LPOS, LREM and LINSERT, which search a list for an element in time slices. A rank is a zero-based index
+ * from the head. Confined to one event loop; an instance is one command.
+ */
 abstract class RespListSearchCommand extends SlicedCollectionCommand {
     /** The index of the argument with the element to search for. */
     private final int elementIndex;
@@ -48,9 +51,9 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
         int length = request.length(elementIndex);
         for (int i = 0; i < ITEMS_PER_STEP && hasElement; i++) {
             if (list.isMember(address, length) && skipped++ >= matchesToSkip) {
-                long rank = request.access().scratch(Long.BYTES);
-                RawMemory.putLong(rank, list.rank());
-                ranks.add(rank, Long.BYTES);
+                long rankAddress = request.access().scratch(Long.BYTES);
+                RawMemory.putLong(rankAddress, list.rank());
+                ranks.add(rankAddress, Long.BYTES);
             }
             hasElement = ranks.size() < matchesMax
                     && ++compared < comparedMax
@@ -74,23 +77,23 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
         private boolean hasCount;
 
         Positions(CollectionAccessor collections, RespCommandContext request) {
-            super(collections, 2, false);
+            super(collections, 2, /* writes= */ false);
             for (int i = 3; i < request.count(); i += 2) {
                 boolean hasValue = i + 1 < request.count();
                 if (hasValue && request.is(i, "RANK")) {
-                    rank(CollectionArgumentParser.negatableInteger(request, i + 1));
+                    applyRankOption(CollectionArgumentParser.negatableInteger(request, i + 1));
                 } else if (hasValue && request.is(i, "COUNT")) {
                     hasCount = true;
-                    matchesMax = limit(request, i + 1, "COUNT");
+                    matchesMax = parseLimit(request, i + 1, "COUNT");
                 } else if (hasValue && request.is(i, "MAXLEN")) {
-                    comparedMax = limit(request, i + 1, "MAXLEN");
+                    comparedMax = parseLimit(request, i + 1, "MAXLEN");
                 } else {
                     throw CollectionArgumentParser.syntaxError();
                 }
             }
         }
 
-        private void rank(long rank) {
+        private void applyRankOption(long rank) {
             if (rank == 0) {
                 throw CollectionArgumentParser.error(
                         "RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use"
@@ -100,7 +103,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
             matchesToSkip = Math.abs(rank) - 1;
         }
 
-        private static long limit(RespCommandContext request, int index, String option) {
+        private static long parseLimit(RespCommandContext request, int index, String option) {
             long limit = CollectionArgumentParser.atLeast(request, index, 0, option + " can't be negative");
             return limit == 0 ? Long.MAX_VALUE : limit;
         }
@@ -112,6 +115,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
             } else if (ranks.size() == 0) {
                 request.reply().nullBulk();
             }
+            // The reply takes ownership of the buffer, so close() must not free it.
             OffHeapMemberBuffer replied = ranks;
             ranks = new OffHeapMemberBuffer();
             replied.replyAndClose(request, (reply, rank, _) -> reply.integer(RawMemory.getLong(rank)));
@@ -121,7 +125,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
     /** LREM. */
     static final class Removal extends RespListSearchCommand {
         Removal(CollectionAccessor collections, RespCommandContext request) {
-            super(collections, 3, true);
+            super(collections, 3, /* writes= */ true);
             long count = request.integer(2);
             backwards = count < 0;
             matchesMax = count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count);
@@ -133,15 +137,17 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
             try (var out = new LargeOperationBuilder(
                     request.access(),
                     collections.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
-                long match = ranks.first();
+                long matchAddress = ranks.first();
                 for (int removed = 0; removed < ranks.size(); ) {
-                    long first = RawMemory.getLong(match);
+                    long first = RawMemory.getLong(matchAddress);
                     int runLength = 0;
                     do {
-                        match = OffHeapMemberBuffer.next(match);
+                        matchAddress = OffHeapMemberBuffer.next(matchAddress);
                         runLength++;
                     } while (removed + runLength < ranks.size()
-                            && Math.abs(RawMemory.getLong(match) - first) == runLength);
+                            && Math.abs(RawMemory.getLong(matchAddress) - first) == runLength);
+                    // Ranges are removed one after another, so in a forward search the earlier removals have shifted
+                    // this one towards the head.
                     out.nextItem().range(backwards ? first - runLength + 1 : first - removed, runLength);
                     removed += runLength;
                 }
@@ -158,7 +164,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
         private final boolean after;
 
         Insertion(CollectionAccessor collections, RespCommandContext request) {
-            super(collections, 3, true);
+            super(collections, 3, /* writes= */ true);
             after = CollectionArgumentParser.isFirstOf(request, 2, "AFTER", "BEFORE");
         }
 

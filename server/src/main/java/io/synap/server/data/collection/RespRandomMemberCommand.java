@@ -13,11 +13,12 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
     /** The maximum number of items for a negative count, which allows duplicates. */
     private static final int REPEATED_MAX = 10_000_000;
 
+    /** The most items that are written under the shard lock. The rest of the reply is streamed from a snapshot. */
     private static final int LOCKED_ITEMS_MAX = 64;
 
     private final RandomGenerator random;
     private final CollectionItemWriter itemWriter;
-    /** Null if items may repeat. */
+    /** The random order in which item positions (ranks) are visited; null if items may repeat. */
     private final @Nullable RandomPermutation ranks;
 
     private CollectionCursor items;
@@ -60,6 +61,8 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
         if (size > 0 && count < -REPEATED_MAX) {
             throw CollectionArgumentParser.error("value is out of range");
         }
+        // A negative count returns exactly that many items, with repeats. A positive one returns distinct items, at
+        // most all of them.
         int itemCount = (int) (count < 0 && size > 0 ? -count : Math.clamp(count, 0, size));
         boolean withPairs = request.count() == 4;
         reply.array(withPairs && !reply.isResp3() ? 2 * itemCount : itemCount);
@@ -122,6 +125,7 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
         return true;
     }
 
+    /** Moves to the next item of the permutation, skipping the ranks of expired hash fields. */
     private CollectionCursor seekNext(RandomPermutation order) {
         long rank;
         do {

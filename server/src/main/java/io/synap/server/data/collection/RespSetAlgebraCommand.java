@@ -60,6 +60,7 @@ final class RespSetAlgebraCommand extends SlicedCollectionCommand {
     @Override
     protected void start(List<CollectionCursor> sources) {
         if (kind == Kind.SINTER) {
+            // Iterate over the smallest set, and look its members up in the others.
             sources.sort(Comparator.comparingLong(CollectionCursor::size));
         }
         sets = sources;
@@ -127,6 +128,7 @@ final class RespSetAlgebraCommand extends SlicedCollectionCommand {
             request.reply().integer(counted);
         } else {
             request.reply().set(result.size());
+            // The reply takes ownership of the buffer, so close() must not free it.
             OffHeapMemberBuffer replied = result;
             result = new OffHeapMemberBuffer();
             replied.replyAndClose(request, RespReplyEncoder::bulk);

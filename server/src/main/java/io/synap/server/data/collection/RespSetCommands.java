@@ -16,7 +16,11 @@ import io.synap.server.transport.resp.RespCommandTable;
 /** The commands on sets. Confined to one event loop. */
 final class RespSetCommands {
     private static final ValueType SET = ValueType.SET;
+
+    /** The smallest sample that {@link #sample} draws by scanning the set instead of by random seeks. */
     private static final int SCANNED_COUNT_MIN = 10_000;
+
+    /** A scan is used only if the set is at most this many times larger than the sample. */
     private static final int SCANNED_PER_MEMBER_MAX = 32;
 
     private final CollectionAccessor collections;
@@ -121,6 +125,7 @@ final class RespSetCommands {
         if (hasCount && count >= set.size()) {
             replyMembers(request, set);
             request.reserveReply();
+            // Replacing the set with an empty one deletes the key.
             write(
                     request,
                     KeyspaceEventType.SPOP,

@@ -9,7 +9,10 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.KeySpec;
 
-/** The commands on sets. Immutable. */
+/**
+ * Declares the set commands. The number after a Redis name is its arity as in COMMAND INFO; a negative one is a
+ * minimum. Immutable.
+ */
 public final class SetDescriptors {
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SET);
 

@@ -91,7 +91,10 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         throw new IllegalStateException("the command has stored no result");
     }
 
-    /** Ends {@link #advance}: further steps replace the destination with these items, and reply with their number. */
+    /**
+     * Called from {@link #advance} once the result is complete. The following steps replace the destination with these
+     * items, and reply with their number.
+     */
     protected final void store(
             RespCommandContext request,
             ValueType storedType,
@@ -104,6 +107,10 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         storeEvent = count == 0 ? KeyspaceEventType.DEL : event;
     }
 
+    /**
+     * Advances the computation, and then the encoding of the result if {@link #store} was called. Returns true when
+     * both are complete.
+     */
     private boolean computeStep(RespCommandContext request) {
         return (replacement != null || advance(request)) && (replacement == null || replacement.step());
     }
@@ -128,7 +135,7 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     @Override
     public final boolean step(RespCommandContext request) {
         if (versions == null) {
-            return stepLocked(request, false);
+            return stepLocked(request, /* isFinalStep= */ false);
         }
         if (hasDestination()) {
             request.access().ensureWriteRole();
@@ -140,9 +147,10 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
             finish(request);
             return true;
         }
-        return stepLocked(request, true);
+        return stepLocked(request, /* isFinalStep= */ true);
     }
 
+    /** Runs the first or the final step under the shard locks, and returns whether the command is done. */
     private boolean stepLocked(RespCommandContext request, boolean isFinalStep) {
         if (destination > 0 && !isFinalStep && !CollectionAccessor.hasLogSpace(request)) {
             return false;
@@ -151,6 +159,8 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         request.access().begin(destinationShards | request.shardsOf(firstKey, lastKey));
         try {
             long[] currentVersions = readVersions(request);
+            // The computed result is usable if no source has changed, or if recomputing is too slow and the destination
+            // has not changed.
             boolean done = Arrays.equals(versions, currentVersions)
                     || (isFinalStep && isRecomputeTooSlow() && version(request, destination) == destinationVersion);
             if (!done) {

@@ -25,8 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports the results of long operations to their requesters, on a primary. Thread-safe; it writes on its own thread,
- * which may block.
+ * Reports the results of long operations, such as backups and dead-letter redrives, by appending an event to the rooms
+ * (streams) named after the requester's request ID and user ID. Only a primary does so. Thread-safe; it writes on its
+ * own thread, which may block.
  *
  * <p>An event that cannot be written is logged and lost. A client that needs the result can read the state of the
  * operation.
@@ -55,7 +56,7 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     private final Thread thread;
     private volatile boolean stopped;
 
-    /** Null outside a cluster. */
+    /** Sends tasks to other shard groups; null outside a cluster. */
     private volatile @Nullable CompletionEventForwarder forwarder;
 
     /**
@@ -95,7 +96,7 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     /** Reports the end of an operation to the requester, if it is known. */
     public void onCompleted(
             OperationRequester requester, Subject subject, Map<String, Object> data, @Nullable String error) {
-        writeTasks(new OperationCompletionEvent(
+        toWriteTasks(new OperationCompletionEvent(
                         requester, subject.type(), subject.aggregateType(), subject.aggregateId(), data, error))
                 .forEach(this::enqueue);
     }
@@ -146,7 +147,7 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
         requester.rooms().forEach(room -> enqueue(new Task.Open(room)));
     }
 
-    private static List<Task> writeTasks(OperationCompletionEvent event) {
+    private static List<Task> toWriteTasks(OperationCompletionEvent event) {
         return event.requester().rooms().stream()
                 .<Task>map(room -> new Task.Write(room, event))
                 .toList();
@@ -217,7 +218,7 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     private List<Task> checkRedrives() {
         List<Task> next = new ArrayList<>();
         try {
-            redrivePoller.removeCompleted().forEach(event -> next.addAll(writeTasks(event)));
+            redrivePoller.removeCompleted().forEach(event -> next.addAll(toWriteTasks(event)));
             redrivePoller.removeMigrated().forEach(redrive -> next.add(new Task.Watch(redrive)));
         } catch (RuntimeException e) {
             LOG.error("redrives cannot be checked", e);

@@ -4,11 +4,12 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.operation.StreamOperation.Settings;
 
 /**
- * Settings of the rooms that report completed operations.
+ * The limits of completion rooms: the streams in which the server reports the results of long operations to their
+ * requesters.
  *
- * @param eventsMax events of one room
- * @param ageMillis how long an event stays
- * @param idleMillis how long an empty room stays
+ * @param eventsMax the maximum number of events in a room
+ * @param ageMillis how long an event is retained
+ * @param idleMillis how long an empty room is retained
  */
 public record CompletionRoomSettings(int eventsMax, long ageMillis, long idleMillis) {
     /** Maximum number of queued tasks. */
@@ -17,17 +18,24 @@ public record CompletionRoomSettings(int eventsMax, long ageMillis, long idleMil
     static final int REDRIVES_MAX = 1_000;
 
     /**
-     * The retention count that marks a completion room. No room reaches it, so it removes no event. Every version stores and replicates
-     * it, and a JavaScript number represents it exactly.
+     * A sentinel retention limit that identifies a room as a completion room. It is too large ever to remove an event.
+     * A retention setting is used because every server version stores and replicates it, and this value because
+     * JavaScript represents it exactly.
      */
     private static final long MARKER_COUNT = (1L << 53) - 1;
 
     /** The settings of a completion room. */
-    public static final Settings ROOM_SETTINGS = new Settings(MARKER_COUNT, null, null, null);
+    public static final Settings ROOM_SETTINGS =
+            new Settings(MARKER_COUNT, /* bytesMax= */ null, /* ageMillisMax= */ null, /* compacted= */ null);
 
-    /** Whether a room has the settings of a completion room. Earlier versions stored the limits as its retention. */
+    /**
+     * Whether a room is a completion room: it has the sentinel limit or, if an older server version created it, these
+     * limits as its retention.
+     */
     boolean matches(StreamRoom room) {
-        return room.config().equals(new StreamRoom.Config(MARKER_COUNT, 0, 0, false))
-                || room.config().equals(new StreamRoom.Config(eventsMax, 0, ageMillis, false));
+        return room.config()
+                        .equals(new StreamRoom.Config(
+                                MARKER_COUNT, /* bytesMax= */ 0, /* ageMillisMax= */ 0, /* compacted= */ false))
+                || room.config().equals(new StreamRoom.Config(eventsMax, 0, ageMillis, /* compacted= */ false));
     }
 }

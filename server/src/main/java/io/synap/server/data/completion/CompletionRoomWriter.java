@@ -34,10 +34,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes to the rooms of requesters and deletes rooms that are no longer needed. Confined to one thread.
+ * Writes and cleans up completion rooms: the streams, named after a request ID or user ID, in which the server reports
+ * the results of long operations. Confined to one thread.
  *
- * <p>Clients can append their own events to such a room, and a retention would remove those too. So this class removes old completion
- * events itself. It removes nothing from a room that a client has created explicitly or has given a retention.
+ * <p>Clients can append their own events to such a room, and a retention policy would remove those too. So this class
+ * removes old completion events itself. It removes nothing from a room that a client has created explicitly or has
+ * given a retention policy.
  */
 final class CompletionRoomWriter {
     private static final String VERSION = "1";
@@ -105,7 +107,7 @@ final class CompletionRoomWriter {
         boolean exists = streams.open(name.set(room)) != null;
         streams.close();
         if (!exists) {
-            limits.ensureRoom(node.engine());
+            limits.checkCanCreateRoom(node.engine());
             roomWriter.configure(room, Mode.CREATE, CompletionRoomSettings.ROOM_SETTINGS);
         }
     }
@@ -161,7 +163,13 @@ final class CompletionRoomWriter {
 
     private static StreamOperation trim(StreamRoom room, int count) {
         return new StreamOperation.TrimRoom(
-                Bytes.of(room.name()), new Trim(Trim.By.LENGTH, false, room.length() - count, 0, 0));
+                Bytes.of(room.name()),
+                new Trim(
+                        Trim.By.LENGTH,
+                        /* approximate= */ false,
+                        room.length() - count,
+                        /* number= */ 0,
+                        /* limit= */ 0));
     }
 
     private boolean isCompletionRoom(StreamRoom room) {
@@ -191,7 +199,10 @@ final class CompletionRoomWriter {
                         .contains(Bytes.of(room.name()));
     }
 
-    /** Empty if the event lacks the field, or if its value is not contiguous in memory. */
+    /**
+     * Returns a field of the event at this address; empty if the field is missing, or if its value is not contiguous in
+     * memory.
+     */
     private String fieldText(long event, int code) {
         return fields.of(event).seek(code) && fields.valueAddress() != 0
                 ? new String(RawMemory.toArray(fields.valueAddress(), fields.valueLength()), StandardCharsets.UTF_8)
@@ -213,12 +224,13 @@ final class CompletionRoomWriter {
             }
         }
         accessor.endBatch();
+        // Discard the log position to wait for, because no client reply depends on these writes.
         var _ = accessor.takeAwaitedPosition();
         return removed;
     }
 
     private List<Bytes> sweepCandidates(int shard) {
-        List<Bytes> found = new ArrayList<>();
+        List<Bytes> candidates = new ArrayList<>();
         byte @Nullable [] after = null;
         int scanned;
         do {
@@ -231,16 +243,20 @@ final class CompletionRoomWriter {
                     scanned++;
                     after = room.name();
                     if (isIdle(room) || isExpired(room, room.firstOffset())) {
-                        found.add(Bytes.of(room.name()));
+                        candidates.add(Bytes.of(room.name()));
                     }
                 }
             } finally {
                 accessor.close();
             }
         } while (scanned == SLICE_ROOMS);
-        return found;
+        return candidates;
     }
 
+    /**
+     * Whether a completion room can be deleted: it is empty, has no consumer groups or subscribers, and was not written
+     * to within the idle time.
+     */
     private boolean isIdle(StreamRoom room) {
         return room.length() == 0
                 && isCompletionRoom(room)

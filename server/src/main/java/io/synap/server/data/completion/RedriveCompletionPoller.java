@@ -21,10 +21,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Polls redrives until they end. Confined to one thread. A redrive continues after a restart, but is no longer watched.
+ * Polls redrives (jobs that redeliver dead-lettered messages) until they end, and builds their completion events.
+ * Confined to one thread. A redrive continues after a restart, but is no longer watched.
  */
 final class RedriveCompletionPoller {
-    /** A redrive, identified by its queue, or by its room and consumer group. */
+    /**
+     * A redrive that is being polled.
+     *
+     * @param source the queue, or the room (stream) of the consumer group
+     * @param group the consumer group; empty for a queue
+     */
     record Watched(OperationRequester requester, Bytes source, Bytes group) {
         private String displayName() {
             String room = BinaryNameEscaper.of(source);
@@ -74,6 +80,7 @@ final class RedriveCompletionPoller {
             }
             return event != null;
         });
+        // Discard the log position to wait for, because no client reply depends on these reads.
         var _ = accessor.takeAwaitedPosition();
         return ended;
     }
@@ -119,7 +126,7 @@ final class RedriveCompletionPoller {
 
     private static @Nullable OperationCompletionEvent groupResult(Watched redrive, @Nullable RedriveJob job) {
         if (job == null) {
-            return event(redrive, false, 0, 0);
+            return event(redrive, /* halted= */ false, /* redriven= */ 0, /* deadLetteredAgain= */ 0);
         }
         if (job.isActive() && !job.isPaused()) {
             return null;

@@ -48,7 +48,10 @@ public final class KeyDumpRestorer {
      */
     private static final long EXPANDED_BYTES_MAX = 128 << 20;
 
-    /** A payload is decoded without a heap reservation if neither it nor any of its parts is larger. */
+    /**
+     * A payload is decoded without a heap reservation if neither it nor any single decoded value ("part") exceeds this
+     * size.
+     */
     private static final int SMALL_BYTES = 1 << 20;
 
     private final ShardAccessor accessor;
@@ -62,7 +65,10 @@ public final class KeyDumpRestorer {
     private final NativeByteString scratch = new NativeByteString();
     private long deadline;
     private long contentBytes;
+
+    /** Why the payload cannot be restored; empty if it can. */
     private String unsupportedReason = "";
+
     private boolean hasOpenChunk;
     private @Nullable StreamDumpRestorer streamRestorer;
     private final HeapReservation heap = new HeapReservation();
@@ -86,6 +92,7 @@ public final class KeyDumpRestorer {
         key.set(name.toArray());
         deadline = expiresAt;
         int partBytesMax = Math.min(SMALL_BYTES, valueBytesMax);
+        // Try with the small limit first. If that fails, reserve heap and decode again with the full limit.
         if (payload.length() > partBytesMax || !encode(payload, partBytesMax)) {
             clear();
             heap.resize(Math.min(2L * valueBytesMax, RequestHeapBudget.GLOBAL.bytesMax()));
@@ -93,12 +100,22 @@ public final class KeyDumpRestorer {
                 throw new SynapException(ErrorCode.NOT_SUPPORTED, "the key cannot be restored: " + unsupportedReason);
             }
         }
+        // The key, or every field of the hash, has already expired, so the restore only deletes the existing key.
         if (batch.count() == 0 || (deadline != 0 && deadline <= accessor.now())) {
             batch.clear();
             streamRestorer = null;
-            batch.add(OperationType.DELETE, 0, key.address(), key.length(), 0, 0, 0, 0);
+            batch.add(
+                    OperationType.DELETE,
+                    /* flags= */ 0,
+                    key.address(),
+                    key.length(),
+                    0,
+                    /* valueLength= */ 0,
+                    /* deadline= */ 0,
+                    /* argument= */ 0);
             return;
         }
+        // Only the operation that creates the key emits the keyspace notification.
         int creationIndex = streamRestorer == null ? 0 : StreamDumpRestorer.CREATE_OPERATION_INDEX;
         for (int i = 0; i < batch.count(); i++) {
             (i == creationIndex ? KeyspaceEventType.RESTORE : KeyspaceEventType.NONE).writeTo(batch.operation(i));
@@ -108,8 +125,8 @@ public final class KeyDumpRestorer {
         } else {
             // Permissions are checked first, because admission can evict keys.
             requireRoomPermissions();
-            // The growth counts as at least 1 byte, because it is an estimate, and no replacement may add to the excess
-            // above the memory limit.
+            // Count at least 1 byte of growth, so that the restore is refused above the memory limit even if the
+            // estimate says that the room shrinks.
             long growth = streamRestorer.estimatedBytes() - accessor.rooms().usedBytes(key.address(), key.length());
             accessor.batches().admit(batch, Math.max(1, growth));
         }
@@ -121,7 +138,10 @@ public final class KeyDumpRestorer {
         accessor.rooms().require(Permission.WRITE, accessor.database(), name);
     }
 
-    /** Returns false if the payload has something that is not supported, such as a part above the limit. */
+    /**
+     * Decodes the payload into the batch of operations. Returns false if it contains something unsupported, such as a
+     * value above the limit.
+     */
     private boolean encode(NativeRange payload, int partBytesMax) {
         read(payload, partBytesMax, this::add);
         if (!unsupportedReason.isEmpty()) {
@@ -133,6 +153,7 @@ public final class KeyDumpRestorer {
         endChunk();
         StreamDumpRestorer stream = streamRestorer;
         if (stream != null) {
+            // A stream takes two passes: the first has validated it, and this one encodes it.
             read(payload, partBytesMax, stream::add);
             stream.end(deadline);
         }
@@ -159,14 +180,14 @@ public final class KeyDumpRestorer {
         }
         switch (item) {
             case RdbValueElement.Text(byte[] value) -> addString(value);
-            case RdbValueElement.Element(byte[] value) -> member(ValueType.LIST, value);
-            case RdbValueElement.Member(byte[] name) -> member(ValueType.SET, name);
+            case RdbValueElement.Element(byte[] value) -> addMember(ValueType.LIST, value);
+            case RdbValueElement.Member(byte[] name) -> addMember(ValueType.SET, name);
             case RdbValueElement.Scored(byte[] name, double score) ->
-                member(ValueType.SORTED_SET, name).score(score);
+                addMember(ValueType.SORTED_SET, name).score(score);
             case RdbValueElement.Field(byte[] name, byte[] value, long wallMillis) -> {
                 long fieldDeadline = wallMillis == 0 ? 0 : accessor.ofWall(wallMillis);
                 if (fieldDeadline == 0 || fieldDeadline > accessor.now()) {
-                    member(ValueType.HASH, name)
+                    addMember(ValueType.HASH, name)
                             .value(scratch.set(value).address(), value.length)
                             .deadline(fieldDeadline);
                 }
@@ -194,7 +215,7 @@ public final class KeyDumpRestorer {
         RawMemory.copy(value, 0, at + key.length(), value.length);
     }
 
-    private CollectionOperationWriter member(ValueType type, byte[] member) {
+    private CollectionOperationWriter addMember(ValueType type, byte[] member) {
         if (hasOpenChunk && collectionWriter.itemBytes() > CHUNK_BYTES) {
             endChunk();
         }

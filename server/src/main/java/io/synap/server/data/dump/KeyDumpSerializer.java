@@ -31,8 +31,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One DUMP. A collection is read in steps, as it was at the start; a string or a room is read under its lock. Confined to one
- * event loop.
+ * Executes one DUMP: serializes a key in Redis's RDB format. A collection is read in time slices from a snapshot. A
+ * string or a room (a stream) is read at once under the shard lock. Confined to one event loop.
  */
 public final class KeyDumpSerializer implements ResumableCommand {
 
@@ -42,7 +42,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
     /** The heap is reserved in chunks of this size. The first chunk is not counted. */
     private static final long CHUNK_BYTES = 256 * 1024;
 
-    /** The heap of a pending event while its group is written. */
+    /** The estimated heap bytes of one pending entry while its consumer group is serialized. */
     private static final int PENDING_BYTES = 48;
 
     private static final byte[] NO_CONSUMER = {};
@@ -65,7 +65,10 @@ public final class KeyDumpSerializer implements ResumableCommand {
         return true;
     }
 
-    /** Returns whether the key exists. */
+    /**
+     * Serializes a string or a room completely, or takes the snapshot of a collection. Returns false if the key does
+     * not exist.
+     */
     private boolean start(RespCommandContext request) {
         ShardAccessor accessor = request.access();
         long key = request.key(1);
@@ -86,6 +89,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
                 writer.add(new RdbValueElement.Text(
                         copy(accessor, length, target -> KeyValueEntry.copyValue(entry, 0, length, target))));
             } else {
+                // TIMED marks a hash with field TTLs, which has its own RDB encoding.
                 writer = new DumpPayloadWriter(KeyValueEntry.has(entry, KeyValueEntry.TIMED));
                 items = new CollectionCursor()
                         .open(shard, entry, accessor.now())
@@ -104,7 +108,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
         return RawMemory.toArray(target, length);
     }
 
-    /** Returns whether items remain. */
+    /** Serializes the next items of a collection, and returns whether items remain. */
     private boolean addChunk(ShardAccessor accessor, CollectionCursor cursor) {
         long end = writer.size() + CHUNK_BYTES;
         for (int i = 0; i < ResumableCommand.ITEMS_PER_STEP && writer.size() < end; i++) {
@@ -134,17 +138,26 @@ public final class KeyDumpSerializer implements ResumableCommand {
         StreamEventFieldCursor cursor = new StreamEventFieldCursor();
         if (room.length() > 0) {
             long last = StoredStreamEvent.offset(room.lastEvent());
-            accessor.historyReader().readAll(room, false, room.firstOffset(), last, Integer.MAX_VALUE, event -> {
-                reserveHeap(StoredStreamEvent.fieldsLength(event));
-                List<byte[]> fields = new ArrayList<>();
-                for (cursor.of(event); cursor.next(); ) {
-                    int length = cursor.valueLength();
-                    fields.add(copy(accessor, cursor.nameLength(), cursor::copyName));
-                    fields.add(copy(accessor, length, target -> cursor.copyValue(0, length, target)));
-                }
-                writer.add(new RdbValueElement.Event(
-                        new StreamId(StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event)), fields));
-            });
+            accessor.historyReader()
+                    .readAll(
+                            room,
+                            /* backwards= */ false,
+                            room.firstOffset(),
+                            last,
+                            Integer.MAX_VALUE,
+                            event -> {
+                                reserveHeap(StoredStreamEvent.fieldsLength(event));
+                                List<byte[]> fields = new ArrayList<>();
+                                for (cursor.of(event); cursor.next(); ) {
+                                    int length = cursor.valueLength();
+                                    fields.add(copy(accessor, cursor.nameLength(), cursor::copyName));
+                                    fields.add(copy(accessor, length, target -> cursor.copyValue(0, length, target)));
+                                }
+                                writer.add(new RdbValueElement.Event(
+                                        new StreamId(
+                                                StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event)),
+                                        fields));
+                            });
         }
         writer.add(new RdbValueElement.Counters(
                 new StreamId(room.lastIdMillis(), room.lastIdNumber()),
@@ -191,6 +204,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
     /** Reserves the heap for the payload so far and for additional bytes. */
     private void reserveHeap(long additionalBytes) {
         RequestHeapBudget budget = RequestHeapBudget.GLOBAL;
+        // Round down to whole chunks, so that a small payload needs no reservation.
         long needed = HEAP_FACTOR * ((writer.size() + additionalBytes) / CHUNK_BYTES * CHUNK_BYTES);
         if (needed > budget.bytesMax()) {
             throw new SynapException(

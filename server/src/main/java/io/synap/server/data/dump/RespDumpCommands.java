@@ -60,7 +60,7 @@ public final class RespDumpCommands {
             throw RespCommandContext.error("DUMP payload version or checksum are wrong");
         }
         try {
-            // The payload is read without the lock.
+            // Decode the payload without the shard lock. The key is therefore checked again afterwards.
             restorer.prepare(call.nameAt(1), call.argument(3), deadline);
             accessor.begin(shardMask);
             try {

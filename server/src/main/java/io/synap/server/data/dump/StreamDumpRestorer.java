@@ -34,11 +34,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the operations that create a room from the items of a Redis stream. The items are passed twice: first to
- * {@link #validate}, then to {@link #add}. Confined to one command.
+ * Converts the items of a dumped Redis stream to the operations that recreate it as a room (this server's stream). The
+ * items are passed twice: first to {@link #validate}, then to {@link #add}. Confined to one command.
  *
- * <p>An event can stay pending after its removal, but only an existing event can become pending. A placeholder is
- * therefore appended for each such event, and removed at the end.
+ * <p>A consumer group's pending entries list can refer to deleted events, but the claim operation that restores an
+ * entry needs the event to exist. A placeholder event is therefore appended for each such ID, and removed at the end.
  */
 final class StreamDumpRestorer {
 
@@ -72,8 +72,11 @@ final class StreamDumpRestorer {
     /** The ids of pending events that are not appended yet. */
     private final TreeSet<StreamId> pending = new TreeSet<>();
 
-    /** The placeholders after the first event. Those before it are trimmed. */
-    private final List<EventId> gaps = new ArrayList<>();
+    /**
+     * The placeholders that follow the first real event, which are removed by ID. Those before it are removed by
+     * trimming.
+     */
+    private final List<EventId> placeholderIds = new ArrayList<>();
 
     /** The approximate heap of the groups and their consumers. */
     private long heapBytes;
@@ -92,8 +95,17 @@ final class StreamDumpRestorer {
         this.name = Bytes.of(key);
         this.batch = batch;
         StreamLimits.checkName(key.length());
-        batch.add(OperationType.DELETE, 0, key.address(), key.length(), 0, 0, 0, 0);
-        var unlimited = new StreamOperation.Settings(null, null, null, null);
+        batch.add(
+                OperationType.DELETE,
+                /* flags= */ 0,
+                key.address(),
+                key.length(),
+                0,
+                /* valueLength= */ 0,
+                /* deadline= */ 0,
+                /* argument= */ 0);
+        var unlimited = new StreamOperation.Settings(
+                /* eventsMax= */ null, /* bytesMax= */ null, /* ageMillisMax= */ null, /* compacted= */ null);
         batch.add(new StreamOperation.Configure(name, StreamOperation.Mode.CREATE, unlimited));
     }
 
@@ -117,7 +129,8 @@ final class StreamDumpRestorer {
             }
             case RdbValueElement.Pending event -> {
                 ensureAtMost(++pendingInGroup, groupLimits.pendingMax(), "pending events in a group");
-                // After XSETID, an id above the last one can be assigned again.
+                // No placeholder is made for 0-0, which is not a valid ID, or for an ID above the stream's last ID,
+                // which XSETID can leave behind and a later append may assign again.
                 if (event.id().compareTo(counters.last()) <= 0 && !event.id().equals(StreamId.ZERO)) {
                     pending.add(event.id());
                 }
@@ -145,6 +158,7 @@ final class StreamDumpRestorer {
                 append(event.id(), event.fields());
                 eventCount++;
             }
+            // The counters follow the last event.
             case RdbValueElement.Counters _ -> {
                 appendPlaceholders(null);
                 endAppend();
@@ -156,7 +170,7 @@ final class StreamDumpRestorer {
                         Config.plain(groupLimits.pendingMax()),
                         new Start.AfterId(group.last().millis(), group.last().number()),
                         group.read(),
-                        false,
+                        /* createsRoom= */ false,
                         groupLimits.groupsMax()));
             case RdbValueElement.Reader reader ->
                 batch.add(new SharedGroupOperation.CreateConsumer(
@@ -176,14 +190,14 @@ final class StreamDumpRestorer {
             StreamId id = pending.removeFirst();
             append(id, PLACEHOLDER_FIELDS);
             if (eventCount > 0) {
-                gaps.add(new EventId(EventId.Kind.EXPLICIT, id.millis(), id.number()));
+                placeholderIds.add(new EventId(EventId.Kind.EXPLICIT, id.millis(), id.number()));
             }
         }
     }
 
     private void append(StreamId id, List<byte[]> fields) {
         if (!isAppending) {
-            streamService.beginAppend(key, false);
+            streamService.beginAppend(key, /* create= */ false);
             isAppending = true;
         }
         streamService.beginEvent(EventId.Kind.EXPLICIT, id.millis(), id.number());
@@ -203,30 +217,36 @@ final class StreamDumpRestorer {
         }
     }
 
+    /** Restores a pending entry with its consumer, delivery time and delivery count, like XCLAIM with FORCE. */
     private void claim(RdbValueElement.Pending event) {
         nativeBytes += PENDING_ENTRY_BYTES;
         batch.add(new SharedGroupOperation.Claim(
                 name,
                 Bytes.of(event.group()),
                 Bytes.of(event.reader()),
-                0,
+                /* idleMillis= */ 0,
                 streamService.access().ofWall(Math.max(0, event.deliveredAt())),
                 event.deliveries(),
-                true,
-                true,
-                0,
-                0,
+                /* force= */ true,
+                /* justIds= */ true,
+                /* lastMillis= */ 0,
+                /* lastNumber= */ 0,
                 groupLimits.consumersMax(),
                 List.of(new Target.Id(event.id().millis(), event.id().number()))));
     }
 
-    /** @param deadline 0 for none */
+    /**
+     * Removes the placeholders, and restores the stream's counters and expiry time.
+     *
+     * @param deadline the expiry time; 0 for none
+     */
     void end(long deadline) {
-        for (int from = 0; from < gaps.size(); from += StreamService.BATCH_MAX) {
-            int to = Math.min(gaps.size(), from + StreamService.BATCH_MAX);
-            batch.add(new StreamOperation.Remove(name, gaps.subList(from, to)));
+        for (int from = 0; from < placeholderIds.size(); from += StreamService.BATCH_MAX) {
+            int to = Math.min(placeholderIds.size(), from + StreamService.BATCH_MAX);
+            batch.add(new StreamOperation.Remove(name, placeholderIds.subList(from, to)));
         }
-        batch.add(new StreamOperation.TrimRoom(name, new Trim(Trim.By.LENGTH, false, eventCount, 0, 0)));
+        batch.add(new StreamOperation.TrimRoom(
+                name, new Trim(Trim.By.LENGTH, /* approximate= */ false, eventCount, /* number= */ 0, /* limit= */ 0)));
         StreamId last = counters.last();
         StreamId removed = counters.removed();
         batch.add(new StreamOperation.SetId(
@@ -238,9 +258,9 @@ final class StreamDumpRestorer {
                     key.address(),
                     key.length(),
                     0,
-                    0,
+                    /* valueLength= */ 0,
                     deadline,
-                    0);
+                    /* argument= */ 0);
         }
     }
 
@@ -252,11 +272,11 @@ final class StreamDumpRestorer {
     /** @throws SynapException LIMIT_REACHED if the node cannot have the room or its groups */
     void ensureWithinLimits(StorageEngine engine, @Nullable StreamRoom replaced) {
         RetainedHeapLimit.check();
-        StreamLimits.ensureHeap(heapBytes);
+        StreamLimits.checkHeapCapacity(heapBytes);
         if (replaced == null) {
-            limits.ensureRoom(engine);
+            limits.checkCanCreateRoom(engine);
         }
         RoomConsumerGroups removed = replaced == null ? null : replaced.groups();
-        limits.ensureGroups(engine, groups.size() - (removed == null ? 0 : removed.size()));
+        limits.checkCanCreateGroups(engine, groups.size() - (removed == null ? 0 : removed.size()));
     }
 }

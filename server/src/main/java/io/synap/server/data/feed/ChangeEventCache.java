@@ -51,6 +51,7 @@ final class ChangeEventCache {
             }
             event = new ChangeEvent(type, change);
             cached.put(change, event);
+            // Count the change and its encoded form.
             cachedBytes += 2L * change.estimatedBytes();
         }
         return event;

@@ -42,7 +42,10 @@ public final class ChangeFeed implements AutoCloseable {
     private static final long TOTAL_PENDING_BYTES_MAX = 32L << 20;
     /** The minimum budget of each subscriber. */
     private static final long SUBSCRIBER_PENDING_BYTES_MIN = 4L << 10;
-    /** Stands for a history that was lost; no real history has this ID. */
+    /**
+     * A replication history ID (comparable to Redis's replication ID) that no real history has. It marks a position
+     * whose changes were lost in a crash.
+     */
     private static final ReplicationHistoryId LOST_HISTORY = new ReplicationHistoryId(0, 0);
 
     private final DataNode node;
@@ -109,7 +112,10 @@ public final class ChangeFeed implements AutoCloseable {
         return position;
     }
 
-    /** Whether the log still has all changes after a position, in this history or an earlier one that it continues. */
+    /**
+     * Whether the log still has all changes after a position. The position must belong to the current replication
+     * history, or to an earlier one that the current history continues.
+     */
     public boolean isRetained(ChangeFeedPosition position) {
         return requirePersistence().manifest().manifest().continues(position.history(), position.sequences())
                 && log().oldest().isWithin(position.sequences());
@@ -147,7 +153,7 @@ public final class ChangeFeed implements AutoCloseable {
                 completion);
         add(pageReader);
         CompletableFuture<ChangeFeedPage> result = completion.whenComplete((_, _) -> onReaderClosed(pageReader));
-        // The action above does not run once its own stage is cancelled.
+        // Cancelling the returned future neither cancels its source nor runs the callback above, so do both here.
         var _ = result.whenComplete((_, _) -> {
             if (result.isCancelled()) {
                 completion.cancel(false);

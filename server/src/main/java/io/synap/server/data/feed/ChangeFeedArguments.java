@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the arguments of requests for changes. Stateless. */
 final class ChangeFeedArguments {
-    /** The cursor of the oldest change. */
+    /** The cursor value with which a client asks for the oldest change. */
     static final String FIRST = "first";
 
     private static final int PATTERNS_MAX = 100;
@@ -32,7 +32,7 @@ final class ChangeFeedArguments {
      */
     record Start(ChangeFeedPosition position, boolean recovered) {}
 
-    /** Reads families and patterns of names. */
+    /** Builds a filter from the request's families (object types such as kv or queue) and name patterns. */
     static ChangeFeedFilter filter(CommandCall call) {
         Set<ChangedObjectType> families = EnumSet.noneOf(ChangedObjectType.class);
         for (String name :
@@ -45,7 +45,10 @@ final class ChangeFeedArguments {
                 call.accessFilter().permissions());
     }
 
-    /** A filter for keys by at least one pattern. */
+    /**
+     * Builds the filter of a key watch from at least one key or pattern, and checks the permission for each literal
+     * key.
+     */
     static ChangeFeedFilter keys(CommandCall call, List<String> keys) {
         if (keys.isEmpty()) {
             throw JsonObjectReader.invalid("'keys' is missing: patterns of the keys to watch");
@@ -124,7 +127,9 @@ final class ChangeFeedArguments {
     }
 
     private static Start startAtOrOldest(ChangeFeed feed, ChangeFeedPosition position) {
-        return feed.isRetained(position) ? new Start(position, true) : new Start(feed.oldest(), false);
+        return feed.isRetained(position)
+                ? new Start(position, /* recovered= */ true)
+                : new Start(feed.oldest(), /* recovered= */ false);
     }
 
     private static boolean isPattern(String key) {

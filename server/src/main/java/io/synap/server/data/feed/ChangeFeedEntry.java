@@ -5,12 +5,12 @@ import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.ValueType;
 
 /**
- * A change of a key, queue, room, topic or group. Immutable.
+ * One entry of the change feed: a change of a key, queue, room (stream), topic or consumer group. Immutable.
  *
  * @param operation such as {@code set}, {@code expired} or {@code published}, see {@link ChangeOperationNames}
- * @param name of the key, queue, room, topic or group; empty for a change of a whole shard or of all shards
- * @param sequence of the operation in its shard; for a key that exists after the change also its version
- * @param timeMillis when the operation was applied, milliseconds since 1970
+ * @param name the name of the changed object; empty for a change of a whole shard or of all shards
+ * @param sequence the operation's sequence number in its shard, which is also the key's version after the change
+ * @param timeMillis when the operation was applied, in epoch milliseconds
  * @param cursor the position after the change; empty if more changes of the same operation follow
  */
 public record ChangeFeedEntry(

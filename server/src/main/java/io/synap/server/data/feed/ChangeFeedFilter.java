@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Selects changes by family, by patterns of names, and by what the client may read. Immutable, thread-safe. A change of all
- * keys matches every pattern of keys.
+ * Selects changes by object type ("family"), by name patterns, and by what the client may read. A change that affects
+ * all keys, such as a flush, matches every key pattern. Immutable, thread-safe.
  */
 public final class ChangeFeedFilter {
     private final EnumSet<ChangedObjectType> families;
@@ -26,12 +26,12 @@ public final class ChangeFeedFilter {
      * @param permissions the client's permissions
      */
     public ChangeFeedFilter(Set<ChangedObjectType> families, List<String> patterns, EffectivePermissions permissions) {
-        this(families, patterns, permissions, true);
+        this(families, patterns, permissions, /* allDatabases= */ true);
     }
 
     /** Creates the filter of a key watch, which sees only database 0, like the commands that read the keys. */
     public static ChangeFeedFilter ofKeys(List<String> patterns, EffectivePermissions permissions) {
-        return new ChangeFeedFilter(EnumSet.of(ChangedObjectType.KV), patterns, permissions, false);
+        return new ChangeFeedFilter(EnumSet.of(ChangedObjectType.KV), patterns, permissions, /* allDatabases= */ false);
     }
 
     private ChangeFeedFilter(

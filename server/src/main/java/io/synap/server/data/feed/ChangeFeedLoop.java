@@ -25,11 +25,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread of the {@link ChangeFeed}.
+ * The thread of the {@link ChangeFeed}, which tails the write-ahead log and delivers its changes to the readers. A
+ * reader is first queued, then catches up with its own tailer, and becomes <em>live</em> at the end of the log, where
+ * all readers share one tailer.
  *
  * <p>Each iteration reads up to the end that the log had when the iteration started, so that all readers that reach the
- * end are at the same position. It first advances the tailer that the live readers share. Each reader that is catching
- * up then reads a limited slice with its own tailer.
+ * end are at the same position. It first advances the shared tailer, and then reads a limited slice for each reader
+ * that is catching up.
  */
 final class ChangeFeedLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeFeedLoop.class);
@@ -43,7 +45,7 @@ final class ChangeFeedLoop implements Runnable {
 
     private final ChangeFeed feed;
     private final OperationLog log;
-    /** The current history, which a promotion changes. */
+    /** Supplies the ID of the current replication history, which changes when a replica is promoted. */
     private final Supplier<ReplicationHistoryId> history;
 
     private final DataNode node;
@@ -215,14 +217,15 @@ final class ChangeFeedLoop implements Runnable {
             OperationChangeDecoder changeDecoder = decoder(tailer);
             for (int i = 0; i < TAIL_OPERATIONS && !live.isEmpty() && !atEnd; i++) {
                 if (tailer.next(end)) {
-                    changeDecoder.reset(tailer, true);
+                    changeDecoder.reset(tailer, /* cursors= */ true);
                     deliver(changeDecoder, tailer);
                 } else {
                     atEnd = true;
                 }
             }
         } catch (WalTrimmedException e) {
-            // The shared tailer is a whole segment behind. Its readers catch up separately, or are notified of the gap.
+            // The log was trimmed past the shared tailer. Requeue its readers, so that each catches up separately or is
+            // notified of the gap.
             ShardSequenceVector position = tailer.position();
             live.all().forEach(reader -> advanceAndFlush(reader, position));
             queued.addAll(live.all());
@@ -266,8 +269,9 @@ final class ChangeFeedLoop implements Runnable {
     }
 
     /**
-     * Delivers a reader's changes. A change that is marked as superseded must wait until the superseding operation is
-     * synced: if that operation were lost, no change would carry the value.
+     * Delivers a reader's changes once the data that was read for them is synced. If a key was overwritten later, its
+     * change omits the value and relies on the later change. That later write must be durable first, or a crash could
+     * leave the reader without any value.
      */
     private void flush(ChangeFeedReader reader) {
         ShardAccessor currentAccessor = accessor;
@@ -298,7 +302,7 @@ final class ChangeFeedLoop implements Runnable {
     }
 
     /** Opens tailers for queued readers, up to the limit. */
-    private void startCatchUps(boolean tailAtEnd) {
+    private void startCatchUps(boolean sharedTailerAtEnd) {
         while (catchingUp.size() < limits.catchUpsMax()) {
             ChangeFeedReader next = queued.poll();
             if (next == null) {
@@ -308,7 +312,7 @@ final class ChangeFeedLoop implements Runnable {
             if (next.isDone()) {
                 continue;
             }
-            if (current != null && tailAtEnd && current.position().equals(next.position())) {
+            if (current != null && sharedTailerAtEnd && current.position().equals(next.position())) {
                 promoteToLive(next);
                 continue;
             }
@@ -322,7 +326,7 @@ final class ChangeFeedLoop implements Runnable {
     }
 
     /** Reads a slice for one reader; returns whether there is more to read. */
-    private boolean catchUp(ChangeFeedReader reader, WalPosition end, boolean tailAtEnd) {
+    private boolean catchUp(ChangeFeedReader reader, WalPosition end, boolean sharedTailerAtEnd) {
         WalTailer tailer = reader.tailer();
         if (tailer == null || reader.isDone()) {
             return false;
@@ -361,7 +365,7 @@ final class ChangeFeedLoop implements Runnable {
             pause(reader);
             return true;
         }
-        if (atEnd && tailAtEnd && tailer.isPastStart()) {
+        if (atEnd && sharedTailerAtEnd && tailer.isPastStart()) {
             catchingUp.remove(reader);
             promoteToLive(reader);
         }

@@ -17,7 +17,10 @@ final class ChangeFeedPageReader extends ChangeFeedReader {
     private static final int BYTES_MAX = 4 << 20;
 
     private final ReplicationHistoryId history;
-    /** The sequences at the time of the request, so that a client finds its own writes in the page. */
+    /**
+     * The shard sequences that were applied when the request arrived. The reader tries to read at least this far, so
+     * that a client finds its own writes.
+     */
     private final ShardSequenceVector applied;
 
     private final int limit;

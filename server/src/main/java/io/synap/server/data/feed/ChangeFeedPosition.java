@@ -15,6 +15,8 @@ import java.util.Base64;
 public record ChangeFeedPosition(ReplicationHistoryId history, ShardSequenceVector sequences) {
     private static final byte VERSION = 1;
     private static final int SEQUENCE_BITS = 48;
+
+    /** The version byte, the history ID, and at most 7 varint bytes for each shard's 48-bit sequence. */
     private static final int BYTES_MAX = 1 + 16 + HashSlots.SHARDS * 7;
 
     /** Maximum length of a cursor in characters. */

@@ -19,7 +19,7 @@ final class ChangeFeedReaderIndex {
     /** The readers by the hash of a prefix. A collision only adds candidates. */
     private final LongObjectHashMap<List<ChangeFeedReader>> byPrefix = new LongObjectHashMap<>();
 
-    private final List<ChangeFeedReader> found = new ArrayList<>();
+    private final List<ChangeFeedReader> candidateBuffer = new ArrayList<>();
     private long searchId;
 
     /** An upper bound for the length of the indexed prefixes. */
@@ -61,23 +61,24 @@ final class ChangeFeedReaderIndex {
     }
 
     /** The readers whose patterns can match a name, each once. Valid until the next call. */
-    List<ChangeFeedReader> candidates(long name, int length) {
-        found.clear();
+    List<ChangeFeedReader> candidates(long nameAddress, int length) {
+        candidateBuffer.clear();
         searchId++;
+        // Look up every prefix of the name, starting with the empty one.
         long hash = 0;
-        addFound(hash);
+        collectBucket(hash);
         for (int i = 0; i < Math.min(length, prefixBytesMax); i++) {
-            hash = extendHash(hash, RawMemory.getByte(name + i));
-            addFound(hash);
+            hash = extendHash(hash, RawMemory.getByte(nameAddress + i));
+            collectBucket(hash);
         }
-        return found;
+        return candidateBuffer;
     }
 
-    private void addFound(long hash) {
+    private void collectBucket(long hash) {
         List<ChangeFeedReader> bucket = byPrefix.get(hash);
         for (int i = 0; bucket != null && i < bucket.size(); i++) {
             if (bucket.get(i).markVisited(searchId)) {
-                found.add(bucket.get(i));
+                candidateBuffer.add(bucket.get(i));
             }
         }
     }

@@ -48,11 +48,12 @@ final class KeyWatchSubscriptionSource implements SubscriptionSource {
         if (hasMigratedSince(start, shards)) {
             // The log lacks the changes that other groups made, and its entries from before the shard's migration are
             // stale.
-            start = new ChangeFeedArguments.Start(feed.latest(), false);
+            start = new ChangeFeedArguments.Start(feed.latest(), /* recovered= */ false);
         }
         ChangeFeedClientSubscription subscription =
                 new ChangeFeedClientSubscription(feed, start.position(), start.recovered(), filter, eventCache, sink);
         subscription.endOnShardMove(accessor.groups().moveNotifier(), shards);
+        // Check again, because a shard may have migrated before the watch was registered.
         try {
             accessor.ensureServed(shards);
         } catch (SynapException e) {

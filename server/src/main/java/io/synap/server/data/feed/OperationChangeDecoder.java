@@ -19,13 +19,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes one logged operation to changes: usually one, but one for each expired key. Confined to the feed's thread and
- * reused. A {@link ChangeFeedEntry} is created only for changes that a reader wants.
+ * Decodes one operation of the write-ahead log to change feed entries. Most operations give one change. An ADVANCE
+ * operation, which moves a shard's clock forward, gives one for each key that it expired. A log record can hold several
+ * operations, called its parts. Operations and names are native memory addresses.
+ *
+ * <p>A {@link ChangeFeedEntry} is created only for changes that a reader wants. Confined to the feed's thread and
+ * reused.
  */
 final class OperationChangeDecoder {
     /** Maximum length of a value in a change. */
     static final int VALUE_BYTES_MAX = 64 * 1024;
 
+    /** The encoded size of one acknowledged message in a QUEUE_ACK operation. */
     private static final int RECEIPT_BYTES = Long.BYTES + Integer.BYTES;
 
     private final ShardAccessor accessor;
@@ -66,8 +71,9 @@ final class OperationChangeDecoder {
         if (isExpiry) {
             body.of(operation);
         }
-        // A flush of all shards counts as one change. Skipped sequences, seals and migrations are not changes, and
-        // system records are hidden from clients.
+        // These operations produce no change: internal bookkeeping (skipped sequences, stored replies, moving events to
+        // disk, migrations, system records), and operations marked as having no keyspace event. A flush or swap is
+        // logged for each shard, but reported only for the last.
         isExhausted = type == OperationType.SKIP
                 || type == OperationType.REMEMBER
                 || type == OperationType.ROOM_SEAL
@@ -232,6 +238,7 @@ final class OperationChangeDecoder {
             case OperationType.QUEUE_ACK -> new Detail.Count(EncodedOperation.valueLength(operation) / RECEIPT_BYTES);
             case OperationType.ROOM_APPEND -> new Detail.Count(eventCount());
             default -> {
+                // This range holds the consumer group operations, whose body starts with the group's name.
                 if (type >= OperationType.SHARED_FIRST && type < OperationType.TOPIC_FIRST) {
                     yield new Detail.InGroup(Bytes.of(body.of(operation).array()));
                 }
@@ -241,6 +248,7 @@ final class OperationChangeDecoder {
     }
 
     private Detail setDetail() {
+        // With KEEPTTL the operation does not contain the expiry time, so prefer the stored key.
         Detail value =
                 EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE) ? currentValue() : new Detail.None();
         if (!(value instanceof Detail.Value) && !(value instanceof Detail.LongValue)) {
@@ -257,7 +265,7 @@ final class OperationChangeDecoder {
     /** Returns the key's current value if this operation wrote it, otherwise {@link Detail.Superseded}. */
     private Detail currentValue() {
         accessor.select(database());
-        // The shard may have migrated to another group since the operation.
+        // Read the local shard even if it has since migrated to another group.
         long entry = accessor.openAt(tailer.shard()).peek(name, nameLength, accessor.now());
         try {
             if (entry == 0 || KeyValueEntry.version(entry) != tailer.sequence()) {

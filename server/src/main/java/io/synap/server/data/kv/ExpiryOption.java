@@ -5,10 +5,10 @@ import io.synap.server.transport.resp.RespCommandContext;
 
 /** The Redis options that express an expiry time: relative or absolute, in seconds or milliseconds. */
 enum ExpiryOption {
-    EX(1000, true),
-    PX(1, true),
-    EXAT(1000, false),
-    PXAT(1, false);
+    EX(1000, /* relative= */ true),
+    PX(1, /* relative= */ true),
+    EXAT(1000, /* relative= */ false),
+    PXAT(1, /* relative= */ false);
 
     private final int unitMillis;
     private final boolean relative;

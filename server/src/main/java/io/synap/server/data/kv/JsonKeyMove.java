@@ -17,6 +17,8 @@ final class JsonKeyMove implements SlicedReplyWriter {
     private final KeyMoveService.MoveRequest request;
     private final byte[] source;
     private final byte[] destination;
+
+    /** The incremental copy of a large collection; null if the move takes a single step. */
     private KeyMoveService.@Nullable StagedMove staged;
 
     /** Takes the source and destination keys from the adapter. */
@@ -39,7 +41,7 @@ final class JsonKeyMove implements SlicedReplyWriter {
 
     @Override
     public boolean write(ResultEncoder out) {
-        // Other requests use the adapter between the slices.
+        // Restore the keys, because other requests overwrite the shared adapter's buffers between time slices.
         adapter.key.set(source);
         adapter.destination.set(destination);
         boolean hasMoreWork = false;

@@ -46,8 +46,8 @@ final class KeyHandlers {
                 .add(KeyDescriptors.PEXPIRETIME, this::deadline)
                 .add(KeyDescriptors.KEY_TYPE, this::type)
                 .add(KeyDescriptors.KEY_EXISTS, this::exists)
-                .add(KeyDescriptors.KEY_RENAME, call -> rename(call, false))
-                .add(KeyDescriptors.KEY_RENAMENX, call -> rename(call, true))
+                .add(KeyDescriptors.KEY_RENAME, call -> rename(call, /* onlyIfAbsent= */ false))
+                .add(KeyDescriptors.KEY_RENAMENX, call -> rename(call, /* onlyIfAbsent= */ true))
                 .add(KeyDescriptors.KEY_COPY, this::copy)
                 .add(KeyDescriptors.KEY_RANDOMKEY, replies::randomKey)
                 .add(KeyDescriptors.MEMORY_USAGE, this::memoryUsage);
@@ -59,7 +59,7 @@ final class KeyHandlers {
         long version =
                 call.payload().has(KvFields.DEL_IF_VERSION) ? call.payload().integer(KvFields.DEL_IF_VERSION) : -1;
         ResultEncoder out = call.out().beginObject();
-        out.name("deleted").flag(adapter.delete(version, false));
+        out.name("deleted").flag(adapter.delete(version, /* returnOld= */ false));
         ValueJsonCodec.writeKey(out, adapter.key);
         out.endObject();
     }
@@ -78,7 +78,7 @@ final class KeyHandlers {
             return;
         }
         JsonNode keys = multiKey.keys(call);
-        if (!multiKey.tryAtomically(keys, false, () -> touch(call, keys))) {
+        if (!multiKey.tryAtomically(keys, /* writes= */ false, () -> touch(call, keys))) {
             touch(call, keys);
         }
     }

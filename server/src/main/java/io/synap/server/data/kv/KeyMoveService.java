@@ -29,12 +29,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renames, copies and moves a key of any type, or a room that counts as one, as one record of the log. Confined to the
- * thread of its accessor. The source is in the current database. A {@link SynapException} means that nothing was
- * changed.
+ * Implements RENAME, COPY and MOVE for keys of any type and for rooms (streams), each as one atomic record of the
+ * write-ahead log. Within one shard, a collection or room can often be handled <em>in place</em>, by logging only the
+ * names. Otherwise the content is logged; a large collection is first <em>staged</em>, that is, copied in time slices
+ * from a snapshot.
+ *
+ * <p>The source is in the current database. A {@link SynapException} means that nothing was changed. Confined to the
+ * thread of its accessor.
  */
 public final class KeyMoveService {
 
+    /** The estimated log overhead of a move, without names and content. */
     private static final int OPERATIONS_BYTES = 256;
 
     /** The kind of operation, with the keyspace events for its source and its target. */
@@ -81,6 +86,7 @@ public final class KeyMoveService {
     public long logBytes(MoveRequest request) {
         long content =
                 isInPlace(request, typeOf(request.source())) ? 0 : usedBytes(request.source(), accessor.database());
+        // Do not wait for log space for content above the transaction size limit.
         return OPERATIONS_BYTES
                 + request.source().length()
                 + request.target().length()
@@ -98,7 +104,10 @@ public final class KeyMoveService {
     }
 
     /**
-     * Whether the request can be executed within one shard without logging the content. The type is null for a room.
+     * Whether the request can be logged without the content. That requires one shard, and either a room that is renamed
+     * or moved, or a collection that stays in its database.
+     *
+     * @param type null for a room
      */
     private boolean isInPlace(MoveRequest request, @Nullable ValueType type) {
         return request.isInOneShard()
@@ -134,6 +143,7 @@ public final class KeyMoveService {
         }
         long entry = accessor.peekEntry(source.address(), source.length());
         try {
+            // Stage only tree-encoded collections that have many items and would pass checkCopySize.
             boolean isLarge = entry != 0
                     && KeyValueEntry.has(entry, KeyValueEntry.TREES)
                     && CollectionCursor.size(entry, accessor.now()) >= CollectionReplacement.STAGED_ITEMS_MIN
@@ -184,7 +194,7 @@ public final class KeyMoveService {
                 accessor.ensureWriteRole();
                 return !isUsable || target.step();
             } catch (SynapException e) {
-                // Falls back to an unstaged move, which needs no result memory and reports any other error again.
+                // Fall back to an unstaged move. It does not need the staging memory, and raises any other error again.
                 close();
                 return true;
             }
@@ -219,6 +229,7 @@ public final class KeyMoveService {
         }
     }
 
+    /** Applies the memory limit to the net growth that a copy causes. */
     private void admit(MoveRequest request) {
         NativeRange source = request.source();
         long sourceBytes = usedBytes(source, accessor.database());
@@ -275,7 +286,7 @@ public final class KeyMoveService {
     }
 
     private void apply() {
-        // Each operation already carries its database.
+        // Select the default database, because each operation already carries its own.
         accessor.select(0);
         accessor.batches().applyLocked(batch);
     }
@@ -297,7 +308,7 @@ public final class KeyMoveService {
             addToTarget(
                     request,
                     collectionWriter.copy(KeyValueEntry.type(entry), target, length, source.address(), source.length()),
-                    true);
+                    /* isFirst= */ true);
         } else {
             checkCopySize(KeyValueEntry.bytes(entry));
             try (CollectionCursor sourceItems = cursor.open(accessor.shard(shardOf(source)), entry, accessor.now())) {
@@ -316,7 +327,7 @@ public final class KeyMoveService {
         ensureAllowed(request, room);
         if (!isInPlace) {
             checkCopySize(RoomCopier.bytes(room));
-            StreamLimits.ensureHeap(RoomCopier.heapBytes(room));
+            StreamLimits.checkHeapCapacity(RoomCopier.heapBytes(room));
         }
         StreamRoom replaced = accessor.shard(shardOf(target))
                 .streams()
@@ -343,7 +354,7 @@ public final class KeyMoveService {
                             .putByte(room.database())
                             .putBytes(Bytes.of(room.name()))
                             .end(),
-                    true);
+                    /* isFirst= */ true);
         } else {
             RoomCopier.write(room, name, writer, part -> addToTarget(request, part, batch.count() == first));
         }
@@ -378,7 +389,15 @@ public final class KeyMoveService {
 
     private void addRemoval(MoveRequest request, byte type) {
         if (request.kind() != Kind.COPY) {
-            batch.add(type, 0, request.source().address(), request.source().length(), 0, 0, 0, 0);
+            batch.add(
+                    type,
+                    /* flags= */ 0,
+                    request.source().address(),
+                    request.source().length(),
+                    0,
+                    /* valueLength= */ 0,
+                    /* deadline= */ 0,
+                    /* argument= */ 0);
             tagLastOperation(accessor.database(), request.kind().sourceEvent);
         }
     }

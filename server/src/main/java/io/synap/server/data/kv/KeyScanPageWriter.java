@@ -9,12 +9,12 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the matching keys into an open JSON array, in time slices. Confined to one event loop.
+ * Writes one page of a key scan into an open JSON array, in time slices. A step is one call of the shard scan, whose
+ * keys cannot be split across pages. Confined to one event loop.
  *
  * <p>A page ends at its limit, at the last key, or after a maximum number of visited keys. It can therefore be short or
- * even empty and still have a cursor. A step that would exceed the limit is left to the next page, unless it is the
- * first step of the page. A page also ends before a shard that another shard group serves; that group serves the next
- * page.
+ * even empty and still have a cursor. A step that would exceed the limit is left to the next page, unless the page is
+ * still empty. A page also ends before a shard that another shard group serves; that group serves the next page.
  */
 final class KeyScanPageWriter implements SlicedReplyWriter {
     /** Writes an entry that matches. */
@@ -45,7 +45,7 @@ final class KeyScanPageWriter implements SlicedReplyWriter {
     private final TrailerWriter trailerWriter;
     private long cursor;
     private long visited;
-    private int found;
+    private int matchCount;
 
     /**
      * Scans one page, starting at a cursor.
@@ -79,30 +79,32 @@ final class KeyScanPageWriter implements SlicedReplyWriter {
         for (int step = 0; step < SLICE_STEPS && visited - visitedBefore < SLICE_KEYS && out.size() < sizeMax; step++) {
             long from = cursor;
             int sizeBefore = out.size();
-            int foundBefore = found;
-            int hint = Math.min(STEP_KEYS, limit - found);
+            int matchCountBefore = matchCount;
+            int hint = Math.min(STEP_KEYS, limit - matchCount);
             int shard = ScanCursorCodec.shardOf(from);
             boolean served = accessor.shard(shard).isServed();
             cursor = accessor.keys().scan(from, hint, entry -> visit(out, entry));
+            // If the shard was not served here throughout the step, discard the step's output.
             if (!served || !accessor.shard(shard).isServed()) {
                 out.truncate(sizeBefore);
-                found = foundBefore;
+                matchCount = matchCountBefore;
+                // A shard's number is the cursor of its beginning.
                 cursor = shard;
                 if (shard != firstShard && visitMax != UNLIMITED_VISITS) {
-                    trailerWriter.write(out, found, ScanCursorCodec.format(accessor, cursor));
+                    trailerWriter.write(out, matchCount, ScanCursorCodec.format(accessor, cursor));
                     return true;
                 }
                 accessor.ensureServed(1L << shard);
                 continue;
             }
-            boolean exceedsLimit = found > limit;
-            if (exceedsLimit && foundBefore > 0) {
+            boolean exceedsLimit = matchCount > limit;
+            if (exceedsLimit && matchCountBefore > 0) {
                 out.truncate(sizeBefore);
-                found = foundBefore;
+                matchCount = matchCountBefore;
                 cursor = from;
             }
-            if (cursor == 0 || exceedsLimit || found >= limit || visited >= visitMax) {
-                trailerWriter.write(out, found, cursor == 0 ? null : ScanCursorCodec.format(accessor, cursor));
+            if (cursor == 0 || exceedsLimit || matchCount >= limit || visited >= visitMax) {
+                trailerWriter.write(out, matchCount, cursor == 0 ? null : ScanCursorCodec.format(accessor, cursor));
                 return true;
             }
         }
@@ -114,7 +116,7 @@ final class KeyScanPageWriter implements SlicedReplyWriter {
         long key = KeyValueEntry.key(entry);
         int length = KeyValueEntry.keyLength(entry);
         if (filter.test(entry) && allowed.contains(key, length)) {
-            found++;
+            matchCount++;
             entryWriter.write(out, entry);
         }
     }

@@ -31,7 +31,10 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Executes keyspace-wide commands across shard groups by scatter-gather. Stateless. */
+/**
+ * Executes keyspace-wide commands (count, flush, random key and scan) across shard groups by scatter-gather. A set of
+ * shards is a bit mask, so -1 means all shards. Stateless.
+ */
 public final class KeyspaceScatterGather {
     private static final String COUNT = "count keys";
     private static final String FLUSH = "flush keys";
@@ -43,8 +46,8 @@ public final class KeyspaceScatterGather {
     private static final int STEP_KEYS = 64;
 
     /**
-     * The maximum number of RPC rounds for one page. A client that may see few keys would otherwise hold up the other
-     * clients.
+     * The maximum number of RPC rounds for one page. Without it, a client whose permissions hide most keys would scan
+     * the whole keyspace and delay other clients.
      */
     private static final int ROUNDS_MAX = 32;
 
@@ -55,7 +58,12 @@ public final class KeyspaceScatterGather {
     /** @param cursor null after the last key */
     record Page(List<Bytes> keys, @Nullable String cursor) {}
 
-    /** Keys of one shard that belong to the same page, and the cursor before them. */
+    /**
+     * The result of one scan call on one shard, which cannot be split across pages.
+     *
+     * @param shard {@link HashSlots#SHARDS} after the last shard
+     * @param cursor the cursor before these keys
+     */
     private record Step(int shard, String cursor, List<Bytes> keys) {}
 
     private KeyspaceScatterGather() {}
@@ -64,7 +72,8 @@ public final class KeyspaceScatterGather {
     public static void registerRpcHandlers(ShardGroupRpcClient rpcClient) {
         rpcClient.onShards(COUNT, (accessor, shards, request, out) -> {
             out.writeLong(count(accessor, shards));
-            // The deadline of a flush that follows.
+            // A flush starts with this RPC, so also return the time, on this group's clock, after which this group
+            // refuses that flush.
             out.writeInt(accessor.groups().ownGroup());
             out.writeLong(rpcClient.node().time().now() + LeaderTracker.LEADER_WAIT_MILLIS_MAX);
         });
@@ -85,6 +94,7 @@ public final class KeyspaceScatterGather {
                 key[0] = keyOf(entry);
                 count[0] = 1;
             });
+            // Send this group's weight in the random choice: its key count, or 0 if it found no key.
             out.writeLong(count[0] * Math.max(1, count(accessor, shards)));
             ShardGroupRpcCodec.write(out, key[0]);
         });
@@ -92,9 +102,9 @@ public final class KeyspaceScatterGather {
     }
 
     /**
-     * Refuses a flush that arrives late. A group checks only the deadline that it has set itself, so the clocks of the
-     * groups need not agree. If only other groups have set one, the flush may be late and is refused too. Earlier
-     * versions send no deadlines.
+     * Refuses a delayed flush RPC, which could delete keys written after the client was told that it failed. The
+     * request lists each group's deadline, and a group checks only its own, so clocks need not agree. A list without
+     * this group's deadline is refused too. An empty list comes from an older server version, and is accepted.
      */
     private static void ensureBeforeDeadline(DataNode node, DataInputStream deadlines) throws IOException {
         boolean lacksOwnDeadline = deadlines.available() > 0;
@@ -133,14 +143,15 @@ public final class KeyspaceScatterGather {
     }
 
     /**
-     * Deletes all keys, group by group, and returns their number. Each group with shards first sets a deadline that ends before the
-     * retries do, and refuses later attempts. An earlier version sets none.
+     * Deletes all keys in all groups, and returns their number. First each group supplies a deadline, after which it
+     * refuses the flush. Then the flush is sent, and is retried until after those deadlines. Older server versions
+     * supply no deadline.
      */
     static CompletionStage<Long> flush(ShardAccessor accessor) {
         return accessor.groups().scatterGather().start(shards -> {
             ByteArrayOutputStream deadlines = new ByteArrayOutputStream();
             for (DataInputStream response : shards.query(COUNT, -1L, EMPTY)) {
-                // Earlier versions send only the count.
+                // Skip the count. The rest is the group's deadline, which older server versions omit.
                 response.skipNBytes(Long.BYTES);
                 deadlines.writeBytes(response.readAllBytes());
             }
@@ -183,6 +194,7 @@ public final class KeyspaceScatterGather {
                     shards.query(RANDOM, -1L, ShardGroupRpcCodec.encode(out -> out.writeLong(seed)))) {
                 long count = response.readLong();
                 sum += count;
+                // Weighted reservoir sampling.
                 if (count > 0 && random.nextLong(sum) < count) {
                     key = Optional.of(Bytes.of(ShardGroupRpcCodec.readBytes(response)));
                 }
@@ -204,28 +216,29 @@ public final class KeyspaceScatterGather {
         int first = ScanCursorCodec.shardOf(ScanCursorCodec.parse(accessor, cursor));
         Step start = new Step(first, cursor == null ? "" : cursor, List.of());
         return accessor.groups().scatterGather().start(shards -> {
-            ScatterGatherNames found = new ScatterGatherNames();
+            ScatterGatherNames pageKeys = new ScatterGatherNames();
             NativeByteString text = new NativeByteString();
             int rounds = 0;
             for (Step from = start; from.shard() < HashSlots.SHARDS; ) {
                 if (limit < Integer.MAX_VALUE && rounds++ == ROUNDS_MAX) {
-                    return new Page(found.list(), from.cursor());
+                    return new Page(pageKeys.list(), from.cursor());
                 }
                 List<Step> steps =
-                        fetchSteps(shards, filter, from, limit - found.list().size());
+                        fetchSteps(shards, filter, from, limit - pageKeys.list().size());
                 for (Step step : steps) {
                     List<Bytes> keys = step.keys().stream()
                             .filter(key -> allowed.contains(text.set(key.toArray())))
                             .toList();
-                    int count = found.list().size();
+                    int count = pageKeys.list().size();
+                    // End a non-empty page if it is full, or if this step would exceed the limit.
                     if (step.shard() < HashSlots.SHARDS && count > 0 && count + Math.max(1, keys.size()) > limit) {
-                        return new Page(found.list(), step.cursor());
+                        return new Page(pageKeys.list(), step.cursor());
                     }
-                    keys.forEach(found::add);
+                    keys.forEach(pageKeys::add);
                 }
                 from = steps.getLast();
             }
-            return new Page(found.list(), null);
+            return new Page(pageKeys.list(), null);
         });
     }
 
@@ -250,6 +263,7 @@ public final class KeyspaceScatterGather {
             end = step.shard() < end.shard() ? step : end;
         }
         int last = end.shard();
+        // Keep only the shards up to the lowest one at which a group has stopped. Later keys would leave a gap.
         steps.removeIf(candidate -> candidate.shard() > last);
         steps.sort(Comparator.comparingInt(Step::shard));
         steps.add(end);

@@ -48,18 +48,18 @@ final class KvHandlers {
                 .add(KvValueDescriptors.GETSET, this::getSet)
                 .add(KvValueDescriptors.GETDEL, this::getDelete)
                 .add(KvValueDescriptors.GETEX, this::getAndExpire)
-                .add(KvValueDescriptors.MSET, call -> setAll(call, false))
-                .add(KvValueDescriptors.MSETNX, call -> setAll(call, true))
+                .add(KvValueDescriptors.MSET, call -> setAll(call, /* onlyIfAllAbsent= */ false))
+                .add(KvValueDescriptors.MSETNX, call -> setAll(call, /* onlyIfAllAbsent= */ true))
                 .add(KvValueDescriptors.MGET, this::getAll)
                 .add(KvValueDescriptors.APPEND, this::append)
                 .add(KvValueDescriptors.STRLEN, this::length)
                 .add(KvValueDescriptors.GETRANGE, this::range)
                 .add(KvValueDescriptors.SUBSTR, this::range)
                 .add(KvValueDescriptors.SETRANGE, this::setRange)
-                .add(KvValueDescriptors.INCR, call -> increment(call, false))
-                .add(KvValueDescriptors.INCRBY, call -> increment(call, false))
-                .add(KvValueDescriptors.DECR, call -> increment(call, true))
-                .add(KvValueDescriptors.DECRBY, call -> increment(call, true))
+                .add(KvValueDescriptors.INCR, call -> increment(call, /* isDecrement= */ false))
+                .add(KvValueDescriptors.INCRBY, call -> increment(call, /* isDecrement= */ false))
+                .add(KvValueDescriptors.DECR, call -> increment(call, /* isDecrement= */ true))
+                .add(KvValueDescriptors.DECRBY, call -> increment(call, /* isDecrement= */ true))
                 .add(KvValueDescriptors.INCRBYFLOAT, this::incrementFloat)
                 .add(KeyDescriptors.SCAN, this::scan)
                 .add(KeyDescriptors.KEYS, this::keys)
@@ -158,12 +158,12 @@ final class KvHandlers {
         adapter.readKey(call);
         RequestParameters arguments = call.arguments();
         @Nullable
-        NativeByteString found =
+        NativeByteString substring =
                 replies.readRange(arguments.integer(KvFields.START), arguments.integer(KvFields.END), rangeBuffer);
-        if (found == null || found.length() == 0) {
+        if (substring == null || substring.length() == 0) {
             call.respondAbsent("Key not found or range empty");
         } else {
-            ValueJsonCodec.writeValue(call.out(), found.address(), found.length());
+            ValueJsonCodec.writeValue(call.out(), substring.address(), substring.length());
         }
     }
 
@@ -176,7 +176,7 @@ final class KvHandlers {
 
     private void getDelete(CommandCall call) {
         adapter.readKey(call);
-        adapter.delete(-1, true);
+        adapter.delete(-1, /* returnOld= */ true);
         ValueJsonCodec.writeValueOrNull(call.out(), adapter.oldValue());
     }
 

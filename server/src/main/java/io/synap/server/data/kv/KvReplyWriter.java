@@ -18,7 +18,11 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Reads keys and writes results that several commands have in common. Confined to one event loop. */
+/**
+ * Reads keys and writes the results that several key-value commands share. "The key" is always the one in
+ * {@link KvServiceAdapter#key}. An {@code entry} is the native address of a stored key, valid while its shard is
+ * locked. Confined to one event loop.
+ */
 public final class KvReplyWriter {
     /** JavaScript's {@code Number.MAX_SAFE_INTEGER}. */
     private static final long SAFE_INTEGER_MAX = (1L << 53) - 1;
@@ -119,6 +123,7 @@ public final class KvReplyWriter {
     void writeDecimalSum(CommandCall call, OperationOutcome outcome) {
         call.version(outcome.version());
         ResultEncoder out = call.out().beginObject().name("value");
+        // After INCRBYFLOAT, the adapter's old-value buffer holds the sum.
         ValueJsonCodec.writeValueOrNull(out, adapter.oldValue());
         out.name("version").number(outcome.version()).endObject();
     }
@@ -161,7 +166,7 @@ public final class KvReplyWriter {
         return deadline == 0 ? -1 : Math.max(0, deadline - adapter.now());
     }
 
-    /** Converts milliseconds to seconds and rounds as Redis does. */
+    /** Rounds milliseconds to the nearest second, as Redis does, without overflowing. */
     static long seconds(long millis) {
         return millis / 1000 + (millis % 1000 + 500) / 1000;
     }

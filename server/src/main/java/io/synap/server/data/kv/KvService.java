@@ -99,7 +99,15 @@ public final class KvService {
             }
             reader.value(entry);
             batch.clear();
-            batch.add(OperationType.EXPIRE, withDeadline(deadline), address, length, 0, 0, deadline, 0);
+            batch.add(
+                    OperationType.EXPIRE,
+                    withDeadline(deadline),
+                    address,
+                    length,
+                    0,
+                    /* valueLength= */ 0,
+                    deadline,
+                    /* argument= */ 0);
             accessor.batches().applyLocked(batch);
             return true;
         } finally {
@@ -203,7 +211,14 @@ public final class KvService {
     /** Deletes all keys and returns their number. */
     public long flushAll() {
         long operation = accessor.scratch(EncodedOperation.PREFIX_BYTES_MAX);
-        EncodedOperation.putPrefix(operation, OperationType.FLUSH, 0, 0, 0, 0, 0);
+        EncodedOperation.putPrefix(
+                operation,
+                OperationType.FLUSH,
+                /* flags= */ 0,
+                /* keyLength= */ 0,
+                /* valueLength= */ 0,
+                /* deadline= */ 0,
+                /* argument= */ 0);
         return accessor.batches().flushAll(operation);
     }
 

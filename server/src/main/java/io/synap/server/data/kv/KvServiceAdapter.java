@@ -31,7 +31,7 @@ public final class KvServiceAdapter {
     public final NativeByteString value = new NativeByteString();
 
     private final KvService kvService;
-    private final ShardAccessor access;
+    private final ShardAccessor accessor;
     private final NativeByteString oldValue = new NativeByteString();
     private boolean oldPresent;
     private final OperationResultSink oldValueCopier = this::copyOldValue;
@@ -41,26 +41,26 @@ public final class KvServiceAdapter {
 
     KvServiceAdapter(KvService kvService) {
         this.kvService = kvService;
-        this.access = kvService.accessor();
+        this.accessor = kvService.accessor();
     }
 
     ShardAccessor access() {
-        return access;
+        return accessor;
     }
 
     /** The wall clock's time, which clients use for deadlines. */
     public long now() {
-        return access.toWall(access.now());
+        return accessor.toWall(accessor.now());
     }
 
     /** The deadline of an entry by the wall clock; 0 for none. */
     long deadline(long entry) {
-        return access.toWall(KeyValueEntry.deadline(entry));
+        return accessor.toWall(KeyValueEntry.deadline(entry));
     }
 
     /** Converts a deadline from the wall clock to the node's time; 0 stands for none. */
     long toNodeTime(long deadline) {
-        return deadline == 0 ? 0 : access.ofWall(deadline);
+        return deadline == 0 ? 0 : accessor.ofWall(deadline);
     }
 
     void readKey(CommandCall call) {
@@ -121,7 +121,7 @@ public final class KvServiceAdapter {
     /** Sets the key. The outcome is not done if the condition does not hold. */
     OperationOutcome set(KvSetOptions options) {
         if (options.returnsOld()) {
-            access.markReadsOldValue();
+            accessor.markReadsOldValue();
         }
         return set(options, options.flags(), options.returnsOld() ? oldValueCopier : ShardAccessor.noSink());
     }
@@ -131,7 +131,8 @@ public final class KvServiceAdapter {
         if (options.returnsOld()) {
             return set(options);
         }
-        // An operation that asks for the old value does not replace a collection.
+        // Presence is detected with RETURN_OLD, but like SET GET that fails on a collection. So a collection is
+        // detected beforehand, and overwritten without the flag.
         boolean isCollection = inspect(typeRecorder) && !isString;
         OperationOutcome outcome =
                 set(options, options.flags() | (isCollection ? 0 : OperationFlags.RETURN_OLD), presenceRecorder);
@@ -155,7 +156,7 @@ public final class KvServiceAdapter {
         oldPresent = false;
         int flags = (version >= 0 ? OperationFlags.IF_VERSION : 0) | (returnOld ? OperationFlags.RETURN_OLD : 0);
         if (returnOld) {
-            access.markReadsOldValue();
+            accessor.markReadsOldValue();
         }
         return checked(kvService.delete(
                         key, flags, Math.max(0, version), returnOld ? oldValueCopier : ShardAccessor.noSink()))
@@ -228,7 +229,7 @@ public final class KvServiceAdapter {
 
     /** Reads the entry of {@link #key} under its shard's lock; false if the key is absent. */
     public boolean read(KeyScanVisitor reader) {
-        return visit(access.openEntry(key.address(), key.length()), reader, true);
+        return visit(accessor.openEntry(key.address(), key.length()), reader, /* notifiesMiss= */ true);
     }
 
     /** Like {@link #read}, but throws WRONG_TYPE if the key is a collection. */
@@ -238,12 +239,12 @@ public final class KvServiceAdapter {
 
     /** Like {@link #read}, but does not count as an access for LRU or LFU. */
     boolean peek(KeyScanVisitor reader) {
-        return visit(access.peekEntry(key.address(), key.length()), reader, true);
+        return visit(accessor.peekEntry(key.address(), key.length()), reader, /* notifiesMiss= */ true);
     }
 
     /** Like {@link #peek}, but does not notify subscribers of a miss. */
     boolean inspect(KeyScanVisitor reader) {
-        return visit(access.peekEntry(key.address(), key.length()), reader, false);
+        return visit(accessor.peekEntry(key.address(), key.length()), reader, /* notifiesMiss= */ false);
     }
 
     /** Passes an open entry to the reader and closes it. */
@@ -252,11 +253,11 @@ public final class KvServiceAdapter {
             if (entry != 0) {
                 reader.entry(entry);
             } else if (notifiesMiss) {
-                access.notifyKeyMiss(key.address(), key.length());
+                accessor.notifyKeyMiss(key.address(), key.length());
             }
             return entry != 0;
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
@@ -265,7 +266,7 @@ public final class KvServiceAdapter {
      * and this many more bytes.
      */
     void ensureLogCapacity(long bytes) {
-        if (!access.hasLogSpace(bytes + key.length() + OVERHEAD_BYTES)) {
+        if (!accessor.hasLogSpace(bytes + key.length() + OVERHEAD_BYTES)) {
             throw new WalFullException();
         }
     }

@@ -16,7 +16,7 @@ public record KvSetOptions(int flags, long deadline, long version) {
         "ttl", "ttl_ms", "expire_at_ms", "nx", "xx", "keep_ttl", "keepttl", "get", "if_version"
     };
 
-    static final KvSetOptions PLAIN = new KvSetOptions(0, 0, 0);
+    static final KvSetOptions PLAIN = new KvSetOptions(/* flags= */ 0, /* deadline= */ 0, /* version= */ 0);
 
     /** Reads nx, xx, keep_ttl (or keepttl), get, if_version and the deadline. */
     public static KvSetOptions of(RequestParameters arguments, long now) {

@@ -53,6 +53,7 @@ final class KvValueHttpHandlers {
             return true;
         }
         String accept = exchange.header(HeaderNames.ACCEPT);
+        // The length check skips parsing for the common wildcard header, which has three characters.
         return accept != null && accept.length() > 3 && ContentTypes.prefersBytes(accept);
     }
 
@@ -154,7 +155,7 @@ final class KvValueHttpHandlers {
         String match = exchange.header(HeaderNames.IF_MATCH);
         long version =
                 match == null || EntityTags.isAny(match) ? -1 : EntityTags.expectedVersion(match, replies::version);
-        if (!adapter.delete(version, false)) {
+        if (!adapter.delete(version, /* returnOld= */ false)) {
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }
         exchange.status(204);

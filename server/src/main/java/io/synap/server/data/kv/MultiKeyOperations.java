@@ -21,7 +21,10 @@ import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.ValueJsonCodec;
 import java.util.Map;
 
-/** The commands on several keys. Confined to one event loop. */
+/**
+ * Implements MGET, MSET and multi-key deletion for the JSON and protobuf APIs. Reads and deletions of up to
+ * {@link ShardTransaction#ATOMIC_KEYS_MAX} keys are atomic; larger ones run in time slices. Confined to one event loop.
+ */
 final class MultiKeyOperations {
     private static final int OPERATION_OVERHEAD_BYTES = 96;
     private static final int DELETIONS_PER_SLICE = 256;
@@ -96,9 +99,10 @@ final class MultiKeyOperations {
     /** Reads the keys into the open array of the reply, and ends the reply. */
     void read(CommandCall call, JsonNode keys, Reader reader) {
         SlicedReplyWriter slicedRead = slicedRead(keys, reader);
-        // A transaction has locked the shards, and has its own limit for results.
+        // Inside a transaction, defer() is already atomic, because the shards are locked, and it enforces the
+        // transaction's own result limit.
         if (adapter.access().isInTransaction()
-                || !tryAtomically(keys, false, () -> readAtOnce(slicedRead, call.out()))) {
+                || !tryAtomically(keys, /* writes= */ false, () -> readAtOnce(slicedRead, call.out()))) {
             call.defer(slicedRead);
         }
     }
@@ -157,8 +161,11 @@ final class MultiKeyOperations {
     /** Deletes the keys of a request, and replies with their number. */
     void delete(CommandCall call) {
         JsonNode keys = keys(call);
-        if (!tryAtomically(keys, true, () -> slicedDeletion(keys, keys.size()).write(call.out()))) {
-            // A key that is too long refuses the request before its first deletion.
+        if (!tryAtomically(
+                keys,
+                /* writes= */ true,
+                () -> slicedDeletion(keys, keys.size()).write(call.out()))) {
+            // Validate all key lengths first, so that an invalid request deletes nothing.
             keys.forEach(adapter::readKey);
             call.holdLaterCommands();
             call.defer(slicedDeletion(keys, DELETIONS_PER_SLICE));
@@ -176,7 +183,7 @@ final class MultiKeyOperations {
                 int end = Math.min(keys.size(), next + keysPerSlice);
                 while (next < end) {
                     adapter.readKey(keys.get(next));
-                    deleted += adapter.delete(-1, false) ? 1 : 0;
+                    deleted += adapter.delete(-1, /* returnOld= */ false) ? 1 : 0;
                     next++;
                 }
                 if (next < keys.size()) {
@@ -241,7 +248,7 @@ final class MultiKeyOperations {
         return add(pair.get(1));
     }
 
-    /** Adds {@link KvServiceAdapter#key} with this value. */
+    /** Adds {@link KvServiceAdapter#key} with this value to the batch, and returns its estimated log bytes. */
     private long add(JsonNode value) {
         ValueJsonCodec.read(value, adapter.value);
         return addToBatch(0);

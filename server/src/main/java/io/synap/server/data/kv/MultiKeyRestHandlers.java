@@ -113,13 +113,13 @@ final class MultiKeyRestHandlers {
     }
 
     private void set(CommandCall call) {
-        int count = multiKey.set(call, validatedPayload(call), false);
+        int count = multiKey.set(call, validatedPayload(call), /* onlyIfAllAbsent= */ false);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("count").number(count).endObject();
     }
 
     private void setIfAbsent(CommandCall call) {
-        boolean done = multiKey.set(call, validatedPayload(call), true) >= 0;
+        boolean done = multiKey.set(call, validatedPayload(call), /* onlyIfAllAbsent= */ true) >= 0;
         call.out().beginObject().name("success").flag(done).endObject();
     }
 

@@ -4,11 +4,15 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
 /**
- * A token bucket's parameters: a burst of {@code limit}, and one token each {@code intervalNanos}. Immutable.
+ * A token bucket's parameters: a burst of {@code limit}, and one token each {@code intervalNanos}. Token counts are
+ * expressed as the time needed to refill them, as in the generic cell rate algorithm (GCRA). Immutable.
  */
 public record RateLimit(long limit, long intervalNanos) {
     private static final long NANOS_PER_MILLI = 1_000_000;
-    /** Times in nanoseconds fit into 64 bits until the year 2262. */
+    /**
+     * The longest refill time, 100 years. It keeps timestamps in epoch nanoseconds within 64 bits, which overflow in
+     * the year 2262.
+     */
     private static final long FILL_MILLIS_MAX = 100L * 365 * 86_400_000;
 
     /**

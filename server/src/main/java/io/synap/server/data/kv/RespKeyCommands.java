@@ -22,7 +22,10 @@ import io.synap.server.transport.resp.SlicedCommandProgress;
 import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.util.function.Consumer;
 
-/** Commands on keys and their deadlines. Confined to one event loop. */
+/**
+ * The Redis commands on keys and their TTLs. A room (a stream) counts as a key unless a key has the same name, but has
+ * permissions of its own. Confined to one event loop.
+ */
 final class RespKeyCommands {
     private final KvService kv;
     private final StreamLimits streamLimits;
@@ -35,32 +38,33 @@ final class RespKeyCommands {
     void register(RespCommandTable table) {
         table.add(KeyDescriptors.DEL, this::delete);
         table.add(KeyDescriptors.UNLINK, this::delete);
-        table.add(KeyDescriptors.EXISTS, call -> countPresent(call, false));
-        table.add(KeyDescriptors.TOUCH, call -> countPresent(call, true));
+        table.add(KeyDescriptors.EXISTS, call -> countPresent(call, /* touches= */ false));
+        table.add(KeyDescriptors.TOUCH, call -> countPresent(call, /* touches= */ true));
         table.add(KeyDescriptors.KEY_TYPE, call -> call.reply().simple(RespKeyReader.type(call, 1)));
-        table.add(KeyDescriptors.KEY_RENAME, call -> rename(call, false));
-        table.add(KeyDescriptors.KEY_RENAMENX, call -> rename(call, true));
+        table.add(KeyDescriptors.KEY_RENAME, call -> rename(call, /* onlyIfAbsent= */ false));
+        table.add(KeyDescriptors.KEY_RENAMENX, call -> rename(call, /* onlyIfAbsent= */ true));
         table.add(KeyDescriptors.KEY_COPY, this::copy);
         table.add(
                 KeyDescriptors.MOVE,
-                call -> transfer(call, Kind.MOVE, 1, RespKeyArguments.database(call.int32(2)), false));
+                call -> transfer(call, Kind.MOVE, 1, RespKeyArguments.database(call.int32(2)), /* replace= */ false));
         table.add(KeyDescriptors.EXPIRE, call -> expire(call, ExpiryOption.EX));
         table.add(KeyDescriptors.PEXPIRE, call -> expire(call, ExpiryOption.PX));
         table.add(KeyDescriptors.EXPIREAT, call -> expire(call, ExpiryOption.EXAT));
         table.add(KeyDescriptors.PEXPIREAT, call -> expire(call, ExpiryOption.PXAT));
-        table.add(KeyDescriptors.EXPIRETIME, call -> replyDeadline(call, false, 1000));
-        table.add(KeyDescriptors.PEXPIRETIME, call -> replyDeadline(call, false, 1));
-        table.add(KeyDescriptors.TTL, call -> replyDeadline(call, true, 1000));
-        table.add(KeyDescriptors.PTTL, call -> replyDeadline(call, true, 1));
+        table.add(KeyDescriptors.EXPIRETIME, call -> replyDeadline(call, /* remaining= */ false, 1000));
+        table.add(KeyDescriptors.PEXPIRETIME, call -> replyDeadline(call, /* remaining= */ false, 1));
+        table.add(KeyDescriptors.TTL, call -> replyDeadline(call, /* remaining= */ true, 1000));
+        table.add(KeyDescriptors.PTTL, call -> replyDeadline(call, /* remaining= */ true, 1));
         table.add(
                 KeyDescriptors.PERSIST,
                 call -> call.reply().integer(kv.persist(call.nameAt(1)).applied()));
     }
 
-    /** Deletes keys; if a key is absent, the room with its name. */
+    /** DEL and UNLINK. A name that is not a key deletes the room of that name. */
     private void delete(RespCommandContext call) {
         int keyCount = call.count() - 1;
-        // A dry run stops at the deletion, so it needs the path that checks the permissions first.
+        // The single-key fast path checks room permissions only after the deletion attempt. A transaction's dry run
+        // ends at that attempt, so it must take the general path, which checks first.
         if (keyCount == 1 && call.access().transaction().dryRun() == null) {
             boolean removed = delete(call, 1);
             if (!removed) {
@@ -83,7 +87,8 @@ final class RespKeyCommands {
         accessor.begin(call.shardsOf(1, keyCount));
         try {
             checkRoomPermissions(call);
-            // A transaction or script has already taken these locks before its first write.
+            // Deleting a room also involves its exclusive consumer groups, so lock their shards before the first write.
+            // A transaction or script has already done so.
             if (!call.loop().atomicExecutor().isExecuting()
                     && !accessor.transaction().hasWritten()) {
                 accessor.rooms().lockExclusiveGroups();
@@ -117,7 +122,8 @@ final class RespKeyCommands {
     private static void checkRoomPermissions(RespCommandContext call) {
         boolean mayRemoveRooms =
                 call.accessFilter().permissions().allowsAll(PermissionDomain.STREAM, Permission.CONFIGURE);
-        // With many keys it is faster to examine each shard once.
+        // Examine each shard only once for rooms that need a check, and skip the keys of shards without any. Bit i of
+        // these masks is shard i.
         long examinedShards = 0;
         long shardsWithRooms = 0;
         for (int i = 1; i < call.count(); i++) {
@@ -241,8 +247,8 @@ final class RespKeyCommands {
         int groupCount = groups == null ? 0 : groups.size();
         call.access().close();
         if (room != null) {
-            streamLimits.ensureRoom(call.loop().node().engine());
-            streamLimits.ensureGroups(call.loop().node().engine(), groupCount);
+            streamLimits.checkCanCreateRoom(call.loop().node().engine());
+            streamLimits.checkCanCreateGroups(call.loop().node().engine(), groupCount);
         }
     }
 

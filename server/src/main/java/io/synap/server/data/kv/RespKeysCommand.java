@@ -76,6 +76,7 @@ final class RespKeysCommand {
             scanUntil(startNanos + EventLoopTimeSlices.SLICE_NANOS);
             connection.setPartialReplyBytes(cursor == 0 ? 0 : matchedKeys.bytes());
         } catch (SynapException e) {
+            // A long script holds a shard, so retry this slice later, unless the wait has timed out.
             if (e instanceof ShardBusyException busy && !busy.isOverdue()) {
                 requiredSyncPosition =
                         Math.max(requiredSyncPosition, loop.access().takeAwaitedPosition());

@@ -11,8 +11,12 @@ import io.synap.server.transport.resp.SubcommandDispatcher;
 
 /** OBJECT, which shows how Redis would store a value, and MEMORY USAGE. Confined to one event loop. */
 public final class RespObjectCommands {
+    /** The longest string that Redis reports as embstr. */
     private static final int EMBEDDED_BYTES_MAX = 44;
+
+    /** Redis shares the objects of the integers below this, and reports their refcount as the largest int. */
     private static final int SHARED_INTEGERS = 10_000;
+
     private static final String POLICY_SWITCH_NOTE =
             " Please note that when switching between policies at runtime LRU and LFU data will take"
                     + " some time to adjust.";

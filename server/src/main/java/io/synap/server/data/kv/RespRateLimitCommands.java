@@ -20,6 +20,10 @@ final class RespRateLimitCommands {
         table.add(KvValueDescriptors.LIMIT_TAKE, this::throttle);
     }
 
+    /**
+     * Executes {@code CL.THROTTLE key max_burst count period [quantity]}. The reply is: limited, limit, remaining,
+     * retry after, reset after.
+     */
     private void throttle(RespCommandContext call) {
         if (call.count() > QUANTITY_INDEX + 1) {
             throw call.arityError();

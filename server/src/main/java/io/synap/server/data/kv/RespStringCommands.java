@@ -28,8 +28,8 @@ final class RespStringCommands {
     void register(RespCommandTable table) {
         table.add(KvValueDescriptors.GET, RespStringCommands::get);
         table.add(KvValueDescriptors.MGET, RespStringCommands::getAll);
-        table.add(KvValueDescriptors.MSET, call -> setAll(call, false));
-        table.add(KvValueDescriptors.MSETNX, call -> setAll(call, true));
+        table.add(KvValueDescriptors.MSET, call -> setAll(call, /* onlyIfAllAbsent= */ false));
+        table.add(KvValueDescriptors.MSETNX, call -> setAll(call, /* onlyIfAllAbsent= */ true));
         table.add(KvValueDescriptors.APPEND, this::append);
         table.add(KvValueDescriptors.STRLEN, RespStringCommands::strlen);
         table.add(KvValueDescriptors.GETRANGE, RespStringCommands::getRange);

@@ -72,7 +72,7 @@ final class RespStringWriteCommands {
         ShardAccessor accessor = call.access();
         beginComparison(call);
         try {
-            if (hasValue(call, expectedValueIndex)) {
+            if (valueEquals(call, expectedValueIndex)) {
                 store(call, 2, flags);
             } else if ((flags & RETURN_OLD) == 0 || !RespKeyReader.writeValue(call, 1, call.reply())) {
                 call.reply().nullBulk();
@@ -85,7 +85,7 @@ final class RespStringWriteCommands {
     private void deleteIfEqual(RespCommandContext call) {
         beginComparison(call);
         try {
-            if (!hasValue(call, 2)) {
+            if (!valueEquals(call, 2)) {
                 call.reply().integer(0);
             } else if (!call.replyIfRejected(kv.delete(call.nameAt(1), 0, 0, ShardAccessor.noSink()))) {
                 call.reply().integer(1);
@@ -103,7 +103,7 @@ final class RespStringWriteCommands {
         call.access().begin(1L << HashSlots.shardOf(key.address(), key.length()));
     }
 
-    private static boolean hasValue(RespCommandContext call, int argument) {
+    private static boolean valueEquals(RespCommandContext call, int argument) {
         long entry = call.access().findLocked(call.key(1), call.length(1), ValueType.STRING);
         return entry != 0 && KeyValueEntry.hasValue(entry, call.address(argument), call.length(argument));
     }
@@ -180,15 +180,15 @@ final class RespStringWriteCommands {
     }
 
     private OldValueReplyWriter sink(RespCommandContext call) {
-        reserveValue(call);
+        checkOldValueFitsReply(call);
         return oldValueWriter.prepare(shard(call));
     }
 
     /**
-     * Checks before the write that the old value can be returned. A caller from another transport converts the whole
-     * reply, which can fail.
+     * For a command that arrived through the JSON or protobuf API, converting the reply can fail. This writes the old
+     * value as a trial and rewinds the reply, so that such a failure comes before the key is changed.
      */
-    private static void reserveValue(RespCommandContext call) {
+    private static void checkOldValueFitsReply(RespCommandContext call) {
         if (!call.hasConnection()
                 && !call.loop().atomicExecutor().isCapturing()
                 && call.access().isPresent(call.key(1), call.length(1))
@@ -225,7 +225,7 @@ final class RespStringWriteCommands {
         if (expiry == null && !persist) {
             found = RespKeyReader.writeValue(call, 1, call.reply());
         } else {
-            reserveValue(call);
+            checkOldValueFitsReply(call);
             Shard shard = shard(call);
             found = kv.readAndExpire(key, deadline, entry -> reply.value(entry, shard));
         }
@@ -273,8 +273,8 @@ final class RespStringWriteCommands {
                 version = call.integer(++i);
             } else if (!isSet && call.is(i, "PERSIST") && expiry == null) {
                 persist = true;
-            } else if (hasNextArgument && expiry == null && mayExpire() && unit(call, i) != null) {
-                expiry = unit(call, i);
+            } else if (hasNextArgument && expiry == null && mayExpire() && parseExpiryOption(call, i) != null) {
+                expiry = parseExpiryOption(call, i);
                 expiryArgument = ++i;
             } else {
                 throw RespCommandContext.syntaxError();
@@ -297,7 +297,7 @@ final class RespStringWriteCommands {
         return !persist && (flags & OperationFlags.KEEP_DEADLINE) == 0;
     }
 
-    private static @Nullable ExpiryOption unit(RespCommandContext call, int argument) {
+    private static @Nullable ExpiryOption parseExpiryOption(RespCommandContext call, int argument) {
         if (call.is(argument, "EX")) {
             return ExpiryOption.EX;
         }

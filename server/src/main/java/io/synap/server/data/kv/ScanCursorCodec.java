@@ -16,6 +16,10 @@ import org.jspecify.annotations.Nullable;
 final class ScanCursorCodec {
     private ScanCursorCodec() {}
 
+    /**
+     * Returns the shard number, which is in the low bits of a position. A position equal to it is the start of that
+     * shard.
+     */
     static int shardOf(long position) {
         return (int) (position & HashSlots.SHARDS - 1);
     }

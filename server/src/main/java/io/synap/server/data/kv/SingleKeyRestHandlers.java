@@ -56,7 +56,7 @@ final class SingleKeyRestHandlers {
     private void getDelete(CommandCall call) {
         call.payload();
         adapter.readKey(call);
-        adapter.delete(-1, true);
+        adapter.delete(-1, /* returnOld= */ true);
         writeValue(call, adapter.oldValue());
     }
 
@@ -105,7 +105,7 @@ final class SingleKeyRestHandlers {
         writeApplied(call, adapter.persist());
     }
 
-    /** An absent key has no version; a key that exists keeps its version if nothing was changed. */
+    /** Writes whether the TTL was changed, or throws KEY_NOT_FOUND. Only an absent key has version 0. */
     private static void writeApplied(CommandCall call, OperationOutcome outcome) {
         if (!outcome.applied() && outcome.version() == 0) {
             throw KvReplyWriter.notFound();

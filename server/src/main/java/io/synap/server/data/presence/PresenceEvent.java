@@ -3,7 +3,10 @@ package io.synap.server.data.presence;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.value.ResultEncoder;
 
-/** {@code join} or {@code leave}: {@code {room, member, info, members}}. Confined to one event loop. */
+/**
+ * The {@code join} or {@code leave} event for a room's watchers, with the fields {@code room, member, info, members}.
+ * Confined to one event loop.
+ */
 final class PresenceEvent extends SubscriptionEvent {
     private final String room;
     private final PresenceChange change;

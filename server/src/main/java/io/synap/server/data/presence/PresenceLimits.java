@@ -8,7 +8,8 @@ package io.synap.server.data.presence;
  * @param roomsMax rooms with members or watchers
  */
 public record PresenceLimits(long graceMillis, int membersMax, int roomsMax) {
-    public static final PresenceLimits DEFAULTS = new PresenceLimits(5_000, 10_000, 10_000);
+    public static final PresenceLimits DEFAULTS =
+            new PresenceLimits(/* graceMillis= */ 5_000, /* membersMax= */ 10_000, /* roomsMax= */ 10_000);
 
     /** Maximum length of a member's ID in characters. */
     public static final int MEMBER_CHARS_MAX = 256;

@@ -24,17 +24,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicates presence between the leader and the other nodes. A node registers its clients' joins with the leader, and
- * mirrors the rooms that they use. The leader orders the changes, and sends each change once to each node. Thread-safe.
+ * Replicates presence (which users, called members, are in a room) between the Raft leader and the other nodes. A
+ * follower sends the leader its <em>interests</em>: each join of its clients, and a watch for each room that they use.
+ * The leader orders the changes and sends each once to each watching node, which keeps a <em>mirror</em>, a local copy
+ * of the room's members. Thread-safe.
  *
- * <p>After a failover, mirrored members must be confirmed within the grace time. Watchers therefore see a leave only
- * for members that are really gone.
+ * <p>After a failover, the nodes send their joins again, and a member leaves only if that does not happen within a
+ * grace time.
  *
  * <p>If this node lacks the heap for a mirror, or the leader lacks it for the watch, all of this node's subscriptions
  * to the room end.
  */
 public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> {
-    // The message types that the leader sends.
+    // The message types that the leader sends. PRESENT is one entry of a room's initial member list.
     static final byte PRESENT = 0;
     static final byte JOINED = 1;
     static final byte LEFT = 2;
@@ -59,7 +61,10 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         private PresenceService.@Nullable Registration applied;
 
         private @Nullable Consumer<SynapException> listener;
+
+        /** Whether a leader has accepted the join, so that its successor must not apply the limits again. */
         private volatile boolean accepted;
+
         private volatile @Nullable SynapException refusal;
 
         private LocalRegistration(Bytes room, @Nullable PresentMember member) {
@@ -121,7 +126,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
      */
     private final Set<Bytes> resumedRooms = new HashSet<>();
 
-    private volatile boolean restored;
+    private volatile boolean initialSyncDone;
 
     private PresenceRelay(PresenceService presence, DataNode node) {
         super(node, MemberLink.Kind.PRESENCE);
@@ -139,7 +144,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
 
     /** Whether this follower's mirrors may be out of date, so that it must not expire members. */
     boolean isStale() {
-        return isFollowing() && (links.toLeader() == null || !restored);
+        return isFollowing() && (links.toLeader() == null || !initialSyncDone);
     }
 
     /** Mirrors a room for as long as a local watch lasts. */
@@ -163,7 +168,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
             presence.checkRoomLimit(room);
             checkMirror(room);
         } else {
-            applied = presence.apply(room, member, false);
+            applied = presence.apply(room, member, /* isRejoin= */ false);
         }
         LocalRegistration join = addRegistration(room, member);
         join.applied = applied;
@@ -230,14 +235,14 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     @Override
     protected synchronized void read(DataInputStream in) throws IOException {
         if (!isFollowing()) {
-            // A late message of the former leader.
+            // Ignore a late message from the former leader.
             return;
         }
         byte type = in.readByte();
         Bytes room = Bytes.of(ShardGroupRpcCodec.readBytes(in));
         switch (type) {
             case PRESENT -> mirror(room, readMember(in), resumedRooms.contains(room), 0);
-            case JOINED -> mirror(room, readMember(in), true, readCount(in));
+            case JOINED -> mirror(room, readMember(in), /* announce= */ true, readCount(in));
             case LEFT -> presence.removeMirrored(room, readMember(in).id(), readCount(in));
             case UNWATCHED -> {
                 resumedRooms.remove(room);
@@ -249,7 +254,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         }
     }
 
-    /** The leader's number of members after a change; 0 from an earlier version. */
+    /** Reads the room's member count on the leader; 0 if the leader runs an older version that does not send it. */
     private static int readCount(DataInputStream in) throws IOException {
         return in.available() > 0 ? in.readInt() : 0;
     }
@@ -279,7 +284,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
 
     @Override
     protected void onLinkUp(MemberLink openedLink) {
-        restored = false;
+        initialSyncDone = false;
         refusedRooms.clear();
         resumedRooms.clear();
         keys().forEach(interest -> resumedRooms.add(interest.room));
@@ -289,7 +294,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
 
     @Override
     protected void onInitialSyncDone() {
-        restored = true;
+        initialSyncDone = true;
     }
 
     @Override
@@ -298,7 +303,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         refusedRooms.clear();
         for (LocalRegistration join : joins.values()) {
             if (join.applied == null && join.refusal == null) {
-                join.applied = presence.apply(join.room, Objects.requireNonNull(join.member), true);
+                join.applied = presence.apply(join.room, Objects.requireNonNull(join.member), /* isRejoin= */ true);
             }
         }
     }

@@ -95,6 +95,7 @@ public final class PresenceService {
     /** Null outside a cluster. */
     private volatile @Nullable PresenceRelay relay;
 
+    /** The end of the grace time after a failover, before which no member is removed. */
     private volatile long noLeavesBefore = Long.MIN_VALUE;
 
     /**
@@ -145,7 +146,7 @@ public final class PresenceService {
         validate(member, info);
         PresentMember joining = new PresentMember(member, info, 1, clock.millis());
         PresenceRelay currentRelay = relay;
-        return currentRelay == null ? apply(room, joining, false) : currentRelay.join(room, joining);
+        return currentRelay == null ? apply(room, joining, /* isRejoin= */ false) : currentRelay.join(room, joining);
     }
 
     /**
@@ -168,7 +169,7 @@ public final class PresenceService {
             state.connections++;
             if (existing == null || (!isRejoin && !state.info.equals(member.info()))) {
                 state.info = member.info();
-                notifyWatchers(roomState, state, true, 0);
+                notifyWatchers(roomState, state, /* joined= */ true, 0);
             }
         });
         return closingOnce(() -> leave(room, member.id()));
@@ -281,13 +282,16 @@ public final class PresenceService {
             roomState.members.remove(state.member);
             var _ = totalMembers.decrementAndGet();
             removed[0] = true;
-            notifyWatchers(roomState, state, false, 0);
+            notifyWatchers(roomState, state, /* joined= */ false, 0);
             return roomState.isEmpty() ? null : roomState;
         });
         return removed[0];
     }
 
-    /** @param leaderCount the leader's number of members, which is higher while a mirror is incomplete; 0 if there is none */
+    /**
+     * @param leaderCount the room's member count on the leader, which is higher while the local mirror is
+     *     incomplete; 0 if unknown
+     */
     private static void notifyWatchers(RoomState roomState, MemberState state, boolean joined, int leaderCount) {
         PresenceChange change =
                 new PresenceChange(joined, state.toPresentMember(), Math.max(leaderCount, roomState.members.size()));
@@ -313,7 +317,8 @@ public final class PresenceService {
     }
 
     /**
-     * Returns a passive registration, through which a subscriber that shares a {@link #watch} learns of its refusal.
+     * Registers a subscriber that watches a room without joining it. The registration only reports whether the leader
+     * or this node has refused the room's shared {@link #watch}.
      *
      * @throws SynapException LIMIT_REACHED
      */
@@ -322,7 +327,7 @@ public final class PresenceService {
         return currentRelay == null ? () -> {} : currentRelay.observe(room);
     }
 
-    /** Reports the changes of a room to another node, which has checked the limit. */
+    /** Like {@link #watch}, on the leader and on behalf of a follower, which has already checked the room limit. */
     Registration watchRemote(Bytes room, PresenceChangeListener listener) {
         update(room, roomState -> roomState.watchers.add(listener));
         return watchRegistration(room, listener);
@@ -357,7 +362,7 @@ public final class PresenceService {
             state.info = member.info();
             state.mirrored = true;
             if (changed && announce) {
-                notifyWatchers(roomState, state, true, leaderCount);
+                notifyWatchers(roomState, state, /* joined= */ true, leaderCount);
             }
         });
     }
@@ -367,7 +372,7 @@ public final class PresenceService {
             MemberState state = roomState.members.remove(member);
             if (state != null) {
                 var _ = totalMembers.decrementAndGet();
-                notifyWatchers(roomState, state, false, leaderCount);
+                notifyWatchers(roomState, state, /* joined= */ false, leaderCount);
             }
         });
     }

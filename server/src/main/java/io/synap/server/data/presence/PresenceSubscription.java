@@ -67,8 +67,8 @@ public final class PresenceSubscription {
         try {
             registration.confirm();
             return null;
-        } catch (SynapException onRefused) {
-            return CompletableFuture.failedFuture(onRefused);
+        } catch (SynapException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 

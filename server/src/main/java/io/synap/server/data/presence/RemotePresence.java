@@ -12,7 +12,11 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The joins and watches of another node on the leader, see {@link PresenceRelay}. Confined to the event loop of its link. */
+/**
+ * Holds, on the Raft leader, the presence joins and room watches of one follower, and sends that follower the members
+ * and changes of the rooms it watches. The follower's side is {@link PresenceRelay}. Confined to the event loop of
+ * their connection.
+ */
 final class RemotePresence implements InterestReceiver.Interests {
     /** The members of a room are sent in pages, because all of them can exceed the queue of the link. */
     private static final int PAGE_MEMBERS = 256;
@@ -31,6 +35,7 @@ final class RemotePresence implements InterestReceiver.Interests {
         this.link = link;
     }
 
+    /** Applies a join or watch that the follower has reported, or ends it if {@code subscribers} is 0. */
     @Override
     public void set(DataInputStream key, int subscribers) throws IOException {
         Bytes room = Bytes.of(ShardGroupRpcCodec.readBytes(key));
@@ -77,7 +82,11 @@ final class RemotePresence implements InterestReceiver.Interests {
         });
     }
 
-    /** Pages and changes are sent under the lock of the room, so the last message about a member is the current one. */
+    /**
+     * Sends the initial member list of the room that was just watched. Returns true when it is complete, and false if
+     * the link must drain first. Pages and changes are both sent under the room's lock, so the last message about a
+     * member is always current.
+     */
     @Override
     public boolean respond() {
         while (link.isWritable()) {

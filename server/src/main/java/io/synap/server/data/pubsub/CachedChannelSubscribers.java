@@ -16,9 +16,11 @@ final class CachedChannelSubscribers {
     private final long channelChanges;
 
     /**
-     * @param patterns first the subscriptions to the channel by its name, then patterns in the order of their creation
-     * @param patternChanges the index's counter of changes to patterns at the time of the search
-     * @param channelChanges the index's counter of changes to channels with the same stripe
+     * @param patterns the exact-name subscriptions first, then the matching patterns in creation order
+     * @param patternChanges the {@link SubscriptionIndex}'s modification count for wildcard patterns at the time of
+     *     the lookup
+     * @param channelChanges its modification count for this channel's hash bucket; the entry is stale once either
+     *     count has changed
      */
     CachedChannelSubscribers(
             byte[] channel,

@@ -6,14 +6,16 @@ import java.io.IOException;
 import java.util.Objects;
 
 /**
- * A subscription interest, which a member registers with the leader once for all its subscribers.
+ * A channel or pattern for which a follower has subscribers. The follower reports it to the leader with a subscriber
+ * count, instead of reporting each subscription.
  *
- * @param group the queue group; empty for none
- * @param full whether the interest counts only the subscribers of the queue group that have a backlog
+ * @param group the queue group, in which only one subscriber receives each message; empty for none
+ * @param full if true, the reported count covers only the group's subscribers that have a backlog
  */
 record ChannelInterest(ChannelPattern pattern, String group, boolean full) {
     static ChannelInterest of(PubSubSubscription subscription) {
-        return new ChannelInterest(subscription.pattern(), Objects.requireNonNullElse(subscription.group(), ""), false);
+        return new ChannelInterest(
+                subscription.pattern(), Objects.requireNonNullElse(subscription.group(), ""), /* full= */ false);
     }
 
     ChannelInterest withFull(boolean onlyFull) {

@@ -51,7 +51,10 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
 
     private long gapSequence;
 
-    /** The sequence number of the first message after the last unreported interruption; negative for none. */
+    /**
+     * The sequence number of the first message after an unreported interruption, that is, a failover or a lost
+     * connection to the leader, during which messages may have been lost; negative for none.
+     */
     private long interruptionSequence = -1;
 
     private long lastMessageId;
@@ -63,6 +66,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     /** Whether the leader has refused the subscription. The client gets the error after the subscribe confirmation. */
     private boolean refused;
 
+    /** Whether messages are buffered. A queue group then prefers its other subscribers. */
     private volatile boolean full;
 
     ChannelSubscription(
@@ -163,6 +167,8 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
         buffer.add(message);
         setFull(true);
         addBufferedBytes(message.size());
+        // Enforce the message limit, the byte limit and the event loop's total limit. A single oversized message does
+        // not end the subscription.
         while (buffer.size() > options.messagesMax
                 || (bufferedBytes > source.limits().bytesMax() && (options.dropOldest || buffer.size() > 1))
                 || source.isFull()) {
@@ -221,7 +227,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
         if (dropped == 0) {
             gapSequence = headSequence + buffer.size();
         }
-        // The number of dropped messages is unknown.
+        // The real number of dropped messages is unknown, so count one.
         dropped++;
         if (resumed && buffer.isEmpty()) {
             sendGap();
@@ -259,12 +265,12 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     /** Sends a gap event if dropped messages or an interruption precede the next message. */
     private void sendGap() {
         if (dropped > 0 && gapSequence <= headSequence) {
-            sink.send(new DroppedMessagesEvent(dropped, false));
+            sink.send(new DroppedMessagesEvent(dropped, /* unknown= */ false));
             dropped = 0;
         }
         if (interruptionSequence >= 0 && interruptionSequence <= headSequence) {
             interruptionSequence = -1;
-            sink.send(new DroppedMessagesEvent(0, true));
+            sink.send(new DroppedMessagesEvent(0, /* unknown= */ true));
         }
     }
 

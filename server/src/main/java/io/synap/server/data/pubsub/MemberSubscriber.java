@@ -14,8 +14,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's proxy for all subscribers of one cluster member. It sends that member one copy of each message. Confined
- * to the event loop of the member's connection.
+ * The Raft leader's proxy for all pub/sub subscribers of one follower ("member"). The member reports its
+ * <em>interests</em>, each a channel or pattern with a subscriber count, and gets one copy of each matching message. In
+ * a queue group only one subscriber receives each message, preferably one that is not <em>full</em>, that is, has no
+ * backlog. Confined to the event loop of the member's connection.
  */
 final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Interests {
     private final PubSubService pubSub;
@@ -59,6 +61,7 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
         }
         int fullAfter = fullCounts.getOrDefault(interest, 0);
         List<PubSubSubscription> existing = subscriptions.getOrDefault(interest, List.of());
+        // Only the number of full subscribers is known, so mark that many proxies as full and clear the rest.
         for (int i = 0; i < Math.min(existing.size(), Math.max(fullBefore, fullAfter)); i++) {
             existing.get(i).reportedFull = i < fullAfter;
         }
@@ -69,8 +72,8 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
         List<PubSubSubscription> existing = subscriptions.computeIfAbsent(interest, _ -> new ArrayList<>(1));
         int targetCount = interest.group().isEmpty() ? Math.min(1, subscribers) : subscribers;
         if (existing.size() < targetCount && RetainedHeapLimit.isReached()) {
-            // The subscription is still added while the heap reserve lasts, because the member may have confirmed it to
-            // a client under a former leader.
+            // Tell the member to refuse further subscriptions. This one is still added while the heap reserve lasts,
+            // because the member may already have confirmed it to its client under a former leader.
             PubSubRelay.sendHeapFull(link);
         }
         while (existing.size() < targetCount && !RetainedHeapLimit.isReserveUsedUp()) {
@@ -89,6 +92,7 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
         }
     }
 
+    /** Called when the member has sent all its interests, so that publishers need not wait for it any longer. */
     @Override
     public void complete() {
         relay.gate().markRegistered(link.peer());
@@ -102,6 +106,8 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
 
     @Override
     public void receive(PubSubMessage message, PubSubSubscription subscription) {
+        // The member generates keyspace notifications itself when it applies a write. Only queue groups need the
+        // leader's copy.
         if (message.isWriteNotification() && subscription.group() == null) {
             return;
         }

@@ -77,16 +77,16 @@ final class PatternSubscribers {
      * groups. Must be called on that loop.
      */
     synchronized Set<PubSubSubscriberState> subscribersOnLoop(PubSubDispatcher dispatcher, String groupName) {
-        Set<PubSubSubscriberState> found = new HashSet<>();
+        Set<PubSubSubscriberState> result = new HashSet<>();
         LoopPatternSubscriptions local = groupName.isEmpty() ? onLoop(dispatcher) : null;
         if (local != null) {
-            local.collectSubscribers(found);
+            local.collectSubscribers(result);
         }
         PubSubQueueGroup group = groupsByName == null ? null : groupsByName.get(groupName);
         if (group != null) {
-            group.collectSubscribers(dispatcher, found);
+            group.collectSubscribers(dispatcher, result);
         }
-        return found;
+        return result;
     }
 
     private LoopPatternSubscriptions getOrCreateOnLoop(PubSubDispatcher dispatcher) {

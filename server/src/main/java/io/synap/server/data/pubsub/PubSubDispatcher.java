@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  * subscribers are notified of the gap.
  */
 public final class PubSubDispatcher {
+    /** Leaves the top 10 bits of a hash. */
+    private static final int ROUTE_SLOT_SHIFT = 22;
+
     /** Maximum size of an event loop's backlog; above it, messages are dropped. */
     static final long BACKLOG_BYTES_MAX = RetainedHeapLimit.scaled(64L << 20);
 
@@ -63,6 +66,8 @@ public final class PubSubDispatcher {
     private final int[] counterIndexes = new int[ROUTE_CACHE_SIZE];
 
     private List<PubSubSubscriberState> unflushed = new ArrayList<>();
+
+    /** Swapped with {@link #unflushed} during a flush, so that subscribers can be added while that list is iterated. */
     private List<PubSubSubscriberState> spareList = new ArrayList<>();
     /** Subscriptions that were closed during a delivery, and are removed after it. */
     private final List<PubSubSubscription> deferredRemovals = new ArrayList<>();
@@ -71,7 +76,10 @@ public final class PubSubDispatcher {
 
     private final Runnable endBatchTask = this::endBatch;
     private boolean endBatchScheduled;
+
+    /** The number of nested deliveries in progress. While it is positive, removals are deferred. */
     private int deliveryDepth;
+
     private long unflushedBytes;
     /** When the first unflushed message was delivered. */
     private long unflushedSinceNanos;
@@ -93,7 +101,11 @@ public final class PubSubDispatcher {
 
     private volatile boolean gapForAll;
 
-    /** @param lastId the ID of the last message before the interruption */
+    /**
+     * A failover or a lost connection to the leader, during which messages may have been lost.
+     *
+     * @param lastId the ID of the last message before it
+     */
     private record Interruption(long lastId, boolean byFailover) {}
 
     private final ConcurrentLinkedQueue<Interruption> interruptions = new ConcurrentLinkedQueue<>();
@@ -172,12 +184,13 @@ public final class PubSubDispatcher {
 
     /** Whether a message to this channel would have receivers. */
     public boolean hasSubscribers(byte[] channel) {
-        return !subscriptionIndex.isEmpty() && route(channel, false).hasSubscribers();
+        return !subscriptionIndex.isEmpty()
+                && route(channel, /* sharded= */ false).hasSubscribers();
     }
 
     /** Publishes a message and returns the number of receivers; a queue group counts as one. */
     public int publish(PubSubMessage message) {
-        int slot = resolveRoute(message.channel(), false);
+        int slot = resolveRoute(message.channel(), /* sharded= */ false);
         return publish(message, slot);
     }
 
@@ -216,7 +229,7 @@ public final class PubSubDispatcher {
     /** Ensures that the cache holds the current route of a channel, and returns its slot. */
     private int resolveRoute(byte[] channel, boolean sharded) {
         int hash = ChannelHash.of(channel);
-        int slot = hash >>> 22;
+        int slot = hash >>> ROUTE_SLOT_SHIFT;
         CachedChannelSubscribers cached = routes[slot];
         if (cached == null || !cached.isFor(channel, hash, sharded) || !subscriptionIndex.isCurrent(cached)) {
             cacheRoute(slot, subscriptionIndex.find(channel, hash, sharded));
@@ -226,7 +239,7 @@ public final class PubSubDispatcher {
 
     private int resolveRoute(long channel, int length, boolean sharded) {
         int hash = ChannelHash.of(channel, length);
-        int slot = hash >>> 22;
+        int slot = hash >>> ROUTE_SLOT_SHIFT;
         CachedChannelSubscribers cached = routes[slot];
         if (cached == null || !cached.isFor(channel, length, hash, sharded) || !subscriptionIndex.isCurrent(cached)) {
             cacheRoute(slot, subscriptionIndex.find(RawMemory.toArray(channel, length), hash, sharded));
@@ -246,7 +259,8 @@ public final class PubSubDispatcher {
             return 0;
         }
         if (message.isWriteNotification() && pubSub.isFollowing()) {
-            // Each member generates this notification itself, but queue groups receive only the leader's copy.
+            // A follower generates keyspace notifications itself, but skips queue groups, because the leader selects
+            // their receiver.
             return send(new RoutedPubSubMessage(message, channelSubscribers, List.of()));
         }
         return send(RoutedPubSubMessage.of(message, channelSubscribers));
@@ -432,6 +446,7 @@ public final class PubSubDispatcher {
         while (unflushedBytes <= UNFLUSHED_BYTES_MAX) {
             RoutedPubSubMessage next = pollBacklog();
             if (next == null) {
+                // Report all remaining interruptions, unless a message has just arrived that may precede them.
                 reportInterruptions(backlog.isEmpty() ? Long.MAX_VALUE : 0);
                 return;
             }

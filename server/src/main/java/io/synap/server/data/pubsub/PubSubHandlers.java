@@ -161,7 +161,9 @@ final class PubSubHandlers {
         for (byte[] name : page) {
             out.beginObject();
             ChannelMessageEvent.channel(out, "channel", name, scratch);
-            out.name("subscriptions").number(pubSub.subscriptions(name, false)).endObject();
+            out.name("subscriptions")
+                    .number(pubSub.subscriptions(name, /* sharded= */ false))
+                    .endObject();
         }
         String next =
                 names.size() > limit ? Base64.getUrlEncoder().withoutPadding().encodeToString(page.getLast()) : null;
@@ -205,7 +207,7 @@ final class PubSubHandlers {
         String match = call.arguments().textOrNull(PubSubDescriptors.MATCH);
         Glob glob = match == null ? null : new Glob(match.getBytes(StandardCharsets.UTF_8));
         ResourceAccessFilter allowed = call.accessFilter();
-        List<byte[]> names = pubSub.channels(glob, false);
+        List<byte[]> names = pubSub.channels(glob, /* sharded= */ false);
         names.removeIf(name -> !allowed.contains(scratch.set(name)));
         return names;
     }
@@ -215,6 +217,8 @@ final class PubSubHandlers {
         byte[] name = channel(call);
         ResultEncoder out = call.out().beginObject();
         ChannelMessageEvent.channel(out, "topic", name, scratch);
-        out.name("subscriber_count").number(pubSub.subscriptions(name, false)).endObject();
+        out.name("subscriber_count")
+                .number(pubSub.subscriptions(name, /* sharded= */ false))
+                .endObject();
     }
 }

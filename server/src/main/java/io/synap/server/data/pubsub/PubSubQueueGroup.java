@@ -28,7 +28,7 @@ final class PubSubQueueGroup {
     }
 
     ChannelInterest interest() {
-        return new ChannelInterest(pattern, name, false);
+        return new ChannelInterest(pattern, name, /* full= */ false);
     }
 
     /** Returns an identifier of this queue group that is the same in all shard groups. */

@@ -26,9 +26,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Relays pub/sub between the leader and the other members. The leader orders messages, counts receivers and selects the
- * receiver in each queue group. A member gets one copy of a message, and delivers it to its own subscribers.
- * Thread-safe.
+ * Relays pub/sub between the Raft leader and the other cluster members. Each member registers its <em>interests</em>,
+ * the channels and patterns that its clients subscribe to. The leader orders messages, counts receivers and selects the
+ * receiver in each queue group. A member gets one copy of a message, and delivers it to its own subscribers. After an
+ * election, the {@link PublishGate} holds publishers back until the members have registered again. Thread-safe.
  */
 public final class PubSubRelay extends InterestSender<ChannelInterest> {
     private static final byte MESSAGE = 0;
@@ -36,10 +37,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     private static final byte HEAP_FULL = 2;
     private static final byte REFUSED = 3;
 
-    /**
-     * How long a member refuses subscriptions after {@link #HEAP_FULL}. A later subscription is sent to the leader
-     * again.
-     */
+    /** How long a member refuses subscriptions locally after {@link #HEAP_FULL}, before it asks the leader again. */
     private static final long REFUSAL_MILLIS = 1_000;
 
     private final PubSubService pubSub;
@@ -111,6 +109,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
             InterestReceiver.send(recipient, MemberLink.Kind.PUBSUB, out -> {
                 out.writeByte(MEMBERS);
                 for (MemberLink peerLink : links) {
+                    // In the recipient's list, this leader takes the place of the recipient itself.
                     out.writeUTF(peerLink.peer().equals(recipient.peer()) ? leadership.self() : peerLink.peer());
                 }
             });
@@ -186,7 +185,8 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
             case MEMBERS -> expectMembers(in);
             case HEAP_FULL -> {
                 heapFullMillis = pubSub.clock().millis();
-                // A large subscription must end before the leader has received all of it.
+                // Fail the waiting subscribe commands at once, so that one with many channels stops sending them to the
+                // leader.
                 releaseWaiters();
             }
             case REFUSED -> endSubscribers(ChannelInterest.read(in));
@@ -226,6 +226,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         CachedChannelSubscribers channelSubscribers = pubSub.route(message.channel(), forwarded.isSharded());
         RoutedPubSubMessage delivery =
                 RoutedPubSubMessage.of(message, channelSubscribers, group -> groups.contains(group.interest()));
+        // Subscribers outside queue groups get the keyspace notification that this node generates itself.
         pubSub.deliver(message.isWriteNotification() ? delivery.onlyQueueGroups() : delivery);
     }
 

@@ -69,13 +69,15 @@ public final class PubSubService {
     private final LongAdder slowConsumers = new LongAdder();
     private final Map<MessageDropReason, LongAdder> dropped = new EnumMap<>(MessageDropReason.class);
 
-    /** Null outside a cluster. */
+    /** Forwards messages to other shard groups; null outside a cluster. */
     private volatile @Nullable PubSubShardGroupBridge bridge;
 
-    /** Null outside a cluster. */
+    /** Relays messages between the leader and its followers; null outside a cluster. */
     private volatile @Nullable PubSubRelay relay;
 
-    /** Set in a cluster, before clients are served. */
+    /**
+     * Announces leader changes to Redis Sentinel clients. Set in a cluster before clients are served, otherwise null.
+     */
     volatile @Nullable SwitchMasterPublisher switchMaster;
 
     /** @param labelsMax how many channels get their own label value in the metrics */
@@ -223,7 +225,7 @@ public final class PubSubService {
         if (!subscription.isRemote()) {
             unsubscribed.increment();
             reportInterest(subscription, -1);
-            reportFull(subscription, false);
+            reportFull(subscription, /* full= */ false);
         }
     }
 
@@ -252,14 +254,16 @@ public final class PubSubService {
         }
     }
 
-    /** See {@link PubSubRelay#registered}. */
+    /**
+     * Completes when the leader has registered this node's subscription changes; null if there is nothing to wait for.
+     */
     @Nullable
     CompletionStage<Void> registeredWithLeader() {
         PubSubRelay currentRelay = relay;
         return currentRelay == null ? null : currentRelay.registered();
     }
 
-    /** See {@link PubSubRelay#accepted}. */
+    /** Like {@link #registeredWithLeader}, but fails if the leader has no heap left for the subscriptions. */
     @Nullable
     CompletionStage<Void> acceptedByLeader() {
         PubSubRelay currentRelay = relay;
@@ -272,7 +276,7 @@ public final class PubSubService {
         return currentRelay != null && currentRelay.isFollowing();
     }
 
-    /** See {@link PubSubRelay#publishBarrier}. */
+    /** Returns the future that publishers must await after an election, or null if they may publish at once. */
     @Nullable
     CompletableFuture<Void> publishBarrier() {
         PubSubRelay currentRelay = relay;
@@ -288,7 +292,7 @@ public final class PubSubService {
         }
     }
 
-    /** See {@link PubSubSubscriber#onInterrupted}. */
+    /** Tells all subscribers that messages may have been lost while this node had no connection to a leader. */
     void notifyInterrupted(boolean byFailover) {
         long lastId = lastMessageId.get();
         dispatchers.forEach(dispatcher -> dispatcher.enqueueInterruption(lastId, byFailover));
@@ -298,7 +302,7 @@ public final class PubSubService {
 
     /** Like {@link #message(byte[], byte[], boolean, Map)}, for a payload that is not a JSON string. */
     public PubSubMessage message(byte[] channel, byte[] payload, Map<String, String> headers) {
-        return message(channel, payload, false, headers);
+        return message(channel, payload, /* jsonString= */ false, headers);
     }
 
     /**
@@ -326,7 +330,13 @@ public final class PubSubService {
             byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean keyMiss) {
         PubSubMessage.Subject subject = new PubSubMessage.Subject(domain, name, keyMiss);
         return new PubSubMessage(
-                channel, payload, false, Map.of(), lastMessageId.incrementAndGet(), clock.millis(), subject);
+                channel,
+                payload,
+                /* jsonString= */ false,
+                Map.of(),
+                lastMessageId.incrementAndGet(),
+                clock.millis(),
+                subject);
     }
 
     /** Publishes a message and returns the number of receivers; a queue group counts as one. Thread-safe. */
@@ -337,7 +347,7 @@ public final class PubSubService {
 
     private int publishOffLoop(PubSubMessage message) {
         byte[] channel = message.channel();
-        CachedChannelSubscribers channelSubscribers = route(channel, false);
+        CachedChannelSubscribers channelSubscribers = route(channel, /* sharded= */ false);
         synchronized (offLoopCounters) {
             offLoopCounters.recordPublished(offLoopCounters.counterIndex(channel, channelSubscribers.hasSubscribers()));
         }
@@ -433,13 +443,13 @@ public final class PubSubService {
      * @param sharded whether to list shard channels instead
      */
     public List<byte[]> channels(@Nullable Glob glob, boolean sharded) {
-        List<byte[]> found = new ArrayList<>();
+        List<byte[]> names = new ArrayList<>();
         subscriptionIndex.forEachChannel(sharded, subscribers -> {
             if (glob == null || glob.matches(subscribers.pattern().latin1())) {
-                found.add(subscribers.pattern().bytes());
+                names.add(subscribers.pattern().bytes());
             }
         });
-        return found;
+        return names;
     }
 
     /** Returns the number of exact-name subscriptions to a channel, including those in queue groups. */
@@ -451,7 +461,8 @@ public final class PubSubService {
     /** Visits each channel with exact-name subscriptions, and passes its subscription count. */
     public void forEachChannel(ObjIntConsumer<String> visitor) {
         subscriptionIndex.forEachChannel(
-                false, subscribers -> visitor.accept(subscribers.pattern().text(), subscribers.count()));
+                /* sharded= */ false,
+                subscribers -> visitor.accept(subscribers.pattern().text(), subscribers.count()));
     }
 
     // Metrics

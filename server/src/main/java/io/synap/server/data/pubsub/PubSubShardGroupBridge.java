@@ -23,14 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards published messages between the shard groups. Thread-safe.
+ * Forwards published messages between shard groups (the Raft groups of a sharded cluster). Thread-safe.
  *
- * <p>The publisher's node sends each message to the leaders of the shard groups that have subscribers; see
- * {@link RemoteGroupInterest}.
+ * <p>The publisher's node sends each message to the leaders of the groups that have subscribers. For that it caches
+ * each group's <em>interest</em>, its subscribed channels and patterns; see {@link RemoteGroupInterest}.
  *
- * <p>A queue group can span shard groups, but must receive each message only once. A leader with matching queue groups
- * therefore does not deliver a batch at once, but responds with the messages that those queue groups request. The
- * sender grants each message at most once for each queue group, and resends the batch with the grants.
+ * <p>A queue group, in which only one subscriber receives each message, can span shard groups. A leader with matching
+ * queue groups therefore does not deliver a batch at once, but asks the sender for permission. The sender
+ * <em>grants</em> each message at most once for each queue group, and resends the batch with the grants.
  */
 public final class PubSubShardGroupBridge {
     static final String MESSAGES = "messages";
@@ -92,6 +92,7 @@ public final class PubSubShardGroupBridge {
     }
 
     private void sendInvalidations(int group, AtomicInteger unsent) {
+        // One RPC covers all invalidations so far. Repeat if more have arrived meanwhile.
         for (int count = unsent.get(); count > 0; count = unsent.addAndGet(-count)) {
             try {
                 var _ = rpcClient.call(group, INTEREST_CHANGED, out -> out.writeInt(topology.ownGroup()));
@@ -117,6 +118,7 @@ public final class PubSubShardGroupBridge {
     void forward(RoutedPubSubMessage delivery) {
         ForwardedPubSubMessage message = new ForwardedPubSubMessage(
                 delivery.message(), delivery.channelSubscribers().isSharded());
+        // A queue group that has a local receiver must not be granted the message in another shard group.
         for (PubSubSubscription subscription : delivery.chosen()) {
             var _ = message.claim(
                     Objects.requireNonNull(subscription.queueGroup()).key());

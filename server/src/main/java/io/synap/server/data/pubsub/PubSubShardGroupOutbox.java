@@ -18,10 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The queue of messages for one other shard group, and the thread that sends them in order. Thread-safe.
+ * Queues the pub/sub messages for one other shard group, and sends them in order, in batches, on its own thread.
+ * Thread-safe.
  *
- * <p>A message without a known subscriber may be discarded only after a refresh of the {@link RemoteGroupInterest}.
- * Such messages linger in the batch, so that one refresh covers many of them.
+ * <p>Messages are filtered by a cached copy of that group's subscriptions, its {@link RemoteGroupInterest}. The copy
+ * can be stale, so a message without a known subscriber is discarded only after a refresh. Such messages linger in the
+ * batch, so that one refresh covers many of them.
  */
 final class PubSubShardGroupOutbox {
     /** Maximum size of the queue; above it, messages are dropped. */
@@ -41,8 +43,16 @@ final class PubSubShardGroupOutbox {
     private static final long LINGER_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** A sentinel that ends the linger wait. It is never sent. */
-    private static final ForwardedPubSubMessage WAKE_UP =
-            new ForwardedPubSubMessage(new PubSubMessage(new byte[0], new byte[0], false, Map.of(), 0, 0, null), false);
+    private static final ForwardedPubSubMessage WAKE_UP = new ForwardedPubSubMessage(
+            new PubSubMessage(
+                    new byte[0],
+                    new byte[0],
+                    /* jsonString= */ false,
+                    Map.of(),
+                    /* id= */ 0,
+                    /* timeMillis= */ 0,
+                    /* subject= */ null),
+            /* sharded= */ false);
 
     private final PubSubService pubSub;
     private final ShardGroupRpcClient rpcClient;
@@ -81,6 +91,7 @@ final class PubSubShardGroupOutbox {
     void offer(ForwardedPubSubMessage message) {
         int size = message.message().size();
         long before = queuedBytes.getAndAdd(size);
+        // An empty queue accepts a message of any size.
         boolean fits = before == 0 || before + size <= BYTES_MAX;
         if (!fits || !queue.offer(message)) {
             queuedBytes.addAndGet(-size);
@@ -135,6 +146,11 @@ final class PubSubShardGroupOutbox {
         return batch;
     }
 
+    /**
+     * Sends a batch. If the receiver has matching queue groups, which must get each message only once in the whole
+     * cluster, it asks for those messages first. The batch is then sent again, granting the ones that no other shard
+     * group has claimed.
+     */
     private void send(List<ForwardedPubSubMessage> batch) throws IOException, InterruptedException {
         if (batch.isEmpty()) {
             return;

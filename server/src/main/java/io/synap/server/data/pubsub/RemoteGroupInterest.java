@@ -32,7 +32,10 @@ final class RemoteGroupInterest {
      */
     private static final long AGE_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
-    /** A reported age is increased by {@code age / DRIFT_DIVISOR}, because the other group's clock can be slower. */
+    /**
+     * The other group reports how long ago each pattern was subscribed. That age is increased by {@code age /
+     * DRIFT_DIVISOR}, so that a slower remote clock cannot make a subscription look younger than it is.
+     */
     private static final int DRIFT_DIVISOR = 8;
 
     private final int localGroup;
@@ -43,8 +46,13 @@ final class RemoteGroupInterest {
 
     private final WildcardSubscriptionTrie wildcardTrie = new WildcardSubscriptionTrie();
     private final GlobSubscriptionIndex globs = new GlobSubscriptionIndex();
+
+    /** Whether all messages must be sent, because the group has too many subscriptions to list or cannot list them. */
     private boolean wantsEverything;
+
+    /** Identifies the remote change log to which {@link #version} refers; 0 forces a snapshot. */
     private long epoch;
+
     private long version;
     private long refreshedNanos = System.nanoTime();
 

@@ -31,7 +31,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     private final RespPushEncoder encoder = new RespPushEncoder();
     private final RespCommandHandler publishEvent;
     /** The number of messages that are deferred until the operation log is synced. */
-    private int unsent;
+    private int deferredMessages;
 
     /** @param publishEvent executes {@code SPUBLISH room event data} */
     public RespPubSubCommands(RespEventLoop loop, PubSubService pubSub, RespCommandHandler publishEvent) {
@@ -77,25 +77,25 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         table.add(
                 PubSubDescriptors.SUNSUBSCRIBE,
                 call -> unsubscribe(call, ChannelPattern.Kind.SHARD_CHANNEL, ChannelPattern::shardChannel));
-        table.add(PubSubDescriptors.PUBLISH, call -> publish(call, false));
-        table.add(PubSubDescriptors.SPUBLISH, call -> publish(call, true));
+        table.add(PubSubDescriptors.PUBLISH, call -> publish(call, /* sharded= */ false));
+        table.add(PubSubDescriptors.SPUBLISH, call -> publish(call, /* sharded= */ true));
         table.addOverload(PubSubDescriptors.SPUBLISH_EVENT, publishEvent);
         SubcommandDispatcher subcommands = new SubcommandDispatcher("PUBSUB");
         subcommands.add("CHANNELS", -2, "Return the channels with subscribers that match a glob.", call -> {
-            channels(call, false);
+            channels(call, /* sharded= */ false);
         });
         subcommands.add("NUMPAT", 2, "Return the number of subscribed patterns.", call -> {
             call.accessFilter().permissions().requireAll(PermissionDomain.PUBSUB, Permission.READ);
             call.reply().integer(pubSub.patternCount());
         });
         subcommands.add("NUMSUB", -2, "Return the numbers of subscribers of channels, without patterns.", call -> {
-            subscribers(call, false);
+            subscribers(call, /* sharded= */ false);
         });
         subcommands.add("SHARDCHANNELS", -2, "Return the shard channels with subscribers that match a glob.", call -> {
-            channels(call, true);
+            channels(call, /* sharded= */ true);
         });
         subcommands.add("SHARDNUMSUB", -2, "Return the numbers of subscribers of shard channels.", call -> {
-            subscribers(call, true);
+            subscribers(call, /* sharded= */ true);
         });
         table.add(PubSubDescriptors.PUBSUB, subcommands);
     }
@@ -153,7 +153,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             confirm(call, subscriber, pattern);
         }
         if (call.count() > 1) {
-            awaitLeader(call, false);
+            awaitLeader(call, /* hasAdded= */ false);
             return;
         }
         List<ChannelPattern> patterns = subscriber.subscribedPatterns(kind);
@@ -161,7 +161,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             subscriber.remove(pattern);
             confirm(call, subscriber, pattern);
         }
-        awaitLeader(call, false);
+        awaitLeader(call, /* hasAdded= */ false);
         if (patterns.isEmpty()) {
             call.reply().push(3);
             call.reply().bulk(call.name());
@@ -188,7 +188,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             pubSub.checkPayload(call.length(2));
             return;
         }
-        if (unsent > 0 || call.access().isInTransaction()) {
+        if (deferredMessages > 0 || call.access().isInTransaction()) {
             publishAfterSync(call, sharded);
             return;
         }
@@ -211,9 +211,9 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             throw heapBudget.overloadedError();
         }
         LongConsumer send = position -> {
-            unsent++;
+            deferredMessages++;
             loop.whenSynced(position, () -> {
-                unsent--;
+                deferredMessages--;
                 heapBudget.release(bytes);
                 message.send().run();
             });
@@ -222,6 +222,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             call.access().transaction().afterCommit(send);
             call.access().countPublished();
         } else {
+            // This message needs no sync of its own, but must queue behind the deferred ones.
             send.accept(0);
         }
         call.reply().integer(message.receivers());
@@ -232,11 +233,11 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             throw SubcommandDispatcher.wrongArguments(call, "PUBSUB");
         }
         Glob glob = call.count() == 3 ? new Glob(call.arguments().bytes(2)) : null;
-        List<byte[]> found = pubSub.channels(glob, sharded);
+        List<byte[]> channelNames = pubSub.channels(glob, sharded);
         NativeByteString text = new NativeByteString();
-        found.removeIf(channel -> !call.accessFilter().contains(text.set(channel)));
-        call.reply().array(found.size());
-        found.forEach(call.reply()::bulk);
+        channelNames.removeIf(channel -> !call.accessFilter().contains(text.set(channel)));
+        call.reply().array(channelNames.size());
+        channelNames.forEach(call.reply()::bulk);
     }
 
     private void subscribers(RespCommandContext call, boolean sharded) {

@@ -15,10 +15,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A versioned change log of this shard group's interest, meaning its subscribed channels and patterns. Other groups
- * update their {@link RemoteGroupInterest} from it. The leader's index covers all members. Thread-safe.
+ * update their cached {@link RemoteGroupInterest} from it, to decide which messages to forward. The leader's index
+ * covers all members. Thread-safe.
  *
- * <p>A request contains the sender's group, and the epoch and version of its copy. A response contains a type, an
- * epoch, a version, and patterns with their age in nanoseconds.
+ * <p>A request contains the sender's group, and the epoch (a random ID of this log) and version of its copy. A response
+ * contains a type, an epoch, a version, and patterns with the nanoseconds since they were subscribed. That age lets the
+ * sender skip messages published before the subscription.
  */
 final class ShardGroupInterestLog implements SubscriptionIndex.Listener {
     /**
@@ -69,6 +71,7 @@ final class ShardGroupInterestLog implements SubscriptionIndex.Listener {
      * other members register subscriptions that already existed.
      */
     synchronized void startEpoch() {
+        // The epoch is never 0, which a group without a copy sends.
         epoch = random.nextLong() | 1;
     }
 
@@ -110,7 +113,7 @@ final class ShardGroupInterestLog implements SubscriptionIndex.Listener {
             List<Change> entries = delta != null
                     ? delta
                     : index.patterns()
-                            .map(pattern -> new Change(pattern, true, now - SNAPSHOT_AGE_NANOS))
+                            .map(pattern -> new Change(pattern, /* added= */ true, now - SNAPSHOT_AGE_NANOS))
                             .toList();
             out.writeByte(delta != null ? CHANGES : SNAPSHOT);
             out.writeLong(responseEpoch);

@@ -90,6 +90,7 @@ final class SubscriptionIndex {
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
     void remove(PubSubSubscription subscription) {
         synchronized (lock) {
+            // A remote subscription can stand for several subscribers, so reduce it to one first.
             resize(subscription, 1);
             subscriptions--;
             totalWeight -= subscription.isRemote() ? 0 : weight(subscription.pattern());
@@ -183,6 +184,7 @@ final class SubscriptionIndex {
      * @param hash as {@link ChannelHash} computes it
      */
     CachedChannelSubscribers find(byte[] channel, int hash, boolean sharded) {
+        // Read the counters first, so that a concurrent change marks the result as stale.
         long patternsBefore = patternChanges;
         long channelsBefore = channelChanges.get(stripe(hash));
         String text = ChannelPattern.latin1(channel);

@@ -17,7 +17,10 @@ public final class SwitchMasterPublisher {
     private final PubSubService pubSub;
     private final String masterName;
 
-    /** The host and port of the last leader, with a space between them. Guarded by this. */
+    /**
+     * The host and port of the last announced leader, separated by a space; a placeholder until the first announcement.
+     * Guarded by this.
+     */
     private String announcedAddress = "? 0";
 
     private SwitchMasterPublisher(LeaderTracker leadership, PubSubService pubSub, String masterName) {
@@ -33,7 +36,10 @@ public final class SwitchMasterPublisher {
         publisher.announce();
     }
 
-    /** Whether Sentinel clients would follow this message, and send their credentials to the address in it. */
+    /**
+     * Whether a message looks like this server's leader announcement. Clients must not publish one, because Sentinel
+     * clients would connect to the address in it and send their credentials.
+     */
     boolean isAnnouncement(byte[] channel, byte[] payload) {
         return Arrays.equals(channel, CHANNEL)
                 && new String(payload, StandardCharsets.UTF_8).startsWith(masterName + " ");
@@ -48,11 +54,11 @@ public final class SwitchMasterPublisher {
         announcedAddress =
                 RedisClusterAddress.host(leader) + " " + leader.ports().resp();
         if (!announcedAddress.equals(previousAddress)
-                && pubSub.subscriptions(CHANNEL, false) + pubSub.patternCount() > 0) {
+                && pubSub.subscriptions(CHANNEL, /* sharded= */ false) + pubSub.patternCount() > 0) {
             byte[] payload = String.join(" ", masterName, previousAddress, announcedAddress)
                     .getBytes(StandardCharsets.UTF_8);
-            var _ = pubSub.publish(
-                    pubSub.serverNotification(CHANNEL, payload, PermissionDomain.PUBSUB, CHANNEL, false));
+            var _ = pubSub.publish(pubSub.serverNotification(
+                    CHANNEL, payload, PermissionDomain.PUBSUB, CHANNEL, /* keyMiss= */ false));
         }
     }
 }

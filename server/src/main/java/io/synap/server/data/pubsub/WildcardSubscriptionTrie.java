@@ -5,8 +5,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A trie of the subscriptions to wildcard patterns. The cost of a search depends on the levels of the channel and not
- * on the number of patterns. Changed under the lock of {@link SubscriptionIndex}; searched by any thread.
+ * A trie of wildcard subscriptions, with one edge for each dot-separated level of a pattern such as
+ * {@code orders.*.created}. The cost of a search depends on the levels of the channel and not on the number of
+ * patterns. Changed under the lock of {@link SubscriptionIndex}; searched by any thread.
  */
 final class WildcardSubscriptionTrie {
     private static final String ONE_LEVEL = "*";

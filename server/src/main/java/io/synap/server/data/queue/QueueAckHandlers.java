@@ -147,6 +147,10 @@ final class QueueAckHandlers {
         }
     }
 
+    /**
+     * Adds the request's receipts to the ack, nack, reject or extend operation that the caller has begun, and executes
+     * it.
+     */
     private void settle(CommandCall call) {
         Consumer<DeliveryReceiptParser> addItem =
                 parsed -> adapter.queueService().addDelivery(parsed.id(), parsed.delivery());

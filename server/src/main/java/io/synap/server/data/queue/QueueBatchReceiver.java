@@ -63,7 +63,8 @@ public final class QueueBatchReceiver {
                 if (messages.count() == 0) {
                     throw e;
                 }
-                // The disk has filled up. Return the messages that earlier steps have already delivered.
+                // A later step was refused, for example because the disk is full. Return the messages that earlier
+                // steps have already delivered.
                 return messages.count();
             }
             ErrorCode rejection = outcome.rejection();

@@ -54,13 +54,13 @@ final class QueueDeadLetterHandlers {
     }
 
     void register(CommandRegistry registry) {
-        registry.add(QueueDescriptors.DEAD, call -> list(call, true))
-                .add(QueueDescriptors.MESSAGES, call -> list(call, false))
-                .add(QueueDescriptors.DEADGET, call -> show(call, true))
+        registry.add(QueueDescriptors.DEAD, call -> list(call, /* dead= */ true))
+                .add(QueueDescriptors.MESSAGES, call -> list(call, /* dead= */ false))
+                .add(QueueDescriptors.DEADGET, call -> show(call, /* onlyDead= */ true))
                 .add(QueueDescriptors.REDRIVE, this::redrive)
                 .add(QueueDescriptors.REDRIVESTATE, this::redriveState)
                 .add(QueueDescriptors.REDRIVESTOP, this::stopRedrive)
-                .add(QueueDescriptors.PEEK, call -> show(call, false))
+                .add(QueueDescriptors.PEEK, call -> show(call, /* onlyDead= */ false))
                 .add(QueueDescriptors.REMOVE, this::remove)
                 .add(QueueDescriptors.REMOVE_DEAD_ROUTE, this::removeDeadLetter);
     }
@@ -155,7 +155,7 @@ final class QueueDeadLetterHandlers {
     /** Removes messages in any state: one by {@code message_id}, several by {@code ids}. */
     private void remove(CommandCall call) {
         adapter.readQueue(call);
-        adapter.queueService().beginRemove(adapter.queue, false);
+        adapter.queueService().beginRemove(adapter.queue, /* onlyDead= */ false);
         if (call.payload().has(QueueFields.IDS)) {
             ackHandlers.settleAll(call, "ids", addId);
         } else {
@@ -166,7 +166,7 @@ final class QueueDeadLetterHandlers {
     /** Removes a dead letter; a message in another state is not found. */
     private void removeDeadLetter(CommandCall call) {
         adapter.readQueue(call);
-        adapter.queueService().beginRemove(adapter.queue, true);
+        adapter.queueService().beginRemove(adapter.queue, /* onlyDead= */ true);
         ackHandlers.settleOne(call, addId, "message_id", "id");
     }
 }

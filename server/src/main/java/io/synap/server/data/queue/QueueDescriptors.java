@@ -60,7 +60,11 @@ import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.server.core.command.DeliveryFields;
 
-/** The descriptors of the queue commands: names, fields, permissions, Redis forms and HTTP routes. Immutable. */
+/**
+ * The descriptors of the queue commands: names, fields, permissions, Redis forms and HTTP routes. The number after a
+ * Redis name is its arity; a negative one is a minimum. A {@code compatible()} route belongs to the
+ * hivellm/synap-compatible API. Immutable.
+ */
 public final class QueueDescriptors {
     // These routes have handlers of their own.
     static final CommandRoute CONSUME_ROUTE = CommandRoute.get("/queue/{queue}/consume/{consumer}")

@@ -28,9 +28,11 @@ public final class QueueHandlerRegistry {
             CommandLimits commandLimits,
             RedriveStartListener redriveListener,
             CommandRegistry registry) {
-        long replyBytes = Math.max(1, commandLimits.replyBytesMax() / CHARS_PER_BYTE / OVERSHOOT_FACTOR);
+        // The payload budget of one receive, chosen so that the JSON reply stays within its limit even with maximum
+        // escaping and overshoot.
+        long payloadBudgetBytes = Math.max(1, commandLimits.replyBytesMax() / CHARS_PER_BYTE / OVERSHOOT_FACTOR);
         QueueBatchReceiver receiver =
-                new QueueBatchReceiver(new QueueService(access, limits), replyBytes, limits.messageBytesMax());
+                new QueueBatchReceiver(new QueueService(access, limits), payloadBudgetBytes, limits.messageBytesMax());
         QueueServiceAdapter adapter = new QueueServiceAdapter(receiver);
         QueueMessageJsonWriter json = new QueueMessageJsonWriter(access);
         QueueAdminHandlers adminHandlers = new QueueAdminHandlers(adapter, commandLimits);

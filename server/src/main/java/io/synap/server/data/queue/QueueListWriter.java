@@ -12,7 +12,10 @@ import io.synap.server.core.value.ResultEncoder;
 import java.util.List;
 import java.util.Map;
 
-/** Writes a page of queues with their statistics, in slices. Confined to one event loop. */
+/**
+ * Writes a page of queues with their statistics. Each call of {@link #write} writes one slice of the page, so that
+ * other requests can run in between. Confined to one event loop.
+ */
 final class QueueListWriter implements SlicedReplyWriter {
     private static final int QUEUES_PER_SLICE = 64;
     private static final List<String> STATISTICS = List.of(
@@ -58,6 +61,7 @@ final class QueueListWriter implements SlicedReplyWriter {
         return true;
     }
 
+    /** Returns the listing that collects the same entries from all shard groups of a cluster. */
     static ScatterGatherListing acrossShardGroups() {
         return new ScatterGatherListing(
                 "list queues",

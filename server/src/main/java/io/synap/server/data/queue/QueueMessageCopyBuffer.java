@@ -10,14 +10,18 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds copies of messages, made under the shard's lock and read through {@link QueueMessageBlock} after the lock is
- * released. Confined to its owner, which calls {@link #clear} and reuses it.
+ * Holds copies of queue messages, made under the shard's lock and read after the lock is released. A message is passed
+ * as a {@code long}, the off-heap address of its {@link QueueMessageBlock}. Confined to its owner, which calls
+ * {@link #clear} and reuses it.
  *
  * <p>The queue delivers messages in the middle of a state change, where nothing may fail, so this class only copies the
- * raw block. A large payload is retained instead of copied, until {@link #takeLarge} or {@link #clear} is called.
+ * raw block. A large payload is stored outside the block. It is not copied: the buffer holds a reference to it until
+ * {@link #takeLarge} or {@link #clear} is called.
  */
 public final class QueueMessageCopyBuffer implements OperationResultSink {
     private static final int PREVIEW_BYTES_MAX = 200;
+
+    /** The capacity that the buffer may keep after {@link #clear}. */
     private static final int RETAINED_BYTES_MAX = 256 * 1024;
 
     private final QueueService queueService;
@@ -83,7 +87,7 @@ public final class QueueMessageCopyBuffer implements OperationResultSink {
             offsets = Arrays.copyOf(offsets, 2 * count);
             largePayloads = Arrays.copyOf(largePayloads, 2 * count);
         }
-        // The payload comes last.
+        // The payload is the last part of the block, so its offset is the length of all other parts.
         long length = QueueMessageBlock.payload(message) - message + payloadLength;
         long base = buffer.ensure(usedBytes + length, usedBytes);
         RawMemory.copy(message, base + usedBytes, length);

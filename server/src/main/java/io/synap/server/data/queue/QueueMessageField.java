@@ -71,6 +71,7 @@ public enum QueueMessageField {
         return encoding == Encoding.TEXT;
     }
 
+    /** Returns the bit position of the field's flag, for use as an array index. */
     int index() {
         return Integer.numberOfTrailingZeros(flag);
     }

@@ -12,7 +12,10 @@ import io.synap.server.core.value.ValueJsonCodec;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes a message's fields into a JSON object that the caller has begun. Confined to one event loop. */
+/**
+ * Writes a message's fields into a JSON object that the caller has begun. A {@code long message} is the off-heap
+ * address of a {@link QueueMessageBlock}. Confined to one event loop.
+ */
 final class QueueMessageJsonWriter {
     private static final List<String> COMPATIBLE_FIELDS =
             List.of("message_id", "payload", "priority", "retry_count", "max_retries", "headers");
@@ -62,6 +65,7 @@ final class QueueMessageJsonWriter {
             QueuePayloadJsonCodec.Form form) {
         long message = messages.message(index);
         int messageMaxDeliveries = QueueMessageBlock.maxDeliveries(message);
+        // 0 means that the message has no limit of its own.
         int maxDeliveries = messageMaxDeliveries == 0 ? queueMaxDeliveries : messageMaxDeliveries;
         int deliveries = QueueMessageBlock.deliveryCount(message);
         out.name("message_id").text(id(message));

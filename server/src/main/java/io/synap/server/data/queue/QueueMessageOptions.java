@@ -15,10 +15,18 @@ import org.jspecify.annotations.Nullable;
  * <p>Methods throw a SynapException with INVALID_ARGUMENT for a value that is out of range.
  */
 public final class QueueMessageOptions {
+    /** The size of the two length prefixes of a header. */
+    private static final int HEADER_LENGTH_PREFIXES_BYTES = 4;
+
     private final long[] numbers = new long[QueueMessageField.ALL.size()];
     private final @Nullable NativeRange[] texts = new @Nullable NativeRange[QueueMessageField.ALL.size()];
+
+    /** The encoded headers: alternating names and values, each preceded by its 16-bit length. */
     private final NativeBuffer headers = new NativeBuffer(256);
+
     private int headersLength;
+
+    /** The {@code HAS_*} bits of {@link QueueOperationCodec} for the fields that are set. */
     private int flags;
 
     public QueueMessageOptions clear() {
@@ -43,7 +51,7 @@ public final class QueueMessageOptions {
     }
 
     public QueueMessageOptions addHeader(NativeRange name, NativeRange value) {
-        long length = (long) headersLength + 4 + name.length() + value.length();
+        long length = (long) headersLength + HEADER_LENGTH_PREFIXES_BYTES + name.length() + value.length();
         QueueArgumentValidator.check(length <= QueueLimits.HEADERS_BYTES_MAX, "the headers are too long");
         long address = headers.ensure(length, headersLength) + headersLength;
         address = putText(address, name);
@@ -53,6 +61,7 @@ public final class QueueMessageOptions {
         return this;
     }
 
+    /** Writes a 16-bit length and the text, and returns the address after them. */
     private static long putText(long address, NativeRange text) {
         RawMemory.putShort(address, (short) text.length());
         RawMemory.copy(text.address(), address + 2, text.length());

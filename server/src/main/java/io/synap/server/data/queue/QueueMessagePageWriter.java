@@ -18,7 +18,7 @@ final class QueueMessagePageWriter implements SlicedReplyWriter {
 
     private final QueueServiceAdapter adapter;
     private final QueueMessageJsonWriter json;
-    private final @Nullable DeadLetterPredicate letterPredicate;
+    private final @Nullable DeadLetterPredicate deadLetterFilter;
     private final NativeByteString queue;
     private final int limit;
     private final boolean previews;
@@ -30,13 +30,13 @@ final class QueueMessagePageWriter implements SlicedReplyWriter {
     QueueMessagePageWriter(
             QueueServiceAdapter adapter,
             QueueMessageJsonWriter json,
-            @Nullable DeadLetterPredicate letterPredicate,
+            @Nullable DeadLetterPredicate deadLetterFilter,
             long cursor,
             int limit,
             boolean previews) {
         this.adapter = adapter;
         this.json = json;
-        this.letterPredicate = letterPredicate;
+        this.deadLetterFilter = deadLetterFilter;
         this.cursor = cursor;
         this.limit = limit;
         this.previews = previews;
@@ -48,11 +48,11 @@ final class QueueMessagePageWriter implements SlicedReplyWriter {
         QueueMessageCopyBuffer copyBuffer = adapter.receiver().messages();
         // Reads no more than the page can still take, so that the cursor does not skip a message.
         int count = Math.min(MESSAGES_PER_SLICE, limit - written);
-        cursor = letterPredicate == null
+        cursor = deadLetterFilter == null
                 ? QueueMessagePager.messages(adapter.queueService(), queue, cursor, count, copyBuffer)
                 : QueueMessagePager.deadLetters(adapter.queueService(), queue, cursor, count, copyBuffer);
         for (int i = 0; i < copyBuffer.count(); i++) {
-            if (letterPredicate == null || letterPredicate.matches(copyBuffer.message(i))) {
+            if (deadLetterFilter == null || deadLetterFilter.matches(copyBuffer.message(i))) {
                 out.beginObject();
                 json.writeSummary(out, copyBuffer.message(i));
                 if (previews) {

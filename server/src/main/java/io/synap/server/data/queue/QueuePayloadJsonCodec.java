@@ -108,7 +108,7 @@ final class QueuePayloadJsonCodec {
             case TEXT -> ValueJsonCodec.writeNamed(out, "payload", address, length);
             case JSON -> {
                 if (Utf8.isValid(address, length)) {
-                    out.name("payload").verbatim(ValueJsonCodec.toDocument(address, length, false));
+                    out.name("payload").verbatim(ValueJsonCodec.toDocument(address, length, /* forceString= */ false));
                 } else {
                     write(out, address, length, Form.BASE64);
                 }

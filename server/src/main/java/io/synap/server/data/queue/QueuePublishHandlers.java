@@ -45,7 +45,7 @@ final class QueuePublishHandlers {
         QueueService queueService = adapter.queueService();
         queueService.beginPublish(adapter.queue);
         traceparent = call.traceparent();
-        boolean isJson = QueuePayloadJsonCodec.isJson(fields, false);
+        boolean isJson = QueuePayloadJsonCodec.isJson(fields, /* defaultValue= */ false);
         if (batch) {
             for (JsonNode element : fields.array(QueueFields.MESSAGES, limits.batchMax())) {
                 JsonObjectReader message = JsonObjectReader.of(element).allowOnly(QueueFields.NEW_MESSAGE);

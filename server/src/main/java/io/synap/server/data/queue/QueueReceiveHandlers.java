@@ -62,7 +62,10 @@ final class QueueReceiveHandlers {
         receive(call, options(arguments, (int) max, QueuePayloadJsonCodec.Form.TEXT, Form.LIST));
     }
 
-    /** Receives one message for the route of the hivellm/synap-compatible API. */
+    /**
+     * Receives one message for the REST route of the hivellm/synap-compatible API, whose reply has the message's fields
+     * at the top level.
+     */
     private void consumeFields(CommandCall call) {
         consume(call, Form.FIELDS);
     }
@@ -119,6 +122,7 @@ final class QueueReceiveHandlers {
             write(call.out(), options);
             return;
         }
+        // Long poll. The names are copied, because the next command overwrites the adapter's buffers.
         NativeByteString queue = new NativeByteString().set(adapter.queue.toArray());
         NativeByteString consumer = new NativeByteString().set(adapter.consumer.toArray());
         LongPollReply poll = (out, lastAttempt) -> {

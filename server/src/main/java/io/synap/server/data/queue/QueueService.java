@@ -175,7 +175,9 @@ public final class QueueService {
         boolean lacksCapacity =
                 outcome.rejection() == ErrorCode.QUEUE_FULL || outcome.rejection() == ErrorCode.MESSAGE_TOO_LARGE;
         if (lacksCapacity && mayOvershoot(operation)) {
-            // The flag raises the feature level of a standalone server, so it is only set where it is needed.
+            // Retries with the flag that lets the queue exceed its limits. Logging this flag raises a standalone
+            // server's feature level (the log format version that a reader must support), so the first attempt omits
+            // it.
             EncodedOperation.allowOvershoot(operation);
             outcome = access.write(operation, ShardAccessor.noSink());
             access.transaction().noteQueueOvershoot();
@@ -205,7 +207,10 @@ public final class QueueService {
         return Math.abs(outcome.itemNumber(item));
     }
 
-    /** Whether a message was not published because its deduplication ID was known. */
+    /**
+     * Whether a message was dropped because its deduplication ID had already been seen. The outcome encodes this as a
+     * negated message ID.
+     */
     public static boolean isDuplicate(OperationOutcome outcome, int item) {
         return outcome.itemNumber(item) < 0;
     }
@@ -240,15 +245,17 @@ public final class QueueService {
     }
 
     /**
-     * Admits the consumer of a request that leases messages. Subscriptions are admitted when they start.
+     * Checks that the heap has capacity to track the consumer of a receive request. When the heap limit is reached, a
+     * queue that already has {@code CONSUMERS_MIN} consumers accepts no additional ones. Subscriptions are checked when
+     * they start instead.
      *
-     * @throws SynapException LIMIT_REACHED if the consumer is unknown and the heap has no capacity for it
+     * @throws SynapException LIMIT_REACHED if the consumer is refused
      */
     public void admitConsumer(NativeRange queue, NativeRange consumer, boolean noAck) {
         if (!noAck && RetainedHeapLimit.isReached()) {
-            read(queue, found -> {
-                if (found.consumersInFlight() >= RetainedHeapLimit.CONSUMERS_MIN
-                        && !found.knowsConsumer(consumer.address(), consumer.length())) {
+            read(queue, lockedQueue -> {
+                if (lockedQueue.consumersInFlight() >= RetainedHeapLimit.CONSUMERS_MIN
+                        && !lockedQueue.knowsConsumer(consumer.address(), consumer.length())) {
                     throw RetainedHeapLimit.refusal();
                 }
             });
@@ -325,6 +332,7 @@ public final class QueueService {
                 access.deliveries().checkpoint(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
         if (type == OperationType.QUEUE_EXTEND) {
+            // The value of an extend operation starts with the lease duration; see beginExtend.
             long deadline = access.now() + RawMemory.getLong(EncodedOperation.value(operation));
             access.deliveries()
                     .onLeasesExtended(
@@ -444,15 +452,15 @@ public final class QueueService {
      * @throws SynapException QUEUE_NOT_FOUND
      */
     public boolean message(NativeRange name, long id, OperationResultSink sink) {
-        boolean[] found = new boolean[1];
+        boolean[] exists = new boolean[1];
         read(name, queue -> {
             long message = queue.find(id);
-            found[0] = message != 0;
+            exists[0] = message != 0;
             if (message != 0) {
                 sink.value(message);
             }
         });
-        return found[0];
+        return exists[0];
     }
 
     /** When the lease of a message ends, in the node's time; 0 if it has none. */

@@ -16,8 +16,12 @@ import org.jspecify.annotations.Nullable;
  * rejections into exceptions. Confined to one event loop.
  */
 final class QueueServiceAdapter {
+    /** The log space to allow for an operation's prefix and fixed-size fields. */
     private static final int OVERHEAD_BYTES = EncodedOperation.PREFIX_BYTES_MAX + 128;
+
+    /** The log space to allow for a receive, in addition to the queue and consumer names. */
     private static final int RECEIVE_LOG_BYTES = 512;
+
     private static final String CONSUMER_DEFAULT = "http";
 
     final NativeByteString queue = new NativeByteString();

@@ -85,6 +85,8 @@ final class QueueSubscription implements SubscriptionHandle {
     private final int shard;
     private final UnackedDeliveryTracker.Holder unacknowledged;
     private final ShardMoveNotifier.Watch migrationWatch;
+
+    /** This subscription's entry in the wait queue; null while it is not in the wait queue. */
     private BlockedClientRegistry.@Nullable Waiter queuedWaiter;
     /** The next check for expired leases, due at {@link #leaseCheckMillis}. */
     private @Nullable Future<?> leaseCheck;
@@ -133,7 +135,7 @@ final class QueueSubscription implements SubscriptionHandle {
     /** Enters the wait queue if the client can take messages. */
     @Override
     public void resume() {
-        if (closed || queuedWaiter != null || waitsForLog || capacity() == 0) {
+        if (closed || queuedWaiter != null || waitsForLog || deliverableCount() == 0) {
             return;
         }
         try {
@@ -152,7 +154,7 @@ final class QueueSubscription implements SubscriptionHandle {
     }
 
     /** The number of messages that the client can take. */
-    private int capacity() {
+    private int deliverableCount() {
         int prefetch =
                 RetainedHeapLimit.isReached() ? Math.min(options.prefetch, FULL_HEAP_PREFETCH) : options.prefetch;
         if (!options.noAck && unacknowledged.isFull(prefetch)) {
@@ -178,13 +180,15 @@ final class QueueSubscription implements SubscriptionHandle {
         if (closed) {
             return false;
         }
-        int capacity = capacity();
+        int capacity = deliverableCount();
         if (capacity == 0) {
             leaveWaitQueue();
             return false;
         }
         try {
             boolean soleConsumer = access().waiters().count(shard) == 1;
+            // Take one frame's worth of messages per round-robin turn. A consumer without batching takes more if it is
+            // the shard's only waiter.
             int messagesMax =
                     Math.min(capacity, options.batch > 1 || !soleConsumer ? options.batch : SOLE_CONSUMER_MESSAGES_MAX);
             if (source.receive(options, messagesMax) > 0) {
@@ -268,9 +272,9 @@ final class QueueSubscription implements SubscriptionHandle {
         long[] deadlines = new long[to - from];
         QueueServiceAdapter adapter = source.adapter();
         try {
-            adapter.queueService().read(adapter.queue.set(queue), found -> {
+            adapter.queueService().read(adapter.queue.set(queue), lockedQueue -> {
                 for (int i = from; i < to; i++) {
-                    deadlines[i - from] = deadline(found, deliveries.get(i));
+                    deadlines[i - from] = deadline(lockedQueue, deliveries.get(i));
                 }
             });
         } catch (ShardBusyException e) {
@@ -280,7 +284,8 @@ final class QueueSubscription implements SubscriptionHandle {
             end(e);
             return;
         }
-        // Discard the log position to await: the client sees nothing of this read, so no reply has to wait for a sync.
+        // A read records the log position that must be synced before its result is sent. This result is never sent to a
+        // client, so the position is discarded.
         var _ = access().takeAwaitedPosition();
         long nextDeadline = earliest;
         for (int i = from; i < to; i++) {
@@ -323,11 +328,11 @@ final class QueueSubscription implements SubscriptionHandle {
         if (leaseCheck != null) {
             leaseCheck.cancel(false);
         }
-        release(unacknowledged.close(), 0);
+        requeueUnacknowledged(unacknowledged.close(), 0);
     }
 
     /** Returns deliveries to the queue. If the log is full, they return when their leases expire. */
-    private void release(List<Delivery> deliveries, int from) {
+    private void requeueUnacknowledged(List<Delivery> deliveries, int from) {
         if (from >= deliveries.size()) {
             return;
         }
@@ -344,7 +349,7 @@ final class QueueSubscription implements SubscriptionHandle {
             var _ = queueService.settle();
             access().endBatch();
         } catch (ShardBusyException e) {
-            e.whenFree(sink.loop(), () -> release(deliveries, from));
+            e.whenFree(sink.loop(), () -> requeueUnacknowledged(deliveries, from));
             return;
         } catch (WalFullException | SynapException e) {
             LOG.debug(
@@ -352,6 +357,6 @@ final class QueueSubscription implements SubscriptionHandle {
                     deliveries.size() - from);
             return;
         }
-        EventLoopTimeSlices.scheduleNext(sink.loop(), () -> release(deliveries, to));
+        EventLoopTimeSlices.scheduleNext(sink.loop(), () -> requeueUnacknowledged(deliveries, to));
     }
 }

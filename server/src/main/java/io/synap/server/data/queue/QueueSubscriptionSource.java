@@ -61,6 +61,7 @@ final class QueueSubscriptionSource {
         if (!adapter.queueService().exists(adapter.queue)) {
             throw new SynapException(ErrorCode.QUEUE_NOT_FOUND);
         }
+        // A client with credit-based flow control limits deliveries itself, so its prefetch defaults to the maximum.
         long prefetchMax = QueueFields.SUBSCRIPTION_PREFETCH.max();
         int prefetch = (int) IntegerArguments.inRange(
                 arguments,

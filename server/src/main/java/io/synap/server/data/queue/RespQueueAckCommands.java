@@ -10,16 +10,20 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that ack, nack or reject deliveries, or extend their leases. Confined to one event loop. The reply to one
- * receipt is 1 or an error; the reply to several receipts is an array of those.
+ * The RESP commands that ack, nack or reject deliveries, or extend their leases. Argument 1 is the queue. A delivery is
+ * identified by its receipt, {@code <message ID>-<delivery number>}. The reply to one receipt is 1 or an error; the
+ * reply to several receipts is an array of those. Confined to one event loop.
  */
 final class RespQueueAckCommands {
     private final QueueService queueService;
     private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
 
-    // The options of the current command.
+    // The index of the first argument after the receipts. {@link #parse} sets this field and the next two.
     private int receiptsEnd;
+
+    /** The redelivery delay, or a special value such as {@link QueueOperationCodec#BACKOFF}. */
     private long delayMillis;
+
     private @Nullable NativeRange error;
 
     RespQueueAckCommands(QueueService queueService) {
@@ -40,18 +44,19 @@ final class RespQueueAckCommands {
 
     private void nack(RespCommandContext call) {
         if (call.count() == 4 && call.is(3, "FALSE")) {
-            // In the hivellm/synap-compatible API this argument tells whether the message returns to the queue.
+            // The hivellm/synap-compatible form is QNACK queue receipt TRUE|FALSE. TRUE requeues the message, and FALSE
+            // dead-letters it.
             queueService.beginReject(call.nameAt(1), null);
             settle(call, 2, 3);
             return;
         }
-        parse(call, true);
+        parse(call, /* isNack= */ true);
         queueService.beginNack(call.nameAt(1), delayMillis, error);
         settle(call, 2, receiptsEnd);
     }
 
     private void reject(RespCommandContext call) {
-        parse(call, false);
+        parse(call, /* isNack= */ false);
         queueService.beginReject(call.nameAt(1), error);
         settle(call, 2, receiptsEnd);
     }
@@ -62,7 +67,7 @@ final class RespQueueAckCommands {
     }
 
     /** Finds the end of the receipts and reads the options after them. */
-    private void parse(RespCommandContext call, boolean mayDelay) {
+    private void parse(RespCommandContext call, boolean isNack) {
         delayMillis = 0;
         error = null;
         receiptsEnd = 2;
@@ -74,13 +79,13 @@ final class RespQueueAckCommands {
         }
         for (int i = receiptsEnd; i < call.count(); i++) {
             boolean hasValue = i + 1 < call.count();
-            if (mayDelay && call.count() == 4 && call.is(i, "TRUE")) {
+            if (isNack && call.count() == 4 && call.is(i, "TRUE")) {
                 delayMillis = QueueOperationCodec.REQUEUE_AT_TAIL;
-            } else if (mayDelay && call.is(i, "BACKOFF")) {
+            } else if (isNack && call.is(i, "BACKOFF")) {
                 delayMillis = QueueOperationCodec.BACKOFF;
-            } else if (mayDelay && call.is(i, "RELEASE")) {
+            } else if (isNack && call.is(i, "RELEASE")) {
                 delayMillis = QueueOperationCodec.RELEASE;
-            } else if (mayDelay && call.is(i, "DELAY") && hasValue) {
+            } else if (isNack && call.is(i, "DELAY") && hasValue) {
                 delayMillis = call.integer(++i);
                 if (delayMillis < 0) {
                     throw RespCommandContext.error("DELAY is negative");
@@ -93,6 +98,9 @@ final class RespQueueAckCommands {
         }
     }
 
+    /**
+     * Adds the receipts in the arguments {@code [from, to)} to the operation that was begun, executes it and replies.
+     */
     private void settle(RespCommandContext call, int from, int to) {
         for (int i = from; i < to; i++) {
             receipt.parse(call.argument(i));

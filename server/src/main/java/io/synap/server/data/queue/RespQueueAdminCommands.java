@@ -28,10 +28,15 @@ final class RespQueueAdminCommands {
 
     void register(RespCommandTable table) {
         table.add(QueueDescriptors.CREATE, this::create);
-        table.add(QueueDescriptors.DELETE, call -> replyNumber(call, queueService.delete(call.nameAt(1), false)));
+        table.add(
+                QueueDescriptors.DELETE,
+                call -> replyNumber(call, queueService.delete(call.nameAt(1), /* force= */ false)));
         table.add(QueueDescriptors.PURGE, this::purge);
-        table.add(QueueDescriptors.PAUSE, call -> replyOk(call, queueService.pause(call.nameAt(1), true)));
-        table.add(QueueDescriptors.RESUME, call -> replyOk(call, queueService.pause(call.nameAt(1), false)));
+        table.add(
+                QueueDescriptors.PAUSE, call -> replyOk(call, queueService.pause(call.nameAt(1), /* paused= */ true)));
+        table.add(
+                QueueDescriptors.RESUME,
+                call -> replyOk(call, queueService.pause(call.nameAt(1), /* paused= */ false)));
         table.add(
                 QueueDescriptors.LEN,
                 call -> call.reply().integer(snapshot(call).depth()));

@@ -16,7 +16,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The RESP commands that list, show, redrive and remove dead letters. Confined to one event loop. */
 final class RespQueueDeadLetterCommands {
+    /** The number of fixed fields that only QDEADGET returns: payload, headers and history. */
+    private static final int DETAIL_FIELDS = 3;
+
     private static final int LIST_COUNT_DEFAULT = 100;
+
     /** The number of fields that the replies to QDEAD and QDEADGET share. */
     private static final int COMMON_FIELDS = 10;
 
@@ -73,7 +77,7 @@ final class RespQueueDeadLetterCommands {
         }
         long deadLetter = deadLetters.message(0);
         RespReplyEncoder reply = call.reply();
-        reply.map(COMMON_FIELDS + QueueMessageField.STORED_TEXTS + 3);
+        reply.map(COMMON_FIELDS + QueueMessageField.STORED_TEXTS + DETAIL_FIELDS);
         writeCommonFields(call, deadLetter);
         reply.bulk("payload");
         RespQueueReceiveCommand.writePayload(reply, deadLetters, 0);
@@ -126,7 +130,7 @@ final class RespQueueDeadLetterCommands {
     }
 
     private void remove(RespCommandContext call) {
-        queueService.beginRemove(call.nameAt(1), false);
+        queueService.beginRemove(call.nameAt(1), /* onlyDead= */ false);
         addMessages(call, 2);
         RespQueueAckCommands.reply(call, queueService.settle());
     }
@@ -137,6 +141,10 @@ final class RespQueueDeadLetterCommands {
         }
     }
 
+    /**
+     * Requeues dead letters. The forms are {@code QREDRIVE queue ID id...}, {@code QREDRIVE queue STOP}, and
+     * {@code QREDRIVE queue} followed by the options of {@link Filter}.
+     */
     private void redrive(RespCommandContext call) {
         if (call.count() > 3 && call.is(2, "ID")) {
             queueService.beginRedrive(call.nameAt(1));

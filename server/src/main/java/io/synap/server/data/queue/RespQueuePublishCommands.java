@@ -27,10 +27,12 @@ final class RespQueuePublishCommands {
         if (!noOptions && call.count() <= 5 && call.beginsWithDigit(3)) {
             options.clear().set(QueueMessageField.PRIORITY, call.integer(3));
             if (call.count() == 5) {
+                // Deliveries are retries plus one. The clamp prevents overflow, and leaves an invalid value out of
+                // range.
                 options.set(QueueMessageField.MAX_DELIVERIES, Math.clamp(call.integer(4), -1, Integer.MAX_VALUE) + 1L);
             }
         } else if (!noOptions) {
-            parse(call, 3, true);
+            parse(call, 3, /* single= */ true);
         }
         queueService.beginPublish(call.nameAt(1));
         if (noOptions) {
@@ -54,7 +56,7 @@ final class RespQueuePublishCommands {
             throw RespCommandContext.error("COUNT must be at least 1 and the number of the payloads that follow");
         }
         int end = 4 + (int) count;
-        parse(call, end, false);
+        parse(call, end, /* single= */ false);
         queueService.beginPublish(call.nameAt(1));
         for (int i = 4; i < end; i++) {
             queueService.add(call.argument(i), options);

@@ -41,7 +41,7 @@ final class RespQueueReceiveCommand {
     /** Maximum size of one step's operation in the log, including the queue and consumer names. */
     private static final int STEP_LOG_BYTES = 4096;
 
-    // The options of the current command.
+    // The COUNT option. {@link #parse} sets this field and the following ones for the current command.
     private int messagesMax;
     private long leaseMillis;
     private long waitMillis;
@@ -64,8 +64,9 @@ final class RespQueueReceiveCommand {
     private void consume(RespCommandContext call) {
         int received = 0;
         try {
-            receiver.queueService().admitConsumer(call.nameAt(1), call.argument(2), false);
-            received = receiver.receive(call.nameAt(1), call.argument(2), 1, 0, false);
+            receiver.queueService().admitConsumer(call.nameAt(1), call.argument(2), /* noAck= */ false);
+            received = receiver.receive(
+                    call.nameAt(1), call.argument(2), /* messagesMax= */ 1, /* leaseMillis= */ 0, /* noAck= */ false);
         } catch (SynapException e) {
             if (e.code() != ErrorCode.QUEUE_NOT_FOUND) {
                 throw e;
@@ -87,7 +88,7 @@ final class RespQueueReceiveCommand {
 
     private void receive(RespCommandContext call) {
         parse(call);
-        boolean replied = messagesMax > STEP_MESSAGES ? receiveMany(call) : receiveFew(call);
+        boolean replied = messagesMax > STEP_MESSAGES ? receiveInSlices(call) : receiveInOneStep(call);
         if (replied || call.isPostponed()) {
             return;
         }
@@ -107,7 +108,7 @@ final class RespQueueReceiveCommand {
         return receiver.receive(call.nameAt(1), call.argument(2), countMax, leaseMillis, noAck);
     }
 
-    private boolean receiveFew(RespCommandContext call) {
+    private boolean receiveInOneStep(RespCommandContext call) {
         boolean found = receive(call, messagesMax) > 0;
         if (found) {
             write(call.reply(), withRedelivered);
@@ -119,7 +120,7 @@ final class RespQueueReceiveCommand {
      * Receives in time slices, and replies after the last one. Returns false if there was no message, or if the command
      * continues in a later slice.
      */
-    private boolean receiveMany(RespCommandContext call) {
+    private boolean receiveInSlices(RespCommandContext call) {
         SlicedCommandProgress progress = call.progress();
         RespReplyEncoder partialReply = progress.partialReply(call);
         boolean more = true;

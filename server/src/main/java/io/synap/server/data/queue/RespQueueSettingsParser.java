@@ -51,6 +51,7 @@ final class RespQueueSettingsParser {
             put(QueueSetting.MAX_DEPTH, "depth", depth);
         }
         if (leaseSeconds != 0) {
+            // The clamp prevents overflow, and leaves an invalid value out of range.
             put(
                     QueueSetting.LEASE_MILLIS,
                     "seconds",

@@ -49,6 +49,7 @@ public record FunctionLibrary(String name, LuaScript script, List<Function> func
             if (name != null) {
                 throw LuaScript.error("Invalid metadata value, name argument was given multiple times");
             }
+            // Strip matching quotes around the name.
             name = option.substring("name=".length()).replaceFirst("^([\"'])(.*)\\1$", "$2");
         }
         if (name == null) {

@@ -39,7 +39,10 @@ public final class FunctionLibraryStore {
     static final String TOO_LARGE = "all libraries together can have " + BYTES_MAX + " bytes";
 
     private static final String HEAD = "functions";
+
+    /** The memory of queued changes above which further changes are refused. */
     private static final long PENDING_BYTES_MAX = 16L << 20;
+
     private static final int CHANGE_OVERHEAD_BYTES = 1024;
 
     private final SystemRecordService records;
@@ -48,7 +51,11 @@ public final class FunctionLibraryStore {
 
     private final AtomicLong pendingBytes = new AtomicLong();
     private volatile State state = new State(-1, Map.of(), Map.of());
+
+    /** The tail of the chain that serializes client changes, which may be forwarded to another shard group. */
     private CompletionStage<?> lastChange = CompletableFuture.completedFuture(0L);
+
+    /** The tail of the chain that serializes writes to this shard group's records. */
     private CompletionStage<?> lastStored = lastChange;
 
     private volatile @Nullable FunctionLibrarySync sync;
@@ -59,6 +66,7 @@ public final class FunctionLibraryStore {
     private record State(
             long changeCount, Map<String, FunctionLibrary> libraries, Map<String, ResolvedFunction> functions) {}
 
+    /** The head record. Its value is two bytes: the active slot (0 or 1) and the number of chunks. */
     private record Head(long version, int slot, int chunkCount) {
         String chunkName(int index) {
             return HEAD + "/" + slot + "/" + index;
@@ -187,7 +195,7 @@ public final class FunctionLibraryStore {
     private Head head() {
         var record = records.get(HEAD);
         return record == null
-                ? new Head(0, 0, 0)
+                ? new Head(/* version= */ 0, /* slot= */ 0, /* chunkCount= */ 0)
                 : new Head(
                         record.version(),
                         record.value().toArray()[0],
@@ -209,7 +217,8 @@ public final class FunctionLibraryStore {
             }
             if (head.equals(head())) {
                 if (chunksFound < head.chunkCount()) {
-                    // A replica is loading a snapshot.
+                    // Chunks are missing although the head is unchanged, which happens while a replica loads a
+                    // snapshot.
                     throw new SynapException(ErrorCode.STARTING);
                 }
                 return decode(ByteBuffer.wrap(encoded.toByteArray()));
@@ -244,15 +253,15 @@ public final class FunctionLibraryStore {
     static Map<String, FunctionLibrary> decode(ByteBuffer in) {
         Map<String, FunctionLibrary> libraries = new TreeMap<>();
         while (in.hasRemaining()) {
-            String name = text(in, in.getInt());
-            LuaScript script = LuaScript.ofLibrary(text(in, in.getInt()).getBytes(StandardCharsets.ISO_8859_1));
+            String name = readText(in, in.getInt());
+            LuaScript script = LuaScript.ofLibrary(readText(in, in.getInt()).getBytes(StandardCharsets.ISO_8859_1));
             List<FunctionLibrary.Function> functions = new ArrayList<>();
             for (int remaining = in.getInt(); remaining > 0; remaining--) {
-                String function = text(in, in.getInt());
+                String function = readText(in, in.getInt());
                 int length = in.getInt();
-                String description = length < 0 ? null : text(in, length);
+                String description = length < 0 ? null : readText(in, length);
                 Set<ScriptFlag> flags = EnumSet.noneOf(ScriptFlag.class);
-                Arrays.stream(text(in, in.getInt()).split(","))
+                Arrays.stream(readText(in, in.getInt()).split(","))
                         .forEach(flag -> ScriptFlag.named(flag).ifPresent(flags::add));
                 functions.add(new FunctionLibrary.Function(function, description, flags));
             }
@@ -261,7 +270,7 @@ public final class FunctionLibraryStore {
         return libraries;
     }
 
-    private static String text(ByteBuffer in, int length) {
+    private static String readText(ByteBuffer in, int length) {
         byte[] bytes = new byte[length];
         in.get(bytes);
         return new String(bytes, StandardCharsets.ISO_8859_1);

@@ -25,25 +25,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the function libraries identical in all shard groups, with group 1 as the source of truth. Thread-safe.
+ * Keeps the Redis function libraries identical in all shard groups (the Raft groups of a sharded cluster), with group 1
+ * as the source of truth. Thread-safe.
  *
  * <p>A group first merges its local libraries into those of group 1. As long as they conflict, it keeps its libraries
  * and changes them locally. After the merge it holds a copy, and sends each change to group 1 as a compare-and-set of
  * all libraries.
  *
- * <p>Whenever a group takes a copy, group 1 commits a version stamp, which both groups store. If group 1 later has an
- * older stamp than that group, it has lost writes in a restore or a recovery, and the group merges again.
+ * <p>Whenever a group takes a copy, group 1 rewrites a record for that group. The record's version is called the stamp,
+ * and the copying group stores it too. If group 1 later has an older stamp than that group, it has lost writes in a
+ * restore or a recovery, and the group merges again.
  */
 final class FunctionLibrarySync {
     private static final Logger LOG = LoggerFactory.getLogger(FunctionLibrarySync.class);
     private static final String SUBJECT = "function libraries";
-    private static final String READ = "read libraries";
-    private static final String REPLACE = "replace libraries";
-    private static final String STAMP = "stamp libraries";
+    private static final String READ_RPC = "read libraries";
+    private static final String REPLACE_RPC = "replace libraries";
+    private static final String STAMP_RPC = "stamp libraries";
     /** In group 1, the prefix of one record per group. The record's version is the stamp. */
-    private static final String COPIED = "copied-functions/";
+    private static final String STAMP_RECORD_PREFIX = "copied-functions/";
     /** The record that marks the libraries of this group as a copy. Its value is the stamp. */
-    private static final String MERGED = "merged-functions";
+    private static final String MERGED_RECORD = "merged-functions";
 
     private static final int ATTEMPTS_MAX = 16;
 
@@ -66,9 +68,9 @@ final class FunctionLibrarySync {
 
     static FunctionLibrarySync connect(FunctionLibraryStore store, GlobalStateSync sync) {
         FunctionLibrarySync librarySync = new FunctionLibrarySync(store, sync);
-        sync.rpc().on(READ, librarySync::handleRead);
-        sync.rpc().on(REPLACE, librarySync::handleReplace);
-        sync.rpc().on(STAMP, librarySync::handleStamp);
+        sync.rpc().on(READ_RPC, librarySync::handleRead);
+        sync.rpc().on(REPLACE_RPC, librarySync::handleReplace);
+        sync.rpc().on(STAMP_RPC, librarySync::handleStamp);
         sync.onPull(SUBJECT, librarySync::pull);
         return librarySync;
     }
@@ -100,7 +102,7 @@ final class FunctionLibrarySync {
             throws IOException, InterruptedException {
         lock.lockInterruptibly();
         try {
-            if (!sync.isFirstGroup() && node.records().get(MERGED) != null) {
+            if (!sync.isFirstGroup() && node.records().get(MERGED_RECORD) != null) {
                 return false;
             }
             GlobalStateSync.await(store.store(change));
@@ -127,7 +129,7 @@ final class FunctionLibrarySync {
             change.accept(byName);
             byte[] encoded = FunctionLibraryStore.validateAndEncode(byName);
             try {
-                var _ = callOnce(REPLACE, out -> {
+                var _ = callOnce(REPLACE_RPC, out -> {
                     out.writeUTF(expected);
                     ShardGroupRpcCodec.write(out, encoded);
                 });
@@ -142,8 +144,8 @@ final class FunctionLibrarySync {
 
     private Map<String, FunctionLibrary> read(Rpc rpc) throws IOException, InterruptedException {
         Map<String, FunctionLibrary> cached = lastReceived;
-        SystemRecordState merged = node.records().get(MERGED);
-        DataInputStream response = rpc.call(READ, out -> {
+        SystemRecordState merged = node.records().get(MERGED_RECORD);
+        DataInputStream response = rpc.call(READ_RPC, out -> {
             out.writeInt(sync.rpc().self());
             out.write(merged == null ? new byte[Long.BYTES] : merged.value().toArray());
             out.writeUTF(digest(cached));
@@ -153,19 +155,22 @@ final class FunctionLibrarySync {
         return current;
     }
 
+    /** Copies the libraries from group 1, after merging this group's into them if that has not happened yet. */
     private void pull() throws IOException, InterruptedException {
         lock.lockInterruptibly();
         try {
-            boolean needsMerge = node.records().get(MERGED) == null;
+            boolean needsMerge = node.records().get(MERGED_RECORD) == null;
             if (needsMerge) {
                 changeInFirstGroup(this::callOnce, this::mergeInto);
             }
             lastReceived = store.all();
             Map<String, FunctionLibrary> firstGroupLibraries = read(this::callOnce);
             if (needsMerge || !digest(firstGroupLibraries).equals(digest(store.all()))) {
-                byte[] stamp =
-                        callOnce(STAMP, out -> out.writeInt(sync.rpc().self())).readNBytes(Long.BYTES);
-                GlobalStateSync.await(node.records().put(MERGED, Bytes.of(stamp), SystemRecordService.ANY_VERSION));
+                byte[] stamp = callOnce(
+                                STAMP_RPC, out -> out.writeInt(sync.rpc().self()))
+                        .readNBytes(Long.BYTES);
+                GlobalStateSync.await(
+                        node.records().put(MERGED_RECORD, Bytes.of(stamp), SystemRecordService.ANY_VERSION));
                 GlobalStateSync.await(store.store(byName -> {
                     byName.clear();
                     byName.putAll(firstGroupLibraries);
@@ -174,7 +179,7 @@ final class FunctionLibrarySync {
         } catch (SynapException e) {
             if (e.code() == ErrorCode.VERSION_MISMATCH) {
                 LOG.warn("this group merges its libraries again: {}", e.getMessage());
-                GlobalStateSync.await(node.records().remove(MERGED, SystemRecordService.ANY_VERSION));
+                GlobalStateSync.await(node.records().remove(MERGED_RECORD, SystemRecordService.ANY_VERSION));
             }
             throw e;
         } finally {
@@ -192,8 +197,12 @@ final class FunctionLibrarySync {
         }
     }
 
+    /**
+     * Runs in group 1. The request holds the caller's group number, its stamp and the digest of its cached libraries.
+     * The response contains the libraries only if their digest differs.
+     */
     private Body handleRead(DataInputStream in) throws IOException, InterruptedException {
-        node.featureLevel().use(FeatureLevel.SHARED_STATE, true);
+        node.featureLevel().use(FeatureLevel.SHARED_STATE, /* isMember= */ true);
         if (stamp(in.readInt()) < in.readLong()) {
             // A stale leader can have an old stamp too, so confirm leadership before reporting lost writes.
             sync.rpc().awaitCommitted();
@@ -214,12 +223,12 @@ final class FunctionLibrarySync {
     private Body handleStamp(DataInputStream in) throws IOException, InterruptedException {
         int group = in.readInt();
         long stamp = GlobalStateSync.await(
-                node.records().put(COPIED + group, Bytes.utf8("1"), SystemRecordService.ANY_VERSION));
+                node.records().put(STAMP_RECORD_PREFIX + group, Bytes.utf8("1"), SystemRecordService.ANY_VERSION));
         return out -> out.writeLong(stamp);
     }
 
     private long stamp(int group) {
-        SystemRecordState record = node.records().get(COPIED + group);
+        SystemRecordState record = node.records().get(STAMP_RECORD_PREFIX + group);
         return record == null ? 0 : record.version();
     }
 

@@ -73,7 +73,10 @@ final class LongRunningScript {
         return ended;
     }
 
-    /** Schedules the next time slice. If the script waits for sealed events, the slice runs after they are loaded. */
+    /**
+     * Schedules the next time slice. If the script waits for stream events that are only on disk, the slice runs after
+     * they are loaded.
+     */
     void schedule() {
         HistoryMissException miss = commandExecutor.takeMiss();
         if (miss == null) {
@@ -108,7 +111,7 @@ final class LongRunningScript {
         RespReplyEncoder discardedReply = loop.call().reply();
         access.tick();
         access.beginCommand();
-        discardedReply.begin(false, loop.settings().outputBytesMax());
+        discardedReply.begin(/* speaksResp3= */ false, loop.settings().outputBytesMax());
         discardedReply.mark();
         loop.setExecuting(true);
         access.resume(transaction);
@@ -129,10 +132,14 @@ final class LongRunningScript {
         }
     }
 
+    /**
+     * Commits the transaction. In an idempotent session, also caches the reply, with which a retry of the command is
+     * answered.
+     */
     private void commit(boolean hasResult) {
-        boolean inSession = transaction.allowsSuspension();
+        boolean inIdempotentSession = transaction.allowsSuspension();
         access.commit();
-        if (inSession) {
+        if (inIdempotentSession) {
             ScriptOutputBuffer result = interpreter.result();
             // An error reply is not stored, because its code could mark it as retryable although the script has
             // written.

@@ -22,6 +22,7 @@ final class LuaArgumentTables {
     private final Global keys;
     private final Global argv;
 
+    /** The global KEYS or ARGV. Its table is also kept in a fixed stack slot, so that it can be reused. */
     private static final class Global {
         final LuaStringConstant name;
         final int stackIndex;

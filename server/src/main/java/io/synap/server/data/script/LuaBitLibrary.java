@@ -36,6 +36,7 @@ final class LuaBitLibrary {
         return frame.push(result);
     }
 
+    /** Implements {@code bit.tohex(x, digits)}. The default is 8 digits, and a negative count selects upper case. */
     private static int hex(LuaStackFrame frame) {
         int value = bits(frame, 1);
         long digits = frame.type(2) == LuaCApi.NONE ? 8 : bits(frame, 2);

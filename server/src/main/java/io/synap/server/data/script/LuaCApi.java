@@ -4,14 +4,18 @@ import io.synap.protocol.memory.RawMemory;
 import java.lang.invoke.MethodHandle;
 
 /**
- * Bindings to the C API of Lua 5.1. Stateless; the first use loads the library.
+ * Bindings to the C API of Lua 5.1. Each method calls the C function named in its method handle, and pointers such as
+ * {@code lua_State*} are passed as {@code long}. A {@code leaf} binding is a faster downcall for functions that never
+ * call back into Java. Stateless; the first use loads the library.
  *
  * <p>Lua raises errors with longjmp, which must never cross a Java frame. This class therefore binds only functions
  * that are protected or run no metamethod. Callers never pass nil or NaN as a key, and {@link LuaInterpreter} never
  * refuses an allocation during an unprotected call.
  */
 final class LuaCApi {
+    /** The type codes of {@code lua.h}, starting with {@code LUA_TNONE}. POINTER is light userdata. */
     static final int NONE = -1;
+
     static final int NIL = 0;
     static final int BOOLEAN = 1;
     static final int POINTER = 2;
@@ -19,13 +23,18 @@ final class LuaCApi {
     static final int STRING = 4;
     static final int TABLE = 5;
 
+    /** The status {@code LUA_YIELD}. */
     static final int YIELDED = 1;
+
+    /** The pseudo-index {@code LUA_REGISTRYINDEX}. */
     static final int REGISTRY = -10_000;
+
+    /** The pseudo-index {@code lua_upvalueindex(1)}. */
     static final int FIRST_UPVALUE = -10_003;
 
     // Offsets in lua_State: the depth of calls from C, and that depth when the coroutine was resumed.
-    private static final int C_CALLS = 96;
-    private static final int BASE_C_CALLS = 98;
+    private static final int C_CALLS_OFFSET = 96;
+    private static final int BASE_C_CALLS_OFFSET = 98;
 
     private static final MethodHandle NEW_STATE = NativeLuaLoader.function("luaL_newstate", "()J");
     private static final MethodHandle CLOSE = NativeLuaLoader.function("lua_close", "(J)V");
@@ -137,7 +146,8 @@ final class LuaCApi {
 
     /** False within a metamethod, an iterator or a function that C has called. Lua 5.1 has no {@code lua_isyieldable}. */
     static boolean isYieldable(long thread) {
-        return RawMemory.getUnsignedShort(thread + C_CALLS) <= RawMemory.getUnsignedShort(thread + BASE_C_CALLS);
+        return RawMemory.getUnsignedShort(thread + C_CALLS_OFFSET)
+                <= RawMemory.getUnsignedShort(thread + BASE_C_CALLS_OFFSET);
     }
 
     /**

@@ -6,7 +6,7 @@ final class LuaError extends RuntimeException {
 
     /** Creates an error that the script receives as a string, prefixed with the source location of the call. */
     LuaError(String message) {
-        this(message, false);
+        this(message, /* isReply= */ false);
     }
 
     private LuaError(String message, boolean isReply) {
@@ -16,7 +16,7 @@ final class LuaError extends RuntimeException {
 
     /** Creates an error that the script receives as a table with the field {@code err}. */
     static LuaError reply(String line) {
-        return new LuaError(line, true);
+        return new LuaError(line, /* isReply= */ true);
     }
 
     boolean isReply() {

@@ -31,6 +31,12 @@ import org.jspecify.annotations.Nullable;
  * rethrown after Lua has returned.
  */
 public final class LuaInterpreter {
+    /** The option of {@code lua_gc} for a full collection. */
+    private static final int LUA_GCCOLLECT = 2;
+
+    /** A builtin's upvalue holds its index in this many low bits, and the interpreter's watchdog slot above them. */
+    private static final int BUILTIN_INDEX_BITS = 8;
+
     private static final Cleaner CLEANER = Cleaner.create();
     private static final int LOAD_MILLIS_MAX = 2000;
 
@@ -40,16 +46,16 @@ public final class LuaInterpreter {
     private static final long GC_THRESHOLD_BYTES = 16L << 20;
 
     // The fixed indexes at the bottom of the Lua stack, which the sandbox sets up.
-    private static final int HANDLER = 1;
-    private static final int GLOBALS = 2;
-    private static final int COMPILE = 3;
-    private static final int LOAD_LIBRARY = 4;
-    private static final int COMPILED = 5;
-    private static final int COROUTINE = 6;
-    private static final int BOTTOM = COROUTINE + LuaArgumentTables.STACK_SLOTS;
+    private static final int ERROR_HANDLER_INDEX = 1;
+    private static final int GLOBALS_INDEX = 2;
+    private static final int COMPILE_FUNCTION_INDEX = 3;
+    private static final int LOAD_LIBRARY_FUNCTION_INDEX = 4;
+    private static final int COMPILED_TABLE_INDEX = 5;
+    private static final int COROUTINE_INDEX = 6;
+    private static final int FIXED_STACK_SLOTS = COROUTINE_INDEX + LuaArgumentTables.STACK_SLOTS;
 
     /** The key in the Lua registry that holds this interpreter's {@link ScriptWatchdog} slot. */
-    private static final int SLOT = 0;
+    private static final int WATCHDOG_SLOT_KEY = 0;
 
     private final ScriptExecutionControl control = new ScriptExecutionControl();
     private ScriptOutputBuffer result = new ScriptOutputBuffer();
@@ -84,7 +90,7 @@ public final class LuaInterpreter {
 
         @SuppressWarnings("unused") // Lua calls it.
         private static void yieldIfDue(long thread, long event) {
-            LuaCApi.getAt(thread, LuaCApi.REGISTRY, SLOT);
+            LuaCApi.getAt(thread, LuaCApi.REGISTRY, WATCHDOG_SLOT_KEY);
             int slot = (int) LuaCApi.toNumber(thread, -1);
             LuaCApi.setTop(thread, -2);
             ScriptWatchdog.running(slot).control.yieldIfDue(thread);
@@ -93,7 +99,7 @@ public final class LuaInterpreter {
         @SuppressWarnings("unused") // Lua calls it.
         private static int builtin(long state) {
             int code = (int) LuaCApi.toNumber(state, LuaCApi.FIRST_UPVALUE);
-            return ScriptWatchdog.running(code >> 8).invoke(state, code & 0xff);
+            return ScriptWatchdog.running(code >> BUILTIN_INDEX_BITS).invoke(state, code & 0xff);
         }
 
         @SuppressWarnings("unused") // Lua calls it.
@@ -128,7 +134,7 @@ public final class LuaInterpreter {
 
     /** @throws SynapException if it is not valid Lua */
     public void compile(LuaScript script, ScriptLimits limits) {
-        var _ = load(script, false, limits);
+        var _ = load(script, /* isLibrary= */ false, limits);
     }
 
     /**
@@ -137,7 +143,7 @@ public final class LuaInterpreter {
      * @throws SynapException if that fails
      */
     List<FunctionLibrary.Function> register(LuaScript library, ScriptLimits limits) {
-        var _ = load(library, true, limits);
+        var _ = load(library, /* isLibrary= */ true, limits);
         return List.copyOf(Objects.requireNonNull(currentVm).sandbox().registered());
     }
 
@@ -148,23 +154,29 @@ public final class LuaInterpreter {
         vm.sandbox().begin(null, 0);
         vm.sandbox().registered().clear();
         vm.arguments().clear();
-        begin(vm, vm.state(), false, new ScriptLimits(LOAD_MILLIS_MAX, LOAD_MILLIS_MAX, limits.bytesMax()));
+        begin(
+                vm,
+                vm.state(),
+                /* mayYield= */ false,
+                new ScriptLimits(LOAD_MILLIS_MAX, LOAD_MILLIS_MAX, limits.bytesMax()));
+        // Stays empty if loading succeeds.
         String error = "";
         int index = compiledIndexes.size() + 1;
         try {
             control.guardAllocations();
-            LuaCApi.pushValue(vm.state(), isLibrary ? LOAD_LIBRARY : COMPILE);
+            LuaCApi.pushValue(vm.state(), isLibrary ? LOAD_LIBRARY_FUNCTION_INDEX : COMPILE_FUNCTION_INDEX);
             frame.push(
                     frame.out.clear().put(script.code()).address() + script.bodyOffset(),
                     script.code().length - script.bodyOffset());
             if (!call(vm, 1)) {
                 error = "Error registering functions: " + vm.sandbox().error();
             } else if (frame.type(-1) == LuaCApi.STRING) {
+                // The sandbox reports a compile error by returning its message.
                 error = frame.text(-1);
             } else if (control.reason() == null) {
                 // Code that is loaded again keeps its index.
                 index = compiledIndexes.getOrDefault(script.digest(), index);
-                LuaCApi.setAt(vm.state(), COMPILED, index);
+                LuaCApi.setAt(vm.state(), COMPILED_TABLE_INDEX, index);
                 compiledIndexes.put(script.digest(), index);
                 compiledBytes += script.code().length;
             }
@@ -200,9 +212,10 @@ public final class LuaInterpreter {
         vm.sandbox().begin(host, call.seed());
         if (coroutine == 0) {
             coroutine = LuaCApi.pushThread(vm.state());
-            LuaCApi.replace(vm.state(), COROUTINE);
+            LuaCApi.replace(vm.state(), COROUTINE_INDEX);
         }
         begin(vm, coroutine, mayYield, limits);
+        // One concatenation can allocate a lot before the watchdog notices, so check allocations from the start.
         if (call.script().hasManyConcats()) {
             control.guardAllocations();
         }
@@ -229,7 +242,7 @@ public final class LuaInterpreter {
         ScriptLimits limits = control.limits();
         suspended = null;
         try {
-            int status = index == 0 ? reenter(vm) : start(vm, pushCall(vm, call, index));
+            int status = index == 0 ? resumeSuspended(vm) : start(vm, pushCall(vm, call, index));
             if (status == LuaCApi.YIELDED) {
                 control.suspend();
                 suspended = call;
@@ -245,7 +258,7 @@ public final class LuaInterpreter {
         }
         ScriptStopReason reason = control.reason();
         if (reason != null) {
-            fail("ERR " + stopMessage(reason, limits) + " script: " + call.name() + ".");
+            writeErrorReply("ERR " + stopMessage(reason, limits) + " script: " + call.name() + ".");
         }
         return true;
     }
@@ -253,18 +266,19 @@ public final class LuaInterpreter {
     /** Starts the coroutine with a function and its arguments from the stack. */
     private int start(LuaVm vm, int arguments) {
         LuaCApi.move(vm.state(), coroutine, arguments + 1);
-        return enter(vm, arguments);
+        return resumeCoroutine(vm, arguments);
     }
 
-    private int reenter(LuaVm vm) {
+    private int resumeSuspended(LuaVm vm) {
         int builtin = postponedBuiltin;
         postponedBuiltin = -1;
+        // Retry the postponed builtin first. A negative count means that it has yielded again.
         int results = builtin < 0 ? 0 : invoke(coroutine, builtin);
-        return results < 0 ? LuaCApi.YIELDED : enter(vm, results);
+        return results < 0 ? LuaCApi.YIELDED : resumeCoroutine(vm, results);
     }
 
     /** Resumes the coroutine with values from its own stack. */
-    private int enter(LuaVm vm, int values) {
+    private int resumeCoroutine(LuaVm vm, int values) {
         control.mayRefuseAllocation = true;
         int status = LuaCApi.resume(coroutine, values);
         control.mayRefuseAllocation = false;
@@ -284,7 +298,7 @@ public final class LuaInterpreter {
         if (control.reason() == null) {
             vm.sandbox().recordCoroutineFailure(failedCoroutine);
             String location = vm.sandbox().errorLocation();
-            fail(vm.sandbox().error() + " script: " + call.name()
+            writeErrorReply(vm.sandbox().error() + " script: " + call.name()
                     + (location.isEmpty() ? "." : ", on @" + location + "."));
         }
     }
@@ -304,7 +318,7 @@ public final class LuaInterpreter {
         return "Script exceeded the memory limit of " + limits.bytesMax() + " bytes (scripts.memory_bytes_max)";
     }
 
-    private void fail(String line) {
+    private void writeErrorReply(String line) {
         ScriptResultWriter.writeLine(result.clear(), '-', line);
     }
 
@@ -312,11 +326,11 @@ public final class LuaInterpreter {
     private static int pushCall(LuaVm vm, ScriptInvocation call, int index) {
         if (call.function().isEmpty()) {
             vm.arguments().setGlobals(call);
-            LuaCApi.getAt(vm.state(), COMPILED, index);
+            LuaCApi.getAt(vm.state(), COMPILED_TABLE_INDEX, index);
             return 0;
         }
         vm.arguments().clear();
-        LuaCApi.getAt(vm.state(), COMPILED, index);
+        LuaCApi.getAt(vm.state(), COMPILED_TABLE_INDEX, index);
         vm.frame().push(call.function());
         LuaCApi.get(vm.state(), -2);
         return vm.arguments().push(call);
@@ -324,7 +338,7 @@ public final class LuaInterpreter {
 
     private boolean call(LuaVm vm, int arguments) {
         control.mayRefuseAllocation = true;
-        int status = LuaCApi.protectedCall(vm.state(), arguments, 1, HANDLER);
+        int status = LuaCApi.protectedCall(vm.state(), arguments, 1, ERROR_HANDLER_INDEX);
         control.mayRefuseAllocation = false;
         vm.frame().state = vm.state();
         return status == 0;
@@ -341,7 +355,7 @@ public final class LuaInterpreter {
             return control.reason() == null ? callOrRaise(vm, builtin) : 0;
         } catch (ScriptOutputBuffer.Full | OutOfMemoryError e) {
             control.stop(ScriptStopReason.MEMORY);
-        } catch (Throwable e) { // end() throws it
+        } catch (Throwable e) { // Rethrown by end(), after Lua has returned.
             fault = e;
             control.stop(ScriptStopReason.FAULT);
         } finally {
@@ -379,21 +393,22 @@ public final class LuaInterpreter {
     }
 
     private void end(LuaVm vm, ScriptLimits limits) {
-        boolean mayBeLarge = control.end(vm.frame());
+        boolean heapMayHaveGrown = control.end(vm.frame());
         ScriptWatchdog.end(vm.slot());
-        LuaCApi.setTop(vm.state(), BOTTOM);
+        LuaCApi.setTop(vm.state(), FIXED_STACK_SLOTS);
         if (coroutine == 0) {
             vm.frame().pushNil();
-            LuaCApi.replace(vm.state(), COROUTINE);
+            LuaCApi.replace(vm.state(), COROUTINE_INDEX);
         }
-        if (mayBeLarge
+        // Discard the whole state if the script ran out of memory or an allocation was refused.
+        if (heapMayHaveGrown
                 && control.reason() != null
                 && (control.hasRefusedAllocation() || control.reason() == ScriptStopReason.MEMORY)) {
             close();
-        } else if (mayBeLarge && control.usedBytes() > Math.min(GC_THRESHOLD_BYTES, limits.bytesMax() / 2)) {
-            // The garbage of one script must not count for the next.
+        } else if (heapMayHaveGrown && control.usedBytes() > Math.min(GC_THRESHOLD_BYTES, limits.bytesMax() / 2)) {
+            // Collect this script's garbage, so that it does not count toward the next script's memory limit.
             vm.arguments().clear();
-            LuaCApi.collect(vm.state(), 2, 0);
+            LuaCApi.collect(vm.state(), LUA_GCCOLLECT, 0);
         }
         vm.frame().out.clear();
         Throwable failed = fault;
@@ -403,7 +418,10 @@ public final class LuaInterpreter {
         }
     }
 
-    /** Returns a Lua state with capacity for another script, and recreates the state if necessary. */
+    /**
+     * Returns a Lua state with capacity for another script. The state is recreated if it holds {@link #COMPILED_MAX}
+     * scripts, if their source would exceed 1/16 of the memory limit, or if its heap exceeds half of that limit.
+     */
     private LuaVm ensureVm(LuaScript next, ScriptLimits limits) {
         if (currentVm != null
                 && (compiledIndexes.size() >= COMPILED_MAX
@@ -419,10 +437,10 @@ public final class LuaInterpreter {
             frame.state = state;
             control.attach(state, slot);
             frame.push(slot);
-            LuaCApi.setAt(state, LuaCApi.REGISTRY, SLOT);
+            LuaCApi.setAt(state, LuaCApi.REGISTRY, WATCHDOG_SLOT_KEY);
             LuaSandbox sandbox = new LuaSandbox(frame, control);
-            sandbox.install(Callbacks.BUILTIN, slot << 8, BOTTOM);
-            LuaArgumentTables arguments = new LuaArgumentTables(frame, GLOBALS, COROUTINE + 1);
+            sandbox.install(Callbacks.BUILTIN, slot << BUILTIN_INDEX_BITS, FIXED_STACK_SLOTS);
+            LuaArgumentTables arguments = new LuaArgumentTables(frame, GLOBALS_INDEX, COROUTINE_INDEX + 1);
             currentVm =
                     new LuaVm(state, slot, frame, sandbox, arguments, CLEANER.register(this, closeAction(state, slot)));
         }

@@ -9,8 +9,15 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Executes one call of {@code cjson.decode}. It relies on the terminating zero byte of Lua strings. */
+/**
+ * Executes one call of {@code cjson.decode}: a recursive descent parser that builds the value on the Lua stack.
+ * Positions are native addresses in the input string, whose terminating zero byte marks the end. Token names and error
+ * messages are those of lua-cjson.
+ */
 final class LuaJsonDecoder {
+    /** A backslash, the letter u and four hexadecimal digits. */
+    private static final int UNICODE_ESCAPE_LENGTH = 6;
+
     private enum Token {
         T_OBJ_BEGIN,
         T_OBJ_END,
@@ -26,11 +33,16 @@ final class LuaJsonDecoder {
         T_ERROR
     }
 
+    /** The characters of the first six {@link Token} constants, in the same order. */
     private static final String PUNCTUATION = "{}[]:,";
+
     private static final List<Token> TOKENS = List.of(Token.values());
     private static final Pattern NUMBER = Pattern.compile(
             "(?i)[-+]?(?:inf(?:inity)?|nan|0x\\p{XDigit}++|(?:\\d++\\.?\\d*+|\\.\\d++)(?:e[-+]?\\d++)?)");
-    private static final Pattern LENIENT = Pattern.compile("(?i)\\+|-?(?:0[\\dx]|[in])");
+
+    /** Matches the start of a number that JSON forbids: a plus sign, a leading zero, hexadecimal, infinity or NaN. */
+    private static final Pattern NON_JSON_NUMBER = Pattern.compile("(?i)\\+|-?(?:0[\\dx]|[in])");
+
     private static final int NUMBER_BYTES_MAX = 1024;
 
     private final LuaStackFrame frame;
@@ -56,10 +68,10 @@ final class LuaJsonDecoder {
         return 1;
     }
 
-    private void expect(Token found, Token expected, String description) {
-        if (found != expected) {
+    private void expect(Token actual, Token expected, String description) {
+        if (actual != expected) {
             throw new LuaError("Expected " + description + " but found "
-                    + (found == Token.T_ERROR ? errorMessage : found) + " at character " + (tokenStart - start + 1));
+                    + (actual == Token.T_ERROR ? errorMessage : actual) + " at character " + (tokenStart - start + 1));
         }
     }
 
@@ -67,6 +79,7 @@ final class LuaJsonDecoder {
         switch (first) {
             case T_STRING, T_NUMBER, T_BOOLEAN, T_NULL -> {}
             case T_OBJ_BEGIN, T_ARR_BEGIN -> parseTable(first == Token.T_OBJ_BEGIN, depth);
+            // Always throws, because this token cannot start a value.
             default -> expect(first, Token.T_NULL, "value");
         }
     }
@@ -80,6 +93,7 @@ final class LuaJsonDecoder {
         LuaCApi.pushTable(frame.state, 0, 0);
         Token end = isObject ? Token.T_OBJ_END : Token.T_ARR_END;
         Token token = nextToken();
+        // The condition only detects an empty table. After a comma another element must follow.
         for (int i = 1; i > 1 || token != end; i++) {
             if (isObject) {
                 expect(token, Token.T_STRING, "object key string");
@@ -160,18 +174,20 @@ final class LuaJsonDecoder {
         Matcher number = NUMBER.matcher(text);
         if (!number.lookingAt()
                 || (jsonLibrary.get(LuaJsonLibrary.Option.DECODE_INVALID_NUMBERS) == 0
-                        && LENIENT.matcher(text).lookingAt())) {
+                        && NON_JSON_NUMBER.matcher(text).lookingAt())) {
             return error(startsLikeNumber ? "invalid number" : "invalid token");
         }
-        String found = number.group();
-        position += found.length();
-        if (found.contains("n")) {
+        String literal = number.group();
+        position += literal.length();
+        // Only inf, infinity and nan contain an n.
+        if (literal.contains("n")) {
             frame.push(
-                    found.endsWith("nan")
+                    literal.endsWith("nan")
                             ? Double.NaN
-                            : found.startsWith("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY);
+                            : literal.startsWith("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY);
         } else {
-            frame.push(Double.parseDouble(found.contains("x") ? found + "p0" : found));
+            // Java parses a hexadecimal number only if it has a binary exponent.
+            frame.push(Double.parseDouble(literal.contains("x") ? literal + "p0" : literal));
         }
         return Token.T_NUMBER;
     }
@@ -209,7 +225,7 @@ final class LuaJsonDecoder {
             return false;
         }
         if (Character.isHighSurrogate((char) code)) {
-            int low = escapedCodeUnit(position + 6);
+            int low = escapedCodeUnit(position + UNICODE_ESCAPE_LENGTH);
             if (!Character.isLowSurrogate((char) low)) {
                 return false;
             }
@@ -222,10 +238,10 @@ final class LuaJsonDecoder {
 
     /** Returns the value of a Unicode escape with four hexadecimal digits; -1 if it is malformed. */
     private static int escapedCodeUnit(long address) {
-        String text = LuaStackFrame.text(address, 6);
-        boolean isValid = text.length() == 6
+        String text = LuaStackFrame.text(address, UNICODE_ESCAPE_LENGTH);
+        boolean isValid = text.length() == UNICODE_ESCAPE_LENGTH
                 && text.startsWith("\\u")
                 && text.chars().skip(2).allMatch(HexFormat::isHexDigit);
-        return isValid ? HexFormat.fromHexDigits(text, 2, 6) : -1;
+        return isValid ? HexFormat.fromHexDigits(text, 2, UNICODE_ESCAPE_LENGTH) : -1;
     }
 }

@@ -6,9 +6,14 @@ import java.math.MathContext;
 import java.math.RoundingMode;
 import java.util.HexFormat;
 
-/** One call of {@code cjson.encode}. Strings are bytes, so they need not be UTF-8. */
+/**
+ * Executes one call of {@code cjson.encode}. Values are identified by their Lua stack index. Strings are bytes, so they
+ * need not be UTF-8.
+ */
 final class LuaJsonEncoder {
+    /** The characters that have a short escape. {@link #ESCAPES} holds the letter of each at the same index. */
     static final String ESCAPED = "\"\\/\b\f\n\r\t";
+
     static final String ESCAPES = "\"\\/bfnrt";
 
     private final LuaStackFrame frame;
@@ -32,7 +37,7 @@ final class LuaJsonEncoder {
             case LuaCApi.NUMBER -> writeNumber(index);
             case LuaCApi.BOOLEAN -> out.put(frame.isTrue(index) ? "true" : "false");
             case LuaCApi.NIL, LuaCApi.POINTER -> out.put("null");
-            case LuaCApi.TABLE -> table(index, depth + 1);
+            case LuaCApi.TABLE -> writeTable(index, depth + 1);
             default -> throw cannotSerialize(index, "type not supported");
         }
     }
@@ -71,6 +76,7 @@ final class LuaJsonEncoder {
                             ? "null"
                             : Double.isNaN(number) ? "nan" : number > 0 ? "inf" : "-inf");
         } else if (number == Math.rint(number) && Math.abs(number) < Math.pow(10, digits)) {
+            // Negative zero keeps its sign.
             (number == 0 && 1 / number < 0 ? out.put('-') : out).putDecimal((long) number);
         } else {
             BigDecimal rounded = new BigDecimal(number)
@@ -81,18 +87,20 @@ final class LuaJsonEncoder {
                 out.put(rounded.toPlainString());
             } else {
                 out.put(rounded.scaleByPowerOfTen(-exponent).toPlainString()).put(exponent < 0 ? "e-" : "e+");
+                // As in C, the exponent has at least two digits.
                 (Math.abs(exponent) < 10 ? out.put('0') : out).putDecimal(Math.abs(exponent));
             }
         }
     }
 
-    private void table(int table, int depth) {
+    private void writeTable(int table, int depth) {
         if (depth > Math.min(LuaStackFrame.DEPTH_MAX, jsonLibrary.get(LuaJsonLibrary.Option.ENCODE_MAX_DEPTH))) {
             throw new LuaError("Cannot serialise, excessive nesting (" + depth + ")");
         }
         frame.reserve(4, "table");
         long maxIndex = frame.maxArrayIndex(table);
         long ratio = jsonLibrary.get(LuaJsonLibrary.Option.SPARSE_RATIO);
+        // The rule of lua-cjson for an array with too many holes, which is encoded as an object or refused.
         boolean isSparse = ratio > 0
                 && maxIndex > frame.entryCount() * ratio
                 && maxIndex > jsonLibrary.get(LuaJsonLibrary.Option.SPARSE_SAFE);
@@ -114,6 +122,7 @@ final class LuaJsonEncoder {
 
     private void writeObject(int table, int depth) {
         int start = out.put('{').length();
+        // In each iteration the key is at stack index table + 1 (or -2), and the value at table + 2.
         for (frame.pushNil(); frame.next(table); frame.pop(1)) {
             if (out.length() > start) {
                 out.put(',');

@@ -64,6 +64,7 @@ final class LuaJsonLibrary {
         return frame;
     }
 
+    /** Sets each option whose argument is not nil, and returns the current values of all of them to Lua. */
     private int configure(LuaStackFrame frame, Option... options) {
         if (frame.top() > options.length) {
             throw frame.badArgument(options.length + 1, "found too many arguments");

@@ -2,8 +2,28 @@ package io.synap.server.data.script;
 
 import java.util.Map;
 
-/** The table {@code cmsgpack}. An instance serves one call. */
+/**
+ * Implements the Lua library {@code cmsgpack} of Redis. The hexadecimal literals are the format bytes of the
+ * MessagePack specification. Lua values are identified by their stack index, and input positions are native addresses.
+ * An instance serves one call.
+ */
 final class LuaMessagePackLibrary {
+    private static final int STR8 = 0xd9;
+    private static final int FIXSTR = 0xa0;
+    private static final int STR16 = 0xda;
+    private static final int NIL = 0xc0;
+    private static final int TRUE = 0xc3;
+    private static final int FALSE = 0xc2;
+    private static final int FLOAT32 = 0xca;
+    private static final int FLOAT64 = 0xcb;
+    private static final int INT8 = 0xd0;
+    private static final int UINT8 = 0xcc;
+    private static final int FIXARRAY = 0x90;
+    private static final int ARRAY16 = 0xdc;
+    private static final int FIXMAP = 0x80;
+    private static final int MAP16 = 0xde;
+    private static final int NEGATIVE_FIXINT = 0xe0;
+
     /** A deeper table is packed as nil. */
     private static final int NESTING_MAX = 16;
 
@@ -43,9 +63,9 @@ final class LuaMessagePackLibrary {
             long text = frame.bytes(index);
             int length = frame.length();
             if (length >= 32 && length <= 0xff) {
-                out.put(0xd9).put(length);
+                out.put(STR8).put(length);
             } else {
-                writeHeader(length, 32, 0xa0, 0xda);
+                writeHeader(length, 32, FIXSTR, STR16);
             }
             out.put(text, length);
         } else if (type == LuaCApi.NUMBER) {
@@ -53,15 +73,19 @@ final class LuaMessagePackLibrary {
         } else if (type == LuaCApi.TABLE && depth < NESTING_MAX) {
             writeTable(index, depth + 1);
         } else {
-            out.put(type != LuaCApi.BOOLEAN ? 0xc0 : frame.isTrue(index) ? 0xc3 : 0xc2);
+            out.put(type != LuaCApi.BOOLEAN ? NIL : frame.isTrue(index) ? TRUE : FALSE);
         }
     }
 
-    private void writeHeader(int count, int fixLimit, int fixType, int type) {
+    /**
+     * Writes the header of a string, array or map: the one-byte fix format below {@code fixLimit}, otherwise the 16-bit
+     * format {@code type16} or the 32-bit format that follows it.
+     */
+    private void writeHeader(int count, int fixLimit, int fixType, int type16) {
         if (count < fixLimit) {
             out.put(fixType | count);
         } else {
-            out.put(count <= 0xffff ? type : type + 1).put(count, count <= 0xffff ? 2 : 4, true);
+            out.put(count <= 0xffff ? type16 : type16 + 1).put(count, count <= 0xffff ? 2 : 4, /* bigEndian= */ true);
         }
     }
 
@@ -69,17 +93,19 @@ final class LuaMessagePackLibrary {
         long integer = (long) number;
         if (number != (double) integer || number >= 0x1p63) {
             if ((float) number == number) {
-                out.put(0xca).put(Float.floatToRawIntBits((float) number), 4, true);
+                out.put(FLOAT32).put(Float.floatToRawIntBits((float) number), 4, /* bigEndian= */ true);
             } else {
-                out.put(0xcb).put(Double.doubleToRawLongBits(number), 8, true);
+                out.put(FLOAT64).put(Double.doubleToRawLongBits(number), 8, /* bigEndian= */ true);
             }
         } else if (integer >= -32 && integer <= 127) {
+            // A fixint is its own format byte.
             out.put((int) integer);
         } else {
+            // Choose the smallest of 1, 2, 4 and 8 bytes. A negative number needs a sign bit.
             int bits = Long.SIZE
                     - (integer < 0 ? Long.numberOfLeadingZeros(~integer) - 1 : Long.numberOfLeadingZeros(integer));
-            int width = bits <= 8 ? 0 : bits <= 16 ? 1 : bits <= 32 ? 2 : 3;
-            out.put((integer < 0 ? 0xd0 : 0xcc) + width).put(integer, 1 << width, true);
+            int log2Bytes = bits <= 8 ? 0 : bits <= 16 ? 1 : bits <= 32 ? 2 : 3;
+            out.put((integer < 0 ? INT8 : UINT8) + log2Bytes).put(integer, 1 << log2Bytes, /* bigEndian= */ true);
         }
     }
 
@@ -89,14 +115,14 @@ final class LuaMessagePackLibrary {
         boolean isArray = frame.maxArrayIndex(table) == frame.entryCount();
         int count = frame.entryCount();
         if (isArray) {
-            writeHeader(count, 16, 0x90, 0xdc);
+            writeHeader(count, 16, FIXARRAY, ARRAY16);
             for (int i = 1; i <= count; i++) {
                 LuaCApi.getAt(frame.state, table, i);
                 write(top + 1, depth);
                 frame.pop(1);
             }
         } else {
-            writeHeader(count, 16, 0x80, 0xde);
+            writeHeader(count, 16, FIXMAP, MAP16);
             for (frame.pushNil(); frame.next(table); frame.pop(1)) {
                 write(top + 1, depth);
                 write(top + 2, depth);
@@ -141,20 +167,25 @@ final class LuaMessagePackLibrary {
         }
         int type = (int) readBigEndian(1);
         switch (type) {
-            case 0xc0 -> frame.pushNil();
-            case 0xc2, 0xc3 -> frame.push(type == 0xc3);
-            case 0xca -> frame.push(Float.intBitsToFloat((int) readBigEndian(4)));
-            case 0xcb -> frame.push(Double.longBitsToDouble(readBigEndian(8)));
+            case NIL -> frame.pushNil();
+            case FALSE, TRUE -> frame.push(type == TRUE);
+            case FLOAT32 -> frame.push(Float.intBitsToFloat((int) readBigEndian(4)));
+            case FLOAT64 -> frame.push(Double.longBitsToDouble(readBigEndian(8)));
+            // uint 8 to 64, then int 8 to 64. The two low bits are log2 of the size in bytes.
             case 0xcc, 0xcd, 0xce, 0xcf, 0xd0, 0xd1, 0xd2, 0xd3 ->
-                frame.push(LuaStructLibrary.number(readBigEndian(1 << (type & 3)), 1 << (type & 3), type >= 0xd0));
-            case 0xd9, 0xda, 0xdb -> readString(readBigEndian(1 << (type - 0xd9)));
-            case 0xdc, 0xdd, 0xde, 0xdf -> readTable(readBigEndian(2 << (type & 1)), type >= 0xde, depth);
+                frame.push(LuaStructLibrary.integerToDouble(
+                        readBigEndian(1 << (type & 3)), 1 << (type & 3), type >= INT8));
+            // str 8, 16 and 32.
+            case 0xd9, 0xda, 0xdb -> readString(readBigEndian(1 << (type - STR8)));
+            // array 16 and 32, then map 16 and 32. The low bit selects a count of 2 or 4 bytes.
+            case 0xdc, 0xdd, 0xde, 0xdf -> readTable(readBigEndian(2 << (type & 1)), type >= MAP16, depth);
             default -> {
-                if (type < 0x80 || type >= 0xe0) {
+                // The fix formats hold their value or length in the format byte.
+                if (type < FIXMAP || type >= NEGATIVE_FIXINT) {
                     frame.push((byte) type);
-                } else if (type < 0xa0) {
-                    readTable(type & 0xf, type < 0x90, depth);
-                } else if (type < 0xc0) {
+                } else if (type < FIXSTR) {
+                    readTable(type & 0xf, type < FIXARRAY, depth);
+                } else if (type < NIL) {
                     readString(type & 0x1f);
                 } else {
                     throw new LuaError("Bad data format in input.");
@@ -181,7 +212,7 @@ final class LuaMessagePackLibrary {
     }
 
     private long readBigEndian(int bytes) {
-        return LuaStructLibrary.read(consume(bytes), bytes, true);
+        return LuaStructLibrary.readInteger(consume(bytes), bytes, /* bigEndian= */ true);
     }
 
     private long consume(long bytes) {

@@ -6,24 +6,31 @@ import java.util.Map;
 
 /**
  * Implements Lua 5.1 pattern matching in Java, because the native matcher cannot be interrupted and a long pattern
- * overflows its stack. Positions in the subject and the pattern are native addresses. Confined to the thread of its
- * interpreter.
+ * overflows its stack. It is a backtracking matcher with the structure of Lua's {@code lstrlib.c}. Confined to the
+ * thread of its interpreter.
+ *
+ * <p>All positions are native addresses: {@code at} and {@code from} point into the subject (the searched string), and
+ * {@code item}, {@code set} and {@code rest} into the pattern. The match methods return the address after the match, or
+ * {@link #FAILED}. The Lua arguments are those of {@code string.find}: subject, pattern, start index and plain flag.
  */
 final class LuaPatternMatcher {
     private static final int CAPTURES_MAX = 32;
-    /** With {@link #POSITION}, a special capture length: the capture is unfinished, or is a position capture. */
-    private static final int OPEN = -1;
 
-    private static final int POSITION = -2;
+    /** A special capture length: the closing parenthesis has not been matched yet. */
+    private static final int CAPTURE_UNFINISHED = -1;
+
+    /** A special capture length: the capture is {@code ()}, which yields a position. */
+    private static final int CAPTURE_POSITION = -2;
+
     private static final long FAILED = 0;
 
     private final LuaStackFrame frame;
     private final long[] captureStarts = new long[CAPTURES_MAX];
     private final int[] captureLengths = new int[CAPTURES_MAX];
     private long subject;
-    private long end;
+    private long subjectEnd;
     private long matchStart;
-    private int captures;
+    private int captureCount;
 
     LuaPatternMatcher(LuaStackFrame frame) {
         this.frame = frame;
@@ -33,8 +40,9 @@ final class LuaPatternMatcher {
         builtins.put("string.find", _ -> find());
         builtins.put("string.match", _ -> {
             long matchEnd = search(true);
-            return matchEnd == FAILED ? frame.pushNil() : pushCaptures(matchEnd, true);
+            return matchEnd == FAILED ? frame.pushNil() : pushCaptures(matchEnd, /* defaultToWholeMatch= */ true);
         });
+        // Builtins named own.* are private helpers of sandbox.lua.
         builtins.put("own.gsub", _ -> nextMatch(true));
         builtins.put("own.gmatch", _ -> nextMatch(false));
     }
@@ -43,7 +51,7 @@ final class LuaPatternMatcher {
     private long begin() {
         subject = frame.bytes(1);
         int length = frame.length();
-        end = subject + length;
+        subjectEnd = subject + length;
         long position = frame.integer(3, 1);
         return subject + Math.clamp(position < 0 ? position + length : position - 1, 0, length);
     }
@@ -56,18 +64,20 @@ final class LuaPatternMatcher {
             isPlain = "^$*+?.([%-".indexOf(RawMemory.getByte(at)) < 0;
         }
         long matchEnd = isPlain || frame.isTrue(4) ? searchPlain(pattern, length) : search(true);
-        return matchEnd == FAILED ? frame.pushNil() : pushRange(matchEnd) + pushCaptures(matchEnd, false);
+        return matchEnd == FAILED
+                ? frame.pushNil()
+                : pushRange(matchEnd) + pushCaptures(matchEnd, /* defaultToWholeMatch= */ false);
     }
 
     /** Pushes the range of the next match, and its captures or the whole match. Used by gsub and gmatch. */
     private int nextMatch(boolean allowAnchor) {
         long matchEnd = search(allowAnchor);
-        return matchEnd == FAILED ? 0 : pushRange(matchEnd) + pushCaptures(matchEnd, true);
+        return matchEnd == FAILED ? 0 : pushRange(matchEnd) + pushCaptures(matchEnd, /* defaultToWholeMatch= */ true);
     }
 
     private long searchPlain(long text, int length) {
-        captures = 0;
-        for (matchStart = begin(); matchStart + length <= end; matchStart++) {
+        captureCount = 0;
+        for (matchStart = begin(); matchStart + length <= subjectEnd; matchStart++) {
             frame.checkNotStopped();
             if (RawMemory.same(matchStart, text, length)) {
                 return matchStart + length;
@@ -79,11 +89,11 @@ final class LuaPatternMatcher {
     private long search(boolean allowAnchor) {
         matchStart = begin();
         long pattern = frame.bytes(2);
-        boolean isAnchored = allowAnchor && octet(pattern) == '^';
+        boolean isAnchored = allowAnchor && byteAt(pattern) == '^';
         for (; ; matchStart++) {
-            captures = 0;
+            captureCount = 0;
             long matchEnd = match(matchStart, isAnchored ? pattern + 1 : pattern, 0);
-            if (matchEnd != FAILED || isAnchored || matchStart == end) {
+            if (matchEnd != FAILED || isAnchored || matchStart == subjectEnd) {
                 return matchEnd;
             }
         }
@@ -94,25 +104,25 @@ final class LuaPatternMatcher {
     }
 
     private int pushCaptures(long matchEnd, boolean defaultToWholeMatch) {
-        if (captures == 0) {
+        if (captureCount == 0) {
             return defaultToWholeMatch ? frame.push(matchStart, (int) (matchEnd - matchStart)) : 0;
         }
-        frame.reserve(captures, "too many captures");
-        for (int i = 0; i < captures; i++) {
+        frame.reserve(captureCount, "too many captures");
+        for (int i = 0; i < captureCount; i++) {
             // Check the limits for each capture: it can be as large as the subject, and allocations by builtins are
             // never refused.
             frame.checkNotStopped();
-            if (captureLengths[i] == OPEN) {
+            if (captureLengths[i] == CAPTURE_UNFINISHED) {
                 throw new LuaError("unfinished capture");
             }
-            var _ = captureLengths[i] == POSITION
+            var _ = captureLengths[i] == CAPTURE_POSITION
                     ? frame.push((double) (captureStarts[i] - subject + 1))
                     : frame.push(captureStarts[i], captureLengths[i]);
         }
-        return captures;
+        return captureCount;
     }
 
-    private static int octet(long address) {
+    private static int byteAt(long address) {
         return RawMemory.getUnsignedByte(address);
     }
 
@@ -124,14 +134,14 @@ final class LuaPatternMatcher {
         long at = from;
         for (long item = pattern; at != FAILED; ) {
             frame.checkNotStopped();
-            int first = octet(item);
-            int second = first == 0 ? 0 : octet(item + 1);
+            int first = byteAt(item);
+            int second = first == 0 ? 0 : byteAt(item + 1);
             if (first == 0) {
                 return at;
             } else if (first == '(' || first == ')') {
                 return first == '(' ? startCapture(at, item + 1, depth) : endCapture(at, item + 1, depth);
             } else if (first == '$' && second == 0) {
-                return at == end ? at : FAILED;
+                return at == subjectEnd ? at : FAILED;
             } else if (first == '%' && second == 'b') {
                 at = matchBalanced(at, item + 2);
                 item += 4;
@@ -143,54 +153,55 @@ final class LuaPatternMatcher {
                 item += 2;
             } else {
                 long next = endOfClass(item);
-                int suffix = octet(next);
-                if (suffix == '?' || suffix == '*' || suffix == '+' || suffix == '-') {
-                    return suffix == '-' ? matchLazy(at, item, next, depth) : matchGreedy(at, item, next, depth);
+                int quantifier = byteAt(next);
+                if (quantifier == '?' || quantifier == '*' || quantifier == '+' || quantifier == '-') {
+                    return quantifier == '-' ? matchLazy(at, item, next, depth) : matchGreedy(at, item, next, depth);
                 }
-                at = accepts(at, item, next) ? at + 1 : FAILED;
+                at = matchesSingle(at, item, next) ? at + 1 : FAILED;
                 item = next;
             }
         }
         return FAILED;
     }
 
-    private long matchGreedy(long from, long item, long suffix, int depth) {
-        long last = octet(suffix) == '?' ? from + 1 : end;
+    private long matchGreedy(long from, long item, long quantifier, int depth) {
+        long last = byteAt(quantifier) == '?' ? from + 1 : subjectEnd;
         long at = from;
-        while (at < last && accepts(at, item, suffix)) {
+        while (at < last && matchesSingle(at, item, quantifier)) {
             at++;
         }
         long matchEnd = FAILED;
-        for (long minEnd = octet(suffix) == '+' ? from + 1 : from; at >= minEnd && matchEnd == FAILED; at--) {
-            matchEnd = match(at, suffix + 1, depth + 1);
+        for (long minEnd = byteAt(quantifier) == '+' ? from + 1 : from; at >= minEnd && matchEnd == FAILED; at--) {
+            matchEnd = match(at, quantifier + 1, depth + 1);
         }
         return matchEnd;
     }
 
-    private long matchLazy(long from, long item, long suffix, int depth) {
+    private long matchLazy(long from, long item, long quantifier, int depth) {
         for (long at = from; ; at++) {
-            long matchEnd = match(at, suffix + 1, depth + 1);
-            if (matchEnd != FAILED || !accepts(at, item, suffix)) {
+            long matchEnd = match(at, quantifier + 1, depth + 1);
+            if (matchEnd != FAILED || !matchesSingle(at, item, quantifier)) {
                 return matchEnd;
             }
         }
     }
 
     private long startCapture(long at, long rest, int depth) {
-        if (captures == CAPTURES_MAX) {
+        if (captureCount == CAPTURES_MAX) {
             throw new LuaError("too many captures");
         }
-        boolean isPosition = octet(rest) == ')';
-        captureStarts[captures] = at;
-        captureLengths[captures++] = isPosition ? POSITION : OPEN;
+        boolean isPosition = byteAt(rest) == ')';
+        captureStarts[captureCount] = at;
+        captureLengths[captureCount++] = isPosition ? CAPTURE_POSITION : CAPTURE_UNFINISHED;
         long matchEnd = match(at, isPosition ? rest + 1 : rest, depth + 1);
-        captures -= matchEnd == FAILED ? 1 : 0;
+        // Undo the capture when backtracking.
+        captureCount -= matchEnd == FAILED ? 1 : 0;
         return matchEnd;
     }
 
     private long endCapture(long at, long rest, int depth) {
-        int last = captures - 1;
-        while (last >= 0 && captureLengths[last] != OPEN) {
+        int last = captureCount - 1;
+        while (last >= 0 && captureLengths[last] != CAPTURE_UNFINISHED) {
             last--;
         }
         if (last < 0) {
@@ -198,82 +209,86 @@ final class LuaPatternMatcher {
         }
         captureLengths[last] = (int) (at - captureStarts[last]);
         long matchEnd = match(at, rest, depth + 1);
-        captureLengths[last] = matchEnd == FAILED ? OPEN : captureLengths[last];
+        captureLengths[last] = matchEnd == FAILED ? CAPTURE_UNFINISHED : captureLengths[last];
         return matchEnd;
     }
 
     private long matchBackReference(long at, int index) {
-        if (index < 0 || index >= captures || captureLengths[index] == OPEN) {
+        if (index < 0 || index >= captureCount || captureLengths[index] == CAPTURE_UNFINISHED) {
             throw new LuaError("invalid capture index");
         }
         int length = captureLengths[index];
-        return length >= 0 && length <= end - at && RawMemory.same(captureStarts[index], at, length)
+        return length >= 0 && length <= subjectEnd - at && RawMemory.same(captureStarts[index], at, length)
                 ? at + length
                 : FAILED;
     }
 
+    /** Matches {@code %bxy}: text from x to its balancing y. {@code pair} points at x. */
     private long matchBalanced(long from, long pair) {
-        if (octet(pair) == 0 || octet(pair + 1) == 0) {
+        if (byteAt(pair) == 0 || byteAt(pair + 1) == 0) {
             throw new LuaError("unbalanced pattern");
         }
-        int open = octet(from) == octet(pair) ? 1 : 0;
-        for (long at = from + 1; open > 0 && at < end; at++) {
-            open += octet(at) == octet(pair + 1) ? -1 : octet(at) == octet(pair) ? 1 : 0;
-            if (open == 0) {
+        int nesting = byteAt(from) == byteAt(pair) ? 1 : 0;
+        for (long at = from + 1; nesting > 0 && at < subjectEnd; at++) {
+            nesting += byteAt(at) == byteAt(pair + 1) ? -1 : byteAt(at) == byteAt(pair) ? 1 : 0;
+            if (nesting == 0) {
                 return at + 1;
             }
         }
         return FAILED;
     }
 
-    @SuppressWarnings("OrphanedFormatString") // It is a pattern of Lua.
+    @SuppressWarnings("OrphanedFormatString") // The %f in the message is Lua syntax, not a format specifier.
     private long matchFrontier(long at, long set) {
-        if (octet(set) != '[') {
+        if (byteAt(set) != '[') {
             throw new LuaError("missing '[' after '%f' in pattern");
         }
         long last = endOfClass(set) - 1;
-        return !isInSet(at == subject ? 0 : octet(at - 1), set, last) && isInSet(octet(at), set, last) ? at : FAILED;
+        // A frontier matches where the previous character is outside the set and the current one is inside.
+        return !isInSet(at == subject ? 0 : byteAt(at - 1), set, last) && isInSet(byteAt(at), set, last) ? at : FAILED;
     }
 
+    /** Returns the address after one character class: a literal, an escape or a set in brackets. */
     private static long endOfClass(long item) {
-        if (octet(item) == '%' && octet(item + 1) == 0) {
+        if (byteAt(item) == '%' && byteAt(item + 1) == 0) {
             throw new LuaError("malformed pattern (ends with '%')");
         }
-        if (octet(item) != '[') {
-            return item + (octet(item) == '%' ? 2 : 1);
+        if (byteAt(item) != '[') {
+            return item + (byteAt(item) == '%' ? 2 : 1);
         }
-        long at = item + (octet(item + 1) == '^' ? 2 : 1);
+        long at = item + (byteAt(item + 1) == '^' ? 2 : 1);
         do {
-            if (octet(at) == 0) {
+            if (byteAt(at) == 0) {
                 throw new LuaError("malformed pattern (missing ']')");
             }
-            at += octet(at) == '%' && octet(at + 1) != 0 ? 2 : 1;
-        } while (octet(at) != ']');
+            at += byteAt(at) == '%' && byteAt(at + 1) != 0 ? 2 : 1;
+        } while (byteAt(at) != ']');
         return at + 1;
     }
 
-    private boolean accepts(long at, long item, long next) {
-        return at < end
-                && switch (octet(item)) {
+    private boolean matchesSingle(long at, long item, long next) {
+        return at < subjectEnd
+                && switch (byteAt(item)) {
                     case '.' -> true;
-                    case '%' -> isInClass(octet(at), octet(item + 1));
-                    case '[' -> isInSet(octet(at), item, next - 1);
-                    default -> octet(item) == octet(at);
+                    case '%' -> isInClass(byteAt(at), byteAt(item + 1));
+                    case '[' -> isInSet(byteAt(at), item, next - 1);
+                    default -> byteAt(item) == byteAt(at);
                 };
     }
 
+    /** Whether a character is in the set whose brackets are at {@code set} and {@code last}. */
     private boolean isInSet(int character, long set, long last) {
         frame.checkNotStopped();
-        boolean isNegated = octet(set + 1) == '^';
+        boolean isNegated = byteAt(set + 1) == '^';
         boolean found = false;
         for (long at = set + (isNegated ? 2 : 1); at < last && !found; at++) {
-            if (octet(at) == '%') {
-                found = isInClass(character, octet(++at));
-            } else if (octet(at + 1) == '-' && at + 2 < last) {
-                found = octet(at) <= character && character <= octet(at + 2);
+            if (byteAt(at) == '%') {
+                found = isInClass(character, byteAt(++at));
+            } else if (byteAt(at + 1) == '-' && at + 2 < last) {
+                found = byteAt(at) <= character && character <= byteAt(at + 2);
                 at += 2;
             } else {
-                found = octet(at) == character;
+                found = byteAt(at) == character;
             }
         }
         return found != isNegated;

@@ -14,8 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** The functions of the table {@code redis}. Confined to the thread of its interpreter. */
+/**
+ * Implements the Lua table {@code redis}, such as {@code redis.call}. It passes commands to the host, and converts
+ * their RESP replies to Lua values by the rules of Redis. Confined to the thread of its interpreter.
+ */
 final class LuaRedisLibrary {
+    /** The flags REPL_AOF and REPL_REPLICA of Redis. */
+    private static final int REPL_ALL = 3;
+
     private static final Logger LOG = LoggerFactory.getLogger(LuaRedisLibrary.class);
     private static final List<Level> LEVELS = List.of(Level.TRACE, Level.DEBUG, Level.INFO, Level.WARN);
     private static final int LOG_CHARACTERS_MAX = 1024;
@@ -29,20 +35,20 @@ final class LuaRedisLibrary {
     /** Whether the last postponed command came from {@code redis.call}, which raises error replies as Lua errors. */
     private boolean postponedRaises;
 
-    /** The next byte of the reply that is being converted. */
+    /** The native address of the next byte of the RESP reply that is being converted. */
     private long replyPosition;
 
     void addTo(Map<String, LuaStackFrame.Builtin> builtins) {
-        builtins.put("redis.call", frame -> call(frame, true));
-        builtins.put("redis.pcall", frame -> call(frame, false));
+        builtins.put("redis.call", frame -> call(frame, /* raises= */ true));
+        builtins.put("redis.pcall", frame -> call(frame, /* raises= */ false));
         builtins.put("own.postponed_raises", frame -> frame.push(postponedRaises));
         builtins.put("redis.acl_check_cmd", this::aclCheck);
         builtins.put("redis.setresp", this::setProtocol);
         builtins.put("redis.log", this::log);
         builtins.put("redis.sha1hex", LuaRedisLibrary::sha1);
         builtins.put("redis.set_repl", LuaRedisLibrary::setReplication);
-        builtins.put("redis.error_reply", frame -> reply(frame, true));
-        builtins.put("redis.status_reply", frame -> reply(frame, false));
+        builtins.put("redis.error_reply", frame -> reply(frame, /* isError= */ true));
+        builtins.put("redis.status_reply", frame -> reply(frame, /* isError= */ false));
     }
 
     void begin(@Nullable ScriptCommandHost next) {
@@ -159,6 +165,10 @@ final class LuaRedisLibrary {
         }
     }
 
+    /**
+     * Converts a bulk string ($), verbatim string (=), map (%), set (~) or array. A negative count is the RESP2 null,
+     * which becomes false.
+     */
     private void pushLengthPrefixed(LuaStackFrame frame, int type, int count) {
         if (count < 0) {
             frame.push(false);
@@ -191,6 +201,7 @@ final class LuaRedisLibrary {
         }
     }
 
+    /** Converts a verbatim string, which consists of a three-letter format, a colon and the text. */
     private void pushVerbatim(LuaStackFrame frame, int length) {
         frame.beginTable(LuaStringConstant.VERBATIM);
         frame.beginTable(LuaStringConstant.STRING);
@@ -220,7 +231,7 @@ final class LuaRedisLibrary {
         if (frame.top() != 1) {
             throw LuaError.reply("ERR redis.set_repl() requires one argument.");
         }
-        if (((int) LuaCApi.toNumber(frame.state, 1) & ~3) != 0) {
+        if (((int) LuaCApi.toNumber(frame.state, 1) & ~REPL_ALL) != 0) {
             throw LuaError.reply("ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
         }
         return 0;
@@ -270,6 +281,7 @@ final class LuaRedisLibrary {
         if (isError) {
             String text = frame.text(1);
             String line = text.startsWith("-") ? text.substring(1) : text;
+            // A single word gets the error code ERR. Trailing line breaks are removed.
             return frame.pushError(
                     (line.contains(" ") ? line : "ERR " + line).replaceFirst("(?<![\r\n])[\r\n]++$", ""));
         }

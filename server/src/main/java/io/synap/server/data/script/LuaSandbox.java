@@ -16,8 +16,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The script environment: {@code sandbox.lua} and its Java functions. Confined to the thread of its interpreter. */
+/**
+ * The environment in which scripts run. It installs {@code sandbox.lua} and the builtins, which are Lua functions
+ * implemented in Java, and records a script's error. A builtin returns the number of results that it has pushed.
+ * Builtins named {@code own.*} are private to {@code sandbox.lua}. Confined to the thread of its interpreter.
+ */
 final class LuaSandbox {
+    private static final long RAND48_MULTIPLIER = 0x5_deec_e66dL;
+    private static final int RAND48_INCREMENT = 11;
+    private static final int RAND48_SEED_LOW_BITS = 0x330e;
+
     /** The chunk name of {@code sandbox.lua} in error locations. */
     static final String NAME = "sandbox";
 
@@ -31,7 +39,7 @@ final class LuaSandbox {
     private final LuaJsonLibrary json = new LuaJsonLibrary();
     private final ScriptResultWriter resultWriter;
     private final List<FunctionLibrary.Function> registered = new ArrayList<>();
-    private final String[] paths;
+    private final String[] qualifiedNames;
     private final String[] names;
     private final LuaStackFrame.Builtin[] builtins;
     private long randomState;
@@ -48,9 +56,9 @@ final class LuaSandbox {
         builtinsByPath.put("own.resume", _ -> frame.push(control.enterCoroutine(frame)));
         builtinsByPath.put("own.suspended", _ -> onCoroutineSuspended());
         builtinsByPath.put("own.raise_on_resume", _ -> raiseOnResume());
-        builtinsByPath.put("own.guard", _ -> guard());
+        builtinsByPath.put("own.guard", _ -> enableAllocationChecks());
         builtinsByPath.put("own.compiled", LuaVarargStackCheck::patchChunk);
-        builtinsByPath.put("own.registered", _ -> register());
+        builtinsByPath.put("own.registered", _ -> registerFunction());
         builtinsByPath.put("math.random", _ -> random());
         builtinsByPath.put("math.randomseed", _ -> seed());
         redis.addTo(builtinsByPath);
@@ -59,14 +67,17 @@ final class LuaSandbox {
         LuaStructLibrary.addTo(builtinsByPath);
         LuaBitLibrary.addTo(builtinsByPath);
         new LuaPatternMatcher(frame).addTo(builtinsByPath);
-        paths = builtinsByPath.keySet().toArray(String[]::new);
-        names = Arrays.stream(paths)
+        qualifiedNames = builtinsByPath.keySet().toArray(String[]::new);
+        names = Arrays.stream(qualifiedNames)
                 .map(path -> path.substring(path.indexOf('.') + 1))
                 .toArray(String[]::new);
         builtins = builtinsByPath.values().toArray(LuaStackFrame.Builtin[]::new);
     }
 
-    /** Runs {@code sandbox.lua}, and leaves its results on the stack. Each function has {@code base} plus its index as its upvalue. */
+    /**
+     * Runs {@code sandbox.lua}, and leaves its results on the stack. All builtins share the native function
+     * {@code callback}, which tells them apart by their upvalue: {@code base} plus the builtin's index.
+     */
     void install(long callback, int base, int resultCount) {
         long state = frame.state;
         for (String library : List.of("base", "table", "string", "math")) {
@@ -78,9 +89,9 @@ final class LuaSandbox {
             throw new UncheckedIOException(e);
         }
         requireSuccess(LuaCApi.load(state, frame.out.address(), frame.out.length(), CHUNK_NAME));
-        LuaCApi.pushTable(state, 0, paths.length);
-        for (int i = 0; i < paths.length; i++) {
-            frame.push(paths[i]);
+        LuaCApi.pushTable(state, 0, qualifiedNames.length);
+        for (int i = 0; i < qualifiedNames.length; i++) {
+            frame.push(qualifiedNames[i]);
             frame.push(base + i);
             LuaCApi.pushFunction(state, callback, 1);
             frame.setField();
@@ -104,6 +115,7 @@ final class LuaSandbox {
         redis.begin(host);
         json.reset();
         randomState = seed;
+        // The fallback in case the error handler fails before it records the real error.
         error = "ERR error in error handling";
         errorLocation = "";
     }
@@ -178,6 +190,7 @@ final class LuaSandbox {
         return matcher.lookingAt() ? location + message.substring(matcher.end()) : message;
     }
 
+    /** Unregisters nested coroutines down to the depth in argument 1, and returns the other arguments to Lua. */
     private int onCoroutineSuspended() {
         control.leaveCoroutines(frame, (int) frame.number(1));
         return frame.top() - 1;
@@ -189,12 +202,13 @@ final class LuaSandbox {
         return 0;
     }
 
-    private int guard() {
+    private int enableAllocationChecks() {
         control.guardAllocations();
         return 0;
     }
 
-    private int register() {
+    /** Records a function that a library registers. The Lua arguments are its name, its description and its flags. */
+    private int registerFunction() {
         Set<ScriptFlag> flags = EnumSet.noneOf(ScriptFlag.class);
         for (int i = 3; i <= frame.top(); i++) {
             Optional<ScriptFlag> flag = frame.type(i) == LuaCApi.STRING
@@ -215,7 +229,8 @@ final class LuaSandbox {
 
     /** Implements {@code math.random} with POSIX lrand48, so that a seed gives the same numbers as in Redis. */
     private int random() {
-        randomState = (randomState * 0x5_deec_e66dL + 11) & RANDOM_MASK;
+        randomState = (randomState * RAND48_MULTIPLIER + RAND48_INCREMENT) & RANDOM_MASK;
+        // lrand48 returns the high 31 of the 48 state bits.
         double fraction = (double) ((randomState >>> 17) % Integer.MAX_VALUE) / Integer.MAX_VALUE;
         int count = frame.top();
         if (count == 0) {
@@ -232,8 +247,9 @@ final class LuaSandbox {
         return frame.push(Math.floor(fraction * (high - low + 1)) + low);
     }
 
+    /** Implements {@code math.randomseed} like POSIX srand48. */
     private int seed() {
-        randomState = (long) frame.number(1) << 16 | 0x330e;
+        randomState = (long) frame.number(1) << 16 | RAND48_SEED_LOW_BITS;
         return 0;
     }
 }

@@ -10,6 +10,9 @@ import java.util.List;
  * return the number of values pushed. Confined to the thread of its interpreter.
  */
 final class LuaStackFrame {
+    /** The size of {@code lua_Debug.short_src}. */
+    private static final int LUA_IDSIZE = 60;
+
     /** Maximum depth of recursive conversions in Java. Each level can take 3 KiB of the thread's stack. */
     static final int DEPTH_MAX = 128;
 
@@ -18,16 +21,20 @@ final class LuaStackFrame {
         int call(LuaStackFrame frame);
     }
 
+    /** The type names, indexed by Lua's type code plus one. */
     private static final List<String> TYPES = List.of(
             "no value", "nil", "boolean", "userdata", "number", "string", "table", "function", "userdata", "thread");
 
     private static final long SOURCE_AND_LINE = NativeLuaLoader.constant("Sl");
+
+    /** The number of call frames that are searched for user code. */
     private static final int LEVELS_MAX = 12;
+
     private static final int LARGE_BYTES = 64 * 1024;
 
     // Offsets in lua_Debug.
-    private static final int LINE = 40;
-    private static final int SHORT_SOURCE = 56;
+    private static final int CURRENT_LINE_OFFSET = 40;
+    private static final int SHORT_SOURCE_OFFSET = 56;
 
     /** The {@code lua_State} of the running coroutine. */
     long state;
@@ -167,14 +174,14 @@ final class LuaStackFrame {
      * {@link #entryCount()}.
      */
     long maxArrayIndex(int table) {
-        long last = 0;
+        long maxIndex = 0;
         entryCount = 0;
         for (pushNil(); next(table); pop(1)) {
             double key = type(-2) == LuaCApi.NUMBER ? number(-2) : 0;
-            last = last >= 0 && key >= 1 && key == (int) key ? Math.max(last, (long) key) : -1;
+            maxIndex = maxIndex >= 0 && key >= 1 && key == (int) key ? Math.max(maxIndex, (long) key) : -1;
             entryCount++;
         }
-        return last;
+        return maxIndex;
     }
 
     /** Returns the number of keys that the last {@link #maxArrayIndex} call counted. */
@@ -205,6 +212,7 @@ final class LuaStackFrame {
     }
 
     int push(long address, int length) {
+        // Start checking the memory limit before a large allocation.
         if (length > LARGE_BYTES) {
             control.guardAllocations();
         }
@@ -248,8 +256,8 @@ final class LuaStackFrame {
 
     private String location() {
         LuaCApi.describeFrame(state, SOURCE_AND_LINE, scratchAddress);
-        int line = RawMemory.getInt(scratchAddress + LINE);
-        String source = text(scratchAddress + SHORT_SOURCE, 60);
+        int line = RawMemory.getInt(scratchAddress + CURRENT_LINE_OFFSET);
+        String source = text(scratchAddress + SHORT_SOURCE_OFFSET, LUA_IDSIZE);
         return line <= 0 || source.equals(LuaSandbox.NAME) ? "" : source + ":" + line;
     }
 }

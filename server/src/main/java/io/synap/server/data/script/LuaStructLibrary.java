@@ -3,12 +3,24 @@ package io.synap.server.data.script;
 import io.synap.protocol.memory.RawMemory;
 import java.util.Map;
 
-/** The table {@code struct}: converts between values and C structures. An instance reads one format. */
+/**
+ * Implements the Lua library {@code struct} of Redis, which packs values into binary strings and unpacks them. An
+ * instance serves one call.
+ *
+ * <p>A format is a sequence of options. {@code <} and {@code >} set the byte order, and {@code !n} the alignment.
+ * {@code b}, {@code h}, {@code l} and {@code in} are signed integers, and unsigned in upper case; {@code T} is a
+ * size_t. {@code f} and {@code d} are float and double, {@code x} is a padding byte, {@code s} is a zero-terminated
+ * string, and {@code cn} is a string of n bytes. {@code c0} packs the whole string, and takes its length from the
+ * previous value when unpacking.
+ */
 final class LuaStructLibrary {
     private static final int INTEGER_BYTES_MAX = 32;
 
     private final LuaStackFrame frame;
-    private long format;
+
+    /** The native address of the next character of the format string. */
+    private long formatCursor;
+
     private boolean bigEndian;
     private int alignment = 1;
     private int option;
@@ -16,7 +28,7 @@ final class LuaStructLibrary {
 
     private LuaStructLibrary(LuaStackFrame frame) {
         this.frame = frame;
-        this.format = frame.bytes(1);
+        this.formatCursor = frame.bytes(1);
     }
 
     static void addTo(Map<String, LuaStackFrame.Builtin> builtins) {
@@ -29,7 +41,7 @@ final class LuaStructLibrary {
     private boolean nextOption() {
         while (true) {
             frame.checkNotStopped();
-            option = RawMemory.getByte(format++);
+            option = RawMemory.getByte(formatCursor++);
             switch (option) {
                 case 0 -> {
                     return false;
@@ -70,17 +82,18 @@ final class LuaStructLibrary {
     }
 
     private int parseCount(int defaultValue) {
-        long start = format;
+        long start = formatCursor;
         long count = 0;
-        for (; RawMemory.getByte(format) >= '0' && RawMemory.getByte(format) <= '9'; format++) {
-            count = count * 10 + RawMemory.getByte(format) - '0';
+        for (; RawMemory.getByte(formatCursor) >= '0' && RawMemory.getByte(formatCursor) <= '9'; formatCursor++) {
+            count = count * 10 + RawMemory.getByte(formatCursor) - '0';
             if (count > Integer.MAX_VALUE) {
                 throw new LuaError("integral size overflow");
             }
         }
-        return format == start ? defaultValue : (int) count;
+        return formatCursor == start ? defaultValue : (int) count;
     }
 
+    /** Returns the number of bytes that align the current option at this position. */
     private int padding(long position) {
         int unit = Math.min(size, alignment);
         return size == 0 || option == 'c' ? 0 : (int) ((unit - (position & (unit - 1))) & (unit - 1));
@@ -90,7 +103,7 @@ final class LuaStructLibrary {
         ScriptOutputBuffer out = frame.out.clear();
         int argument = 2;
         while (nextOption()) {
-            out.put(0, padding(out.length()), false);
+            out.put(0, padding(out.length()), /* bigEndian= */ false);
             switch (option) {
                 case 'x' -> out.put(0);
                 case 'f' -> out.put(Float.floatToRawIntBits((float) frame.number(argument++)), size, bigEndian);
@@ -104,6 +117,7 @@ final class LuaStructLibrary {
                 }
                 default -> {
                     double number = frame.number(argument++);
+                    // A number from 2^63 on is written as an unsigned 64-bit integer.
                     out.put(number < 0x1p63 ? (long) number : (long) (number - 0x1p64), size, bigEndian);
                 }
             }
@@ -132,18 +146,19 @@ final class LuaStructLibrary {
                 throw frame.badArgument(2, "data string too short");
             }
             frame.reserve(2, "too many results");
-            push(data + offset, (int) (length - offset));
+            pushUnpacked(data + offset, (int) (length - offset));
         }
+        // The last result is the 1-based position of the first unread byte.
         frame.push((double) offset + 1);
         return frame.top() - base;
     }
 
-    private void push(long address, int remaining) {
+    private void pushUnpacked(long address, int remaining) {
         switch (option) {
             case 'x' -> {}
             case 'c' -> frame.push(address, size);
-            case 'f' -> frame.push(Float.intBitsToFloat((int) read(address, size, bigEndian)));
-            case 'd' -> frame.push(Double.longBitsToDouble(read(address, size, bigEndian)));
+            case 'f' -> frame.push(Float.intBitsToFloat((int) readInteger(address, size, bigEndian)));
+            case 'd' -> frame.push(Double.longBitsToDouble(readInteger(address, size, bigEndian)));
             case 's' -> {
                 while (RawMemory.getByte(address + size) != 0) {
                     size++;
@@ -151,13 +166,15 @@ final class LuaStructLibrary {
                 if (size == remaining) {
                     throw new LuaError("unfinished string in data");
                 }
+                // The increment skips the terminating zero byte.
                 frame.push(address, size++);
             }
-            default -> frame.push(number(read(address, size, bigEndian), size, Character.isLowerCase(option)));
+            default ->
+                frame.push(integerToDouble(readInteger(address, size, bigEndian), size, Character.isLowerCase(option)));
         }
     }
 
-    static long read(long address, int bytes, boolean bigEndian) {
+    static long readInteger(long address, int bytes, boolean bigEndian) {
         long bits = 0;
         for (int i = 0; i < bytes; i++) {
             bits = bits << 8 | RawMemory.getUnsignedByte(address + (bigEndian ? i : bytes - 1 - i));
@@ -165,11 +182,13 @@ final class LuaStructLibrary {
         return bits;
     }
 
-    static double number(long bits, int bytes, boolean isSigned) {
+    static double integerToDouble(long bits, int bytes, boolean isSigned) {
         int unused = Math.max(0, Long.SIZE - 8 * bytes);
         if (isSigned) {
+            // Sign extension.
             return (double) (bits << unused >> unused);
         }
+        // An unsigned value from 2^63 on is halved for the conversion. Keeping its lowest bit preserves the rounding.
         return bits >= 0 ? (double) bits : 2 * (double) (bits >>> 1 | (bits & 1));
     }
 

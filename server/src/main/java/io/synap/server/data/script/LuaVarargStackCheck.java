@@ -11,21 +11,23 @@ final class LuaVarargStackCheck {
     private static final int HARMLESS_PARAMETERS = 3;
 
     /** The offset of the prototype in LClosure. */
-    private static final int PROTOTYPE = 32;
+    private static final int PROTOTYPE_OFFSET = 32;
 
-    // Offsets in Proto.
-    private static final int NESTED = 32;
-    private static final int NESTED_COUNT = 88;
-    private static final int PARAMETERS = 113;
-    private static final int VARARG_FLAGS = 114;
+    // The offsets of {@code p}, {@code sizep}, {@code numparams} and {@code is_vararg} in Lua's C struct Proto, a
+    // compiled function.
+    private static final int NESTED_PROTOTYPES_OFFSET = 32;
+    private static final int NESTED_COUNT_OFFSET = 88;
+    private static final int PARAMETER_COUNT_OFFSET = 113;
+    private static final int VARARG_FLAGS_OFFSET = 114;
 
+    /** Lua's flag {@code VARARG_NEEDSARG}. */
     private static final int NEEDS_ARG = 4;
 
     private LuaVarargStackCheck() {}
 
     /** Sets the flag where needed in the compiled chunk that is the first argument, including its nested functions. */
     static int patchChunk(LuaStackFrame frame) {
-        patchPrototype(RawMemory.getLong(LuaCApi.toPointer(frame.state, 1) + PROTOTYPE));
+        patchPrototype(RawMemory.getLong(LuaCApi.toPointer(frame.state, 1) + PROTOTYPE_OFFSET));
         return 0;
     }
 
@@ -33,12 +35,12 @@ final class LuaVarargStackCheck {
      * Patches a prototype recursively. The depth is bounded, because Lua's parser allows only 200 levels of nesting.
      */
     private static void patchPrototype(long prototype) {
-        int flags = RawMemory.getUnsignedByte(prototype + VARARG_FLAGS);
-        if (flags != 0 && RawMemory.getUnsignedByte(prototype + PARAMETERS) > HARMLESS_PARAMETERS) {
-            RawMemory.putByte(prototype + VARARG_FLAGS, (byte) (flags | NEEDS_ARG));
+        int flags = RawMemory.getUnsignedByte(prototype + VARARG_FLAGS_OFFSET);
+        if (flags != 0 && RawMemory.getUnsignedByte(prototype + PARAMETER_COUNT_OFFSET) > HARMLESS_PARAMETERS) {
+            RawMemory.putByte(prototype + VARARG_FLAGS_OFFSET, (byte) (flags | NEEDS_ARG));
         }
-        long nested = RawMemory.getLong(prototype + NESTED);
-        int count = RawMemory.getInt(prototype + NESTED_COUNT);
+        long nested = RawMemory.getLong(prototype + NESTED_PROTOTYPES_OFFSET);
+        int count = RawMemory.getInt(prototype + NESTED_COUNT_OFFSET);
         for (long i = 0; i < count; i++) {
             patchPrototype(RawMemory.getLong(nested + i * Long.BYTES));
         }

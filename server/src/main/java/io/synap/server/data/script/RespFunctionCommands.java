@@ -22,7 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** FCALL, FCALL_RO and FUNCTION. Confined to one event loop. */
+/** The RESP handlers of FCALL, FCALL_RO and FUNCTION. Confined to one event loop. */
 final class RespFunctionCommands {
     private static final int NAME_BYTES_MAX = 1025;
     private static final long RESTORE_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
@@ -38,8 +38,9 @@ final class RespFunctionCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ScriptDescriptors.FCALL, ScriptRunner.withKeyAuthorization(call -> run(call, false)));
-        table.add(ScriptDescriptors.FCALL_RO, ScriptRunner.withKeyAuthorization(call -> run(call, true)));
+        table.add(ScriptDescriptors.FCALL, ScriptRunner.withKeyAuthorization(call -> run(call, /* readOnly= */ false)));
+        table.add(
+                ScriptDescriptors.FCALL_RO, ScriptRunner.withKeyAuthorization(call -> run(call, /* readOnly= */ true)));
         table.add(
                 ScriptDescriptors.FUNCTION,
                 new SubcommandDispatcher("FUNCTION")
@@ -66,23 +67,23 @@ final class RespFunctionCommands {
                                 "KILL",
                                 2,
                                 "Stop the long-running functions that have not written.",
-                                call -> scripts.kill(call, true)));
+                                call -> scripts.kill(call, /* functions= */ true)));
     }
 
     private void run(RespCommandContext call, boolean readOnly) {
-        FunctionLibraryStore.ResolvedFunction found =
+        FunctionLibraryStore.ResolvedFunction resolved =
                 libraries.find(call.arguments().latin1(1, NAME_BYTES_MAX));
-        if (found == null) {
+        if (resolved == null) {
             throw RespCommandContext.error("Function not found");
         }
         long count = call.integerOr(2, Long.MIN_VALUE);
         if (count == Long.MIN_VALUE) {
             throw RespCommandContext.error("Bad number of keys provided");
         }
-        FunctionLibrary.Function function = found.function();
+        FunctionLibrary.Function function = resolved.function();
         runner.run(
                 call,
-                found.library().script(),
+                resolved.library().script(),
                 function.name(),
                 function.flags(),
                 ScriptRunner.checkKeyCount(call, count),
@@ -206,7 +207,7 @@ final class RespFunctionCommands {
         call.caller().suspend().completeAfter(done, (reply, _) -> replyWriter.accept(reply));
     }
 
-    /** The code of a library can contain secrets, and only an administrator can have loaded it. */
+    /** Requires administrator permission, because the code of a library can contain secrets. */
     private static void requireCodeAccess(RespCommandContext call) {
         call.accessFilter().permissions().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
     }
@@ -241,12 +242,12 @@ final class RespFunctionCommands {
             index++;
         }
         Glob filter = pattern;
-        List<FunctionLibrary> found = libraries.all().values().stream()
+        List<FunctionLibrary> matching = libraries.all().values().stream()
                 .filter(library ->
                         filter == null || filter.matches(library.name().toLowerCase(Locale.ROOT)))
                 .toList();
-        call.reply().array(found.size());
-        for (FunctionLibrary library : found) {
+        call.reply().array(matching.size());
+        for (FunctionLibrary library : matching) {
             describe(call.reply(), library, withCode);
         }
     }
@@ -303,7 +304,7 @@ final class RespFunctionCommands {
     }
 
     private static void describe(RespCommandContext call, LongRunningScript running) {
-        // The arguments are data of another client.
+        // The arguments belong to another client, so non-administrators see only the command and the function name.
         int shown = call.accessFilter().permissions().allowsAll(PermissionDomain.ADMIN, Permission.ADMIN)
                 ? running.arguments().size()
                 : 2;

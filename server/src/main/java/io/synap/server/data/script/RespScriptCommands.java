@@ -19,10 +19,15 @@ final class RespScriptCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ScriptDescriptors.EVAL, ScriptRunner.withKeyAuthorization(call -> eval(call, false)));
-        table.add(ScriptDescriptors.EVAL_RO, ScriptRunner.withKeyAuthorization(call -> eval(call, true)));
-        table.add(ScriptDescriptors.EVALSHA, ScriptRunner.withKeyAuthorization(call -> evalDigest(call, false)));
-        table.add(ScriptDescriptors.EVALSHA_RO, ScriptRunner.withKeyAuthorization(call -> evalDigest(call, true)));
+        table.add(ScriptDescriptors.EVAL, ScriptRunner.withKeyAuthorization(call -> eval(call, /* readOnly= */ false)));
+        table.add(
+                ScriptDescriptors.EVAL_RO, ScriptRunner.withKeyAuthorization(call -> eval(call, /* readOnly= */ true)));
+        table.add(
+                ScriptDescriptors.EVALSHA,
+                ScriptRunner.withKeyAuthorization(call -> evalDigest(call, /* readOnly= */ false)));
+        table.add(
+                ScriptDescriptors.EVALSHA_RO,
+                ScriptRunner.withKeyAuthorization(call -> evalDigest(call, /* readOnly= */ true)));
         table.add(
                 ScriptDescriptors.SCRIPT,
                 new SubcommandDispatcher("SCRIPT")
@@ -30,33 +35,37 @@ final class RespScriptCommands {
                                 "LOAD",
                                 3,
                                 "Cache a script without running it, and return its digest.",
-                                call -> call.reply().bulk(load(call, 2, true).digest()))
+                                call -> call.reply()
+                                        .bulk(load(call, 2, /* isScriptLoad= */ true)
+                                                .digest()))
                         .add("EXISTS", -3, "Return for each digest whether its script is cached.", this::exists)
                         .add("FLUSH", -2, "Remove all scripts from the cache.", this::flush)
                         .add(
                                 "KILL",
                                 2,
                                 "Stop the long-running script if it has not written.",
-                                call -> scripts.kill(call, false)));
+                                call -> scripts.kill(call, /* functions= */ false)));
     }
 
     private void eval(RespCommandContext call, boolean readOnly) {
-        int keys = ScriptRunner.checkKeyCount(call, call.integer(2));
+        int keyCount = ScriptRunner.checkKeyCount(call, call.integer(2));
         LuaScript script = recent.findByCode(call.address(1), call.length(1));
         if (script == null) {
-            script = load(call, 1, false);
+            script = load(call, 1, /* isScriptLoad= */ false);
             recent.remember(call.address(1), script);
         }
-        runner.run(call, script, "", script.flags(), keys, readOnly);
+        runner.run(call, script, "", script.flags(), keyCount, readOnly);
     }
 
     private void evalDigest(RespCommandContext call, boolean readOnly) {
-        int keys = call.length(1) == ScriptCache.DIGEST_BYTES ? ScriptRunner.checkKeyCount(call, call.integer(2)) : 0;
+        // A digest of the wrong length gets NOSCRIPT, even if numkeys is invalid too.
+        int keyCount =
+                call.length(1) == ScriptCache.DIGEST_BYTES ? ScriptRunner.checkKeyCount(call, call.integer(2)) : 0;
         LuaScript script = recent.findByDigest(call.address(1), call.length(1));
         if (script == null) {
             call.reply().error("NOSCRIPT No matching script. Please use EVAL.");
         } else {
-            runner.run(call, script, "", script.flags(), keys, readOnly);
+            runner.run(call, script, "", script.flags(), keyCount, readOnly);
         }
     }
 

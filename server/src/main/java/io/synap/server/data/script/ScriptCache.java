@@ -40,6 +40,7 @@ public final class ScriptCache {
         }
 
         public void remember(long address, LuaScript script) {
+            // A slot keeps its script in memory even after eviction, so large scripts are left out.
             if (script.code().length <= BYTES_MAX / SLOTS) {
                 byCode[slot(address, script.code().length)] = script;
             }
@@ -60,6 +61,10 @@ public final class ScriptCache {
             return script;
         }
 
+        /**
+         * Hashes about eight evenly spaced 8-byte samples (Fibonacci hashing). The top 8 bits select one of the 256
+         * slots.
+         */
         private static int slot(long address, int length) {
             long hash = length;
             for (int offset = length - Long.BYTES; offset >= 0; offset -= Math.max(Long.BYTES, length / 8)) {

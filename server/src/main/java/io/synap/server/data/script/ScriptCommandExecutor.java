@@ -28,7 +28,11 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Executes the commands of one script in its shard transaction. Confined to one event loop, which reuses it. */
+/**
+ * Executes the {@code redis.call} commands of one script in its shard transaction, after the checks that Redis applies
+ * to scripts. Methods that return a {@code long} return the native address of a RESP reply. Confined to one event loop,
+ * which reuses it.
+ */
 final class ScriptCommandExecutor implements ScriptCommandHost {
 
     private static final String NOT_LOCAL = "ERR Script attempted to access a non local key in a cluster node";
@@ -103,7 +107,10 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         database = scriptCaller.client().database();
     }
 
-    /** Returns and clears the history cache miss for which the script has yielded; null if the script was preempted. */
+    /**
+     * Returns and clears the cache miss for which the script has yielded: a command needs stream events that must be
+     * loaded from disk. Returns null if the script was preempted instead.
+     */
     @Nullable
     HistoryMissException takeMiss() {
         HistoryMissException miss = pendingMiss;
@@ -154,7 +161,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
             slot = CrossSlotCheck.merge(slot, commandSlot);
         }
         if (command.writes() && isRefusedByBackpressure(command, arguments)) {
-            access.transaction().noteError(new SynapException(ErrorCode.QUEUE_FULL), false);
+            access.transaction().noteError(new SynapException(ErrorCode.QUEUE_FULL), /* isReceive= */ false);
             return error("QUEUEFULL a queue to which this script publishes is above its max_depth or max_bytes");
         }
         if (writes && !hasWritten && !control.beginWriting()) {
@@ -162,7 +169,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         }
         hasWritten |= writes;
         int operationsBefore = access.transaction().operations();
-        long reply = capture(command, arguments, resp3);
+        long reply = executeAndCaptureReply(command, arguments, resp3);
         if (command.spec().family() == CommandFamily.QUEUE
                 && access.transaction().operations() != operationsBefore) {
             updateBackpressure(command, Bytes.of(arguments.bytes(1)));
@@ -188,17 +195,23 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         return backpressure.refuses(access, scriptName, request(), queue);
     }
 
-    /** SELECT applies only to the script. */
-    private long capture(RespCommandEntry command, RespArguments arguments, boolean resp3) {
+    /**
+     * Executes a command and returns its reply, or {@link #POSTPONED} if stream events must first be loaded from disk.
+     * The client's database is restored afterwards, because SELECT in a script applies only to that script.
+     */
+    private long executeAndCaptureReply(RespCommandEntry command, RespArguments arguments, boolean resp3) {
         RespClientState client = caller().client();
         int clientDatabase = client.database();
         client.select(database);
         control.setInCommand(true);
         boolean suspends = control.canSuspendInCommand(access.transaction().allowsSuspension());
+        // A late miss is a cache miss when the script can no longer be restarted. The script then yields if it can, and
+        // otherwise blocks.
         access.historyReader().setLateMiss(suspends ? LateMiss.SUSPEND : LateMiss.BLOCK);
         try {
             return loop.atomicExecutor().capture(caller(), command, arguments, resp3);
         } catch (HistoryMissException e) {
+            // If the script can still be restarted, the caller loads the events and runs it again.
             if (!access.historyReader().isTooLateToRetry()) {
                 throw e;
             }
@@ -218,6 +231,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
      * run the script again.
      */
     private long rewriteError(long reply) {
+        // Strip the leading '-' and the trailing CRLF.
         String line = new String(
                 RawMemory.toArray(reply + 1, loop.atomicExecutor().capturedLength() - 3), StandardCharsets.ISO_8859_1);
         if (line.startsWith("MOVED ") || line.startsWith("CROSSSLOT ") || line.startsWith("TRYAGAIN ")) {

@@ -12,16 +12,18 @@ import java.util.Locale;
 
 /** The commands on scripts and functions. Each command that a script calls needs its own permissions. Immutable. */
 public final class ScriptDescriptors {
+    /** Argument 2 is {@code numkeys}, and the keys follow it. */
     private static final KeySpec KEYS = KeySpec.NONE.counted(2);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SCRIPT);
 
-    static final CommandSpec EVAL = run("EVAL", "Runs a Lua script.");
-    static final CommandSpec EVALSHA = run("EVALSHA", "Runs a cached Lua script by its digest.");
-    static final CommandSpec FCALL = run("FCALL", "Runs a function.");
-    static final CommandSpec EVAL_RO = read("EVAL_RO", "Runs a Lua script that only reads.");
-    static final CommandSpec EVALSHA_RO = read("EVALSHA_RO", "Runs a cached Lua script that only reads.");
-    static final CommandSpec FCALL_RO = read("FCALL_RO", "Runs a function that only reads.");
+    static final CommandSpec EVAL = writingScriptCommand("EVAL", "Runs a Lua script.");
+    static final CommandSpec EVALSHA = writingScriptCommand("EVALSHA", "Runs a cached Lua script by its digest.");
+    static final CommandSpec FCALL = writingScriptCommand("FCALL", "Runs a function.");
+    static final CommandSpec EVAL_RO = readOnlyScriptCommand("EVAL_RO", "Runs a Lua script that only reads.");
+    static final CommandSpec EVALSHA_RO =
+            readOnlyScriptCommand("EVALSHA_RO", "Runs a cached Lua script that only reads.");
+    static final CommandSpec FCALL_RO = readOnlyScriptCommand("FCALL_RO", "Runs a function that only reads.");
     static final CommandSpec SCRIPT =
             command("SCRIPT", "Loads, finds, removes and stops scripts.").redis("SCRIPT", -2, KeySpec.NONE);
     static final CommandSpec FUNCTION =
@@ -29,7 +31,7 @@ public final class ScriptDescriptors {
 
     private ScriptDescriptors() {}
 
-    private static CommandSpec run(String name, String summary) {
+    private static CommandSpec writingScriptCommand(String name, String summary) {
         return command(name, summary)
                 .redis(name, -3, KEYS, RedisCommandFlag.NOSCRIPT)
                 .with(CommandTrait.RETURNS_DATA)
@@ -41,7 +43,7 @@ public final class ScriptDescriptors {
                 .unnamed();
     }
 
-    private static CommandSpec read(String name, String summary) {
+    private static CommandSpec readOnlyScriptCommand(String name, String summary) {
         return command(name, summary)
                 .redis(name, -3, KEYS, RedisCommandFlag.READONLY, RedisCommandFlag.NOSCRIPT)
                 .with(CommandTrait.RETURNS_DATA);

@@ -18,8 +18,16 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class ScriptExecutionControl {
+    private static final int AGGRESSIVE_GC_PAUSE_PERCENT = 115;
+    private static final int DEFAULT_GC_PAUSE_PERCENT = 200;
+    private static final int AGGRESSIVE_GC_STEP_PERCENT = 1000;
+    private static final int DEFAULT_GC_STEP_PERCENT = 200;
 
+    /**
+     * The HOOK constants are the masks of {@code lua_sethook}, and the GC constants are the options of {@code lua_gc}.
+     */
     private static final int HOOK_RETURN = 2;
+
     private static final int HOOK_COUNT = 8;
     private static final int HOOK_ALL = 1 | HOOK_RETURN | HOOK_COUNT;
     private static final int GC_COUNT_KIB = 3;
@@ -41,31 +49,37 @@ public final class ScriptExecutionControl {
     private static final int YIELD_INSTRUCTIONS = 97;
 
     /** The stack of active coroutines: the script's own, then the nested ones up to {@link #depth}. */
-    private final long[] threads = new long[COROUTINES_MAX + 1];
+    private final long[] coroutines = new long[COROUTINES_MAX + 1];
 
     private volatile @Nullable ScriptStopReason reason;
     private volatile boolean isInCommand;
     private ScriptLimits limits = ScriptLimits.DEFAULTS;
+
+    /**
+     * The native address of the main {@code lua_State}. Coroutines, which Lua's C API calls threads, are such addresses
+     * too.
+     */
     private long state;
-    private int slot;
+
+    private int interpreterSlot;
     private int depth;
     private long nativeAllocator;
     private boolean isRunning;
-    private boolean isGuarded;
+    private boolean checksAllocations;
     private boolean hasWritten;
     private boolean mayYield;
     private boolean mustYield;
     private boolean isSuspended;
 
     /** The coroutine whose hook raises an error; 0 for none. */
-    private long raisingThread;
+    private long raisingCoroutine;
 
     // The times at which the watchdog first saw the script and its current slice; 0 if it has not yet.
     private long firstSeenNanos;
     private long sliceSeenNanos;
     private long lastWatchNanos;
 
-    // Used only by the thread of the interpreter.
+    // The following fields are used only by the interpreter's thread.
     /**
      * Whether the allocator may fail. True only if no Java frame lies between it and the enclosing protected call, to
      * which Lua would longjmp.
@@ -86,19 +100,19 @@ public final class ScriptExecutionControl {
 
     synchronized void attach(long main, int watchdogSlot) {
         state = main;
-        slot = watchdogSlot;
+        interpreterSlot = watchdogSlot;
         hasRefusedAllocation = false;
         nativeAllocator = LuaCApi.allocator(state, 0);
         // Set the allocator's user data in advance. Another thread swaps the function later, which is safe only if the
         // user data stays the same.
-        LuaCApi.setAllocator(state, nativeAllocator, slot);
+        LuaCApi.setAllocator(state, nativeAllocator, interpreterSlot);
     }
 
     synchronized void begin(long thread, boolean yields, ScriptLimits scriptLimits) {
-        threads[0] = thread;
+        coroutines[0] = thread;
         limits = scriptLimits;
         reason = null;
-        raisingThread = 0;
+        raisingCoroutine = 0;
         firstSeenNanos = 0;
         hasWritten = false;
         isRunning = true;
@@ -126,15 +140,15 @@ public final class ScriptExecutionControl {
      */
     synchronized boolean end(LuaStackFrame frame) {
         isRunning = false;
-        if (!isGuarded) {
+        if (!checksAllocations) {
             return false;
         }
         // Unpin the coroutines of a stopped script, so that they can be collected.
         leaveCoroutines(frame, 0);
-        isGuarded = false;
+        checksAllocations = false;
         setAggressiveGc(false);
-        LuaCApi.setHook(threads[0], 0, 0, 0);
-        LuaCApi.setAllocator(state, nativeAllocator, slot);
+        LuaCApi.setHook(coroutines[0], 0, 0, 0);
+        LuaCApi.setAllocator(state, nativeAllocator, interpreterSlot);
         return true;
     }
 
@@ -184,16 +198,16 @@ public final class ScriptExecutionControl {
         reason = reason == null ? stopReason : reason;
         guardAllocations();
         for (int i = 0; i <= depth; i++) {
-            LuaCApi.setHook(threads[i], Native.ERROR, HOOK_ALL, 1);
+            LuaCApi.setHook(coroutines[i], Native.ERROR, HOOK_ALL, 1);
         }
         return true;
     }
 
     /** Installs the allocator that checks every further allocation of the script against the memory limit. */
     synchronized void guardAllocations() {
-        if (isRunning && !isGuarded) {
-            isGuarded = true;
-            LuaCApi.setAllocator(state, LuaInterpreter.allocator(), slot);
+        if (isRunning && !checksAllocations) {
+            checksAllocations = true;
+            LuaCApi.setAllocator(state, LuaInterpreter.allocator(), interpreterSlot);
         }
     }
 
@@ -206,6 +220,7 @@ public final class ScriptExecutionControl {
             return false;
         }
         firstSeenNanos = firstSeenNanos == 0 ? nowNanos : firstSeenNanos;
+        // Time spent in commands or suspended does not count toward the slice, so the slice's start moves forward.
         long commandNanos = mayYield && isInCommand ? nowNanos - lastWatchNanos : 0;
         sliceSeenNanos = sliceSeenNanos == 0 || isSuspended ? nowNanos : sliceSeenNanos + commandNanos;
         lastWatchNanos = nowNanos;
@@ -216,6 +231,7 @@ public final class ScriptExecutionControl {
         } else if (TimeUnit.NANOSECONDS.toMillis(nowNanos - sliceSeenNanos) >= limits.loopMillisMax()) {
             stop(ScriptStopReason.LOOP_TIME);
         } else if (mayYield && !isSuspended && firstSeenNanos != nowNanos) {
+            // The script has been running since at least the previous tick.
             preempt();
         }
         return true;
@@ -224,13 +240,16 @@ public final class ScriptExecutionControl {
     private void preempt() {
         mustYield = true;
         for (int i = 0; i <= depth; i++) {
-            if (threads[i] != raisingThread) {
-                LuaCApi.setHook(threads[i], LuaInterpreter.yieldHook(), HOOK_COUNT, 1);
+            if (coroutines[i] != raisingCoroutine) {
+                LuaCApi.setHook(coroutines[i], LuaInterpreter.yieldHook(), HOOK_COUNT, 1);
             }
         }
     }
 
-    /** The hook of {@link #preempt}. It removes itself in the next slice. */
+    /**
+     * The debug hook that {@link #preempt} installs. It yields if Lua allows that at this instruction, and otherwise
+     * tries again later. In the next time slice it removes itself.
+     */
     synchronized void yieldIfDue(long thread) {
         if (reason != null) {
             return;
@@ -251,10 +270,14 @@ public final class ScriptExecutionControl {
      */
     private void setAggressiveGc(boolean aggressive) {
         isGcAggressive = aggressive;
-        LuaCApi.collect(state, GC_SET_PAUSE, aggressive ? 115 : 200);
-        LuaCApi.collect(state, GC_SET_STEP_MUL, aggressive ? 1000 : 200);
+        LuaCApi.collect(state, GC_SET_PAUSE, aggressive ? AGGRESSIVE_GC_PAUSE_PERCENT : DEFAULT_GC_PAUSE_PERCENT);
+        LuaCApi.collect(state, GC_SET_STEP_MUL, aggressive ? AGGRESSIVE_GC_STEP_PERCENT : DEFAULT_GC_STEP_PERCENT);
     }
 
+    /**
+     * The checking {@code lua_Alloc}. It speeds up garbage collection above a quarter of the memory limit, and stops
+     * the script above the limit. Returns 0 to refuse an allocation.
+     */
     long allocate(long block, long oldSize, long size) {
         if (size > oldSize) {
             long used = usedBytes() + size - oldSize;
@@ -276,15 +299,15 @@ public final class ScriptExecutionControl {
     synchronized void raise(long thread) {
         guardAllocations();
         if (reason == null) {
-            raisingThread = thread;
+            raisingCoroutine = thread;
             LuaCApi.setHook(thread, Native.ERROR, HOOK_RETURN, 0);
         }
     }
 
     /** Removes the hook of {@link #raise} after the error was caught. */
     synchronized void clearRaise(long thread) {
-        if (reason == null && raisingThread == thread) {
-            raisingThread = 0;
+        if (reason == null && raisingCoroutine == thread) {
+            raisingCoroutine = 0;
             LuaCApi.setHook(thread, 0, 0, 0);
         }
     }
@@ -308,12 +331,12 @@ public final class ScriptExecutionControl {
         LuaCApi.reserve(thread, frame.top());
         LuaCApi.pushValue(frame.state, 1);
         LuaCApi.setAt(frame.state, LuaCApi.REGISTRY, depth + 1);
-        threads[depth + 1] = thread;
+        coroutines[depth + 1] = thread;
         return depth++;
     }
 
     synchronized void leaveCoroutines(LuaStackFrame frame, int outerDepth) {
-        raisingThread = 0;
+        raisingCoroutine = 0;
         for (; depth > outerDepth; depth--) {
             frame.pushNil();
             LuaCApi.setAt(frame.state, LuaCApi.REGISTRY, depth);

@@ -2,7 +2,11 @@ package io.synap.server.data.script;
 
 import io.synap.protocol.resp.DoubleTextCodec;
 
-/** Converts the result of a script to a reply of the Redis protocol. Confined to the thread of its interpreter. */
+/**
+ * Converts the result of a script to a RESP reply, by the rules of Redis. The parameters {@code index} and
+ * {@code table} are Lua stack indexes, so {@code table + 1} is the value pushed above the table. Confined to the thread
+ * of its interpreter.
+ */
 final class ScriptResultWriter {
     private final LuaStackFrame frame;
     private boolean resp3;
@@ -68,6 +72,7 @@ final class ScriptResultWriter {
         } else if (hasField(table, LuaStringConstant.VERBATIM, LuaCApi.TABLE)
                 && hasField(table + 1, LuaStringConstant.FORMAT, LuaCApi.STRING)
                 && frame.field(table + 1, LuaStringConstant.STRING) == LuaCApi.STRING) {
+            // The format of a RESP3 verbatim string has exactly three characters.
             String format = resp3 ? (frame.text(-2) + "   ").substring(0, 3) + ":" : "";
             long text = frame.bytes(-1);
             out.putHeader(resp3 ? '=' : '$', (long) format.length() + frame.length())
@@ -75,9 +80,9 @@ final class ScriptResultWriter {
                     .put(text, frame.length())
                     .endLine();
         } else if (hasField(table, LuaStringConstant.MAP, LuaCApi.TABLE)) {
-            writeEntries(out, table + 1, true, depth);
+            writeEntries(out, table + 1, /* isMap= */ true, depth);
         } else if (hasField(table, LuaStringConstant.SET, LuaCApi.TABLE)) {
-            writeEntries(out, table + 1, false, depth);
+            writeEntries(out, table + 1, /* isMap= */ false, depth);
         } else {
             return false;
         }
@@ -101,10 +106,13 @@ final class ScriptResultWriter {
     }
 
     private void writeEntries(ScriptOutputBuffer out, int table, boolean isMap, int depth) {
+        // Called only to compute frame.entryCount().
         var _ = frame.maxArrayIndex(table);
         out.putHeader(
                 resp3 ? (isMap ? '%' : '~') : '*', isMap && !resp3 ? 2L * frame.entryCount() : frame.entryCount());
         for (frame.pushNil(); frame.next(table); LuaCApi.setTop(frame.state, table + 1)) {
+            // The key is at table + 1 and the value at table + 2. Writing pops everything above its operand, so the key
+            // is copied to the top.
             LuaCApi.pushValue(frame.state, table + 1);
             writeValue(out, table + 3, depth + 1);
             if (isMap) {

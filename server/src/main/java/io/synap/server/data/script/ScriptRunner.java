@@ -52,6 +52,7 @@ final class ScriptRunner {
                     ? 0
                     : Math.min(call.integerOr(2, 0), call.count() - ScriptInvocation.FIRST_KEY);
             for (int i = 0; i < keysToCheck; i++) {
+                // Reading a key throws if the client may not access it.
                 var _ = call.key(ScriptInvocation.FIRST_KEY + i);
             }
             handler.execute(call);
@@ -82,58 +83,62 @@ final class ScriptRunner {
             LuaScript script,
             String function,
             @Nullable Set<ScriptFlag> flags,
-            int keys,
+            int keyCount,
             boolean isReadCommand) {
-        long shards = 0;
+        long shardMask = 0;
         int slot = CrossSlotCheck.NONE;
-        for (int i = ScriptInvocation.FIRST_KEY; i < ScriptInvocation.FIRST_KEY + keys; i++) {
+        for (int i = ScriptInvocation.FIRST_KEY; i < ScriptInvocation.FIRST_KEY + keyCount; i++) {
             slot = HashSlots.slotOf(call.key(i), call.length(i));
-            shards |= 1L << HashSlots.shardOfSlot(slot);
+            shardMask |= 1L << HashSlots.shardOfSlot(slot);
         }
         boolean readOnly = isReadCommand || (flags != null && flags.contains(ScriptFlag.NO_WRITES));
         if (flags != null) {
             checkFlags(call, flags, isReadCommand);
         }
+        // If the write-ahead log is full, the command is postponed and runs again later.
         if (!readOnly && !call.hasLogSpace(RespCommandEntry.logBytes(call.arguments()))) {
             return;
         }
         ScriptInvocation invocation = new ScriptInvocation(
-                script, function, call.arguments(), keys, call.reply().isResp3(), random.nextLong());
+                script, function, call.arguments(), keyCount, call.reply().isResp3(), random.nextLong());
         ShardAccessor access = call.access();
         boolean mayYield = !access.isInTransaction();
-        beginTransaction(call, shards);
-        LuaInterpreter running = interpreter();
+        beginTransaction(call, shardMask);
+        LuaInterpreter activeInterpreter = interpreter();
         try {
             if (!scripts.allowsUndeclaredKeys()) {
                 if (!readOnly) {
                     access.rooms().lockExclusiveGroups();
                 }
-                access.transaction().restrictTo(shards);
+                access.transaction().restrictTo(shardMask);
             }
             if (commandExecutor == null) {
-                commandExecutor = new ScriptCommandExecutor(call.loop(), running.control(), scripts.backpressure());
+                commandExecutor =
+                        new ScriptCommandExecutor(call.loop(), activeInterpreter.control(), scripts.backpressure());
             }
             if (flags != null && flags.contains(ScriptFlag.ALLOW_OOM)) {
+                // Lets even the script's first write exceed the memory limit.
                 access.transaction().markAdmitted();
             }
             boolean oneSlot = flags != null && !flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
             commandExecutor.begin(call.caller(), invocation, readOnly, slot, oneSlot);
-            if (!running.run(invocation, commandExecutor, mayYield, scripts.limits())) {
+            if (!activeInterpreter.run(invocation, commandExecutor, mayYield, scripts.limits())) {
                 ScriptCommandExecutor executor = commandExecutor;
-                if (scripts.start(() -> new LongRunningScript(call, running, executor, function))) {
+                if (scripts.start(() -> new LongRunningScript(call, activeInterpreter, executor, function))) {
                     return;
                 }
+                // The server is stopping, so the script runs to its end without yielding.
                 access.transaction().allowSuspension(false);
-                var _ = running.resume(false);
+                var _ = activeInterpreter.resume(false);
             }
         } finally {
             call.loop().atomicExecutor().endScript();
-            if (!running.isSuspended()) {
+            if (!activeInterpreter.isSuspended()) {
                 access.transaction().restrictTo(ShardTransaction.ANY_SHARD);
                 access.commit();
             }
         }
-        reply(call.reply(), running.result());
+        reply(call.reply(), activeInterpreter.result());
     }
 
     /**
@@ -145,10 +150,11 @@ final class ScriptRunner {
     private void beginTransaction(RespCommandContext call, long declaredShards) {
         ShardAccessor access = call.access();
         if (scripts.allowsUndeclaredKeys()) {
-            access.begin(declaredShards, true);
+            access.begin(declaredShards, /* mayExpand= */ true);
             return;
         }
-        // Skip the check inside a transaction, which has already made it and may have written since.
+        // An enclosing transaction has already checked for suspended scripts. It may have written since, so it must not
+        // be made to retry here.
         if (!access.isInTransaction()) {
             call.loop().node().longScriptLocks().ensureNonePaused();
         }
@@ -167,13 +173,15 @@ final class ScriptRunner {
         }
         call.access().ensureServing();
         if (!flags.contains(ScriptFlag.ALLOW_OOM)) {
-            call.access().admitEntry(1, 0, 0);
+            // Fail before the script starts if even a minimal write would exceed the memory limit.
+            call.access().admitEntry(/* bytes= */ 1, /* sparedKey= */ 0, /* sparedLength= */ 0);
         }
     }
 
     static void reply(RespReplyEncoder reply, ScriptOutputBuffer result) {
         reply.disableLimit();
         if (RawMemory.getByte(result.address()) == '-') {
+            // Strip the leading '-' and the trailing CRLF.
             reply.error(new String(
                     RawMemory.toArray(result.address() + 1, result.length() - 3), StandardCharsets.ISO_8859_1));
         } else {

@@ -65,7 +65,7 @@ public final class InternalRoomWriter {
 
     /** Starts an event; {@link #field} and {@link #append} follow. */
     public InternalRoomWriter begin(byte[] room, String event, Map<String, Object> data) {
-        streams.beginAppend(name.set(room), true).beginEvent();
+        streams.beginAppend(name.set(room), /* create= */ true).beginEvent();
         json.clear();
         json.any(data);
         return field(StreamEventFieldFormat.EVENT, event)

@@ -26,12 +26,13 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers a room's events to the consumers of a shared group, and acks, nacks, extends or claims deliveries. Confined
- * to its accessor's thread. Outcomes are valid until the next call. Commands fail like those of
- * {@link SharedGroupService}.
+ * Delivers the events of a room (a stream) to the consumers of a shared group (a consumer group as in Redis Streams),
+ * and acks, nacks, extends or claims deliveries. Confined to its accessor's thread. Outcomes are valid until the next
+ * call. Commands fail like those of {@link SharedGroupService}.
  *
  * <p>Sinks receive each delivery as a {@link io.synap.engine.stream.GroupEventDelivery}. A missing consumer is created.
- * Reads and claims of sealed events can also fail as described in {@link io.synap.server.core.node.HistoryReader}.
+ * Sealed events are those that were moved from memory to history files; reading or claiming them can also fail as
+ * described in {@link io.synap.server.core.node.HistoryReader}.
  */
 public final class SharedGroupDeliveryService {
     /**
@@ -152,6 +153,7 @@ public final class SharedGroupDeliveryService {
                 writer, clampCount(count), limits.readBytesMax(), noAck, leaseMillis, limits.consumersMax());
         OperationOutcome outcome = execute(writer.end(), sink);
         ErrorCode rejection = outcome.rejection();
+        // Record the refused read, so that a later command of this transaction cannot trim the undelivered events.
         if (rejection != null && rejection.isCapacityRefusal()) {
             access.transaction().noteRefusedRead(room);
         }
@@ -161,8 +163,9 @@ public final class SharedGroupDeliveryService {
     /** Predicts whether pending_max would refuse a read. A dry run needs this, because it applies no operation. */
     private boolean isAtPendingMax(NativeRange room, NativeRange group) {
         try {
-            StreamRoom found = access.openRoom(room.address(), room.length());
-            SharedConsumerGroup consumerGroup = SharedGroupService.find(found == null ? null : found.groups(), group);
+            StreamRoom streamRoom = access.openRoom(room.address(), room.length());
+            SharedConsumerGroup consumerGroup =
+                    SharedGroupService.find(streamRoom == null ? null : streamRoom.groups(), group);
             return consumerGroup != null
                     && consumerGroup.isFull()
                     && consumerGroup.availableCount() == 0
@@ -177,6 +180,7 @@ public final class SharedGroupDeliveryService {
      * condition ends.
      */
     public static boolean isGroupFull(OperationOutcome read) {
+        // LIMIT_REACHED has a positive number for pending_max, unlike for the consumer limit.
         return read.rejection() == ErrorCode.OUT_OF_MEMORY
                 || (read.rejection() == ErrorCode.LIMIT_REACHED && read.number() > 0);
     }
@@ -345,8 +349,9 @@ public final class SharedGroupDeliveryService {
         }
         Shard shard = access.open(room.address(), room.length());
         try {
-            StreamRoom found = shard.streams().find(room.address(), room.length());
-            SharedConsumerGroup consumerGroup = SharedGroupService.find(found == null ? null : found.groups(), group);
+            StreamRoom streamRoom = shard.streams().find(room.address(), room.length());
+            SharedConsumerGroup consumerGroup =
+                    SharedGroupService.find(streamRoom == null ? null : streamRoom.groups(), group);
             if (consumerGroup != null
                     && consumerGroup.consumerCount() >= RetainedHeapLimit.CONSUMERS_MIN
                     && consumerGroup.consumer(consumer.address(), consumer.length()) == null) {

@@ -38,7 +38,11 @@ import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Spelling.Format;
 import io.synap.server.core.command.DeliveryFields;
 
-/** The commands and fields of the consumer groups of a room. Immutable. */
+/**
+ * Declares the commands, fields and routes for the consumer groups of a room (an event stream). A shared group
+ * distributes single events among its consumers, as in Redis Streams. An exclusive group assigns whole partitions to
+ * its members, as in Kafka. A negative Redis arity is a minimum argument count. Immutable.
+ */
 public final class SharedGroupDescriptors {
     // Arguments.
     public static final Field GROUP = string("group", "The name of the group.");

@@ -10,5 +10,10 @@ package io.synap.server.data.stream;
  * @param readBytesMax the total event size at which one command stops delivering
  */
 public record SharedGroupLimits(int groupsMax, int consumersMax, int pendingMax, int countMax, long readBytesMax) {
-    public static final SharedGroupLimits DEFAULT = new SharedGroupLimits(1_000, 10_000, 1_000_000, 10_000, 16L << 20);
+    public static final SharedGroupLimits DEFAULT = new SharedGroupLimits(
+            /* groupsMax= */ 1_000,
+            /* consumersMax= */ 10_000,
+            /* pendingMax= */ 1_000_000,
+            /* countMax= */ 10_000,
+            16L << 20);
 }

@@ -21,11 +21,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates, changes, deletes and shows shared consumer groups and their consumers. Confined to its accessor's thread.
- * Outcomes are valid until the next call.
+ * Creates, changes, deletes and inspects shared consumer groups and their consumers. A shared group distributes the
+ * events of a room (a stream) among its consumers, as in Redis Streams. Confined to its accessor's thread. Outcomes are
+ * valid until the next call.
  *
- * <p>Every command may be rejected with ROOM_NOT_FOUND and GROUP_NOT_FOUND. A command that throws {@link SynapException} has
- * changed nothing.
+ * <p>Every command may be rejected with ROOM_NOT_FOUND and GROUP_NOT_FOUND. A command that throws
+ * {@link SynapException} has changed nothing.
  */
 public final class SharedGroupService {
     /** Maximum length of a group's or a consumer's name. */
@@ -84,12 +85,14 @@ public final class SharedGroupService {
         if (RetainedHeapLimit.isReached() && !exists(room, group)) {
             throw RetainedHeapLimit.refusal();
         }
+        // A transaction that has already written may exceed the limit by overshoot(), so that it does not fail halfway.
         if (access.sharedGroupCount() - access.transaction().overshoot() >= limits.groupsMax()
                 && !exists(room, group)) {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
-        // A recreated group continues the delivery numbers of its predecessor, so that old receipts stay invalid. Redis
-        // clients acknowledge by id, so their groups skip this and do not raise the feature level.
+        // A recreated group continues the delivery numbers of the deleted one, so that old receipts stay invalid. This
+        // needs a higher feature level (log format version). Groups of Redis clients skip it, because those acknowledge
+        // by id and not by receipt.
         boolean continuesDeliveryNumbers =
                 !config.equals(redisGroupConfig()) && access.mayUseLevel(FeatureLevel.CONTINUED_DELIVERIES);
         return execute(new SharedGroupOperation.Create(
@@ -115,8 +118,8 @@ public final class SharedGroupService {
 
     private boolean exists(NativeRange room, NativeRange group) {
         try {
-            StreamRoom found = access.openRoom(room.address(), room.length());
-            return find(found == null ? null : found.groups(), group) != null;
+            StreamRoom streamRoom = access.openRoom(room.address(), room.length());
+            return find(streamRoom == null ? null : streamRoom.groups(), group) != null;
         } finally {
             access.close();
         }
@@ -185,11 +188,11 @@ public final class SharedGroupService {
     public <T extends @Nullable Object> T inspect(
             NativeRange room, NativeRange group, Function<SharedConsumerGroup, T> reader) {
         return inspectAll(room, groups -> {
-            SharedConsumerGroup found = find(groups, group);
-            if (found == null) {
+            SharedConsumerGroup consumerGroup = find(groups, group);
+            if (consumerGroup == null) {
                 throw new SynapException(ErrorCode.GROUP_NOT_FOUND);
             }
-            return reader.apply(found);
+            return reader.apply(consumerGroup);
         });
     }
 
@@ -200,12 +203,12 @@ public final class SharedGroupService {
      */
     public <T extends @Nullable Object> T inspectAll(
             NativeRange room, Function<@Nullable RoomConsumerGroups, T> reader) {
-        StreamRoom found = access.openRoom(room.address(), room.length());
+        StreamRoom streamRoom = access.openRoom(room.address(), room.length());
         try {
-            if (found == null) {
+            if (streamRoom == null) {
                 throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
             }
-            return reader.apply(found.groups());
+            return reader.apply(streamRoom.groups());
         } finally {
             access.close();
         }

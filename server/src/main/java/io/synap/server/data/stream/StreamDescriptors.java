@@ -31,7 +31,11 @@ import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Spelling.Format;
 import io.synap.server.core.command.DeliveryFields;
 
-/** The commands and fields of rooms and their events. Immutable. */
+/**
+ * Declares the commands, fields and routes for rooms and their events. A room is an event stream, like a Redis stream
+ * or a Kafka partition. Routes marked {@code compatible()}, also called short routes, belong to the
+ * hivellm/synap-compatible API. A negative Redis arity is a minimum argument count. Immutable.
+ */
 public final class StreamDescriptors {
     // Arguments.
     public static final Field ROOM = string("room", "The name of the room.");

@@ -20,19 +20,26 @@ import org.jspecify.annotations.Nullable;
  * changing the room's state.
  */
 public final class StreamEventCopyBuffer implements OperationResultSink {
-    /** Maximum size of fields that are copied while the shard is locked; larger ones are retained instead. */
+    /**
+     * Maximum size of an event's fields that are copied while the shard is locked. For a larger event, the buffer holds
+     * a reference instead.
+     */
     private static final int COPIED_BYTES_MAX = 16 * 1024;
 
+    /** The capacity that each native buffer may keep after {@link #clear}. */
     private static final int RETAINED_BYTES_MAX = 2 * 1024 * 1024;
 
     private final ShardAccessor access;
     private final NativeBuffer copies = new NativeBuffer(4 * 1024);
     private final NativeBuffer largeBuffer = new NativeBuffer(64);
+
+    /** This and the following parallel arrays have one element per event. */
     private long[] offsets = new long[64];
-    private long[] millis = new long[64];
-    private long[] sequences = new long[64];
+
+    private long[] idMillis = new long[64];
+    private long[] idSequences = new long[64];
     private long[] times = new long[64];
-    private int[] positions = new int[64];
+    private int[] fieldPositions = new int[64];
     private int[] lengths = new int[64];
     private int[] fieldCounts = new int[64];
     private @Nullable LargeValueHandle[] largeHandles = new LargeValueHandle[64];
@@ -55,7 +62,7 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
     public void begin(ShardStreamStore store, int eventsMax, long bytesMax) {
         clear();
         streamStore = store;
-        // The last event may exceed the maximum.
+        // Reserve extra space, because the last event that is added can exceed bytesMax.
         copies.ensure(Math.addExact(bytesMax, COPIED_BYTES_MAX), 0);
         reserve(eventsMax);
     }
@@ -63,27 +70,27 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
     private void reserve(int eventsMax) {
         if (eventsMax > offsets.length) {
             offsets = new long[eventsMax];
-            millis = new long[eventsMax];
-            sequences = new long[eventsMax];
+            idMillis = new long[eventsMax];
+            idSequences = new long[eventsMax];
             times = new long[eventsMax];
-            positions = new int[eventsMax];
+            fieldPositions = new int[eventsMax];
             lengths = new int[eventsMax];
             fieldCounts = new int[eventsMax];
             largeHandles = new LargeValueHandle[eventsMax];
         }
     }
 
-    /** Adds an event while the shard is locked. */
+    /** Adds the event at this off-heap address; called while the shard is locked. */
     @Override
     public void value(long event) {
         int length = StoredStreamEvent.fieldsLength(event);
         offsets[count] = StoredStreamEvent.offset(event);
-        millis[count] = StoredStreamEvent.idMillis(event);
-        sequences[count] = StoredStreamEvent.idNumber(event);
+        idMillis[count] = StoredStreamEvent.idMillis(event);
+        idSequences[count] = StoredStreamEvent.idNumber(event);
         times[count] = access.toWall(StoredStreamEvent.time(event));
         fieldCounts[count] = StoredStreamEvent.fieldCount(event);
         lengths[count] = length;
-        positions[count] = usedBytes;
+        fieldPositions[count] = usedBytes;
         ShardStreamStore store = streamStore;
         if (StoredStreamEvent.isLarge(event) && store != null) {
             largeHandles[count] = store.retainLarge(event);
@@ -99,8 +106,8 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
         out.writeInt(count);
         for (int i = 0; i < count; i++) {
             out.writeLong(offsets[i]);
-            out.writeLong(millis[i]);
-            out.writeLong(sequences[i]);
+            out.writeLong(idMillis[i]);
+            out.writeLong(idSequences[i]);
             out.writeLong(times[i]);
             out.writeInt(fieldCounts[i]);
             out.writeInt(lengths[i]);
@@ -115,15 +122,15 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
         reserve(events);
         while (count < events) {
             offsets[count] = in.readLong();
-            millis[count] = in.readLong();
-            sequences[count] = in.readLong();
+            idMillis[count] = in.readLong();
+            idSequences[count] = in.readLong();
             times[count] = in.readLong();
             fieldCounts[count] = in.readInt();
             byte[] fields = in.readNBytes(in.readInt());
             RawMemory.copy(
                     fields, 0, copies.ensure((long) usedBytes + fields.length, usedBytes) + usedBytes, fields.length);
             lengths[count] = fields.length;
-            positions[count] = usedBytes;
+            fieldPositions[count] = usedBytes;
             usedBytes += fields.length;
             count++;
         }
@@ -138,11 +145,11 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
     }
 
     public long millis(int index) {
-        return millis[index];
+        return idMillis[index];
     }
 
     public long sequence(int index) {
-        return sequences[index];
+        return idSequences[index];
     }
 
     /** When the event was appended, milliseconds since 1970. */
@@ -158,7 +165,7 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
     public long fields(int index) {
         LargeValueHandle handle = largeHandles[index];
         if (handle == null) {
-            return copies.address() + positions[index];
+            return copies.address() + fieldPositions[index];
         }
         long target = largeBuffer.ensure(lengths[index], 0);
         handle.copy(0, lengths[index], target);

@@ -175,7 +175,9 @@ public final class StreamGauges implements MetricSource {
             if (groups.size() < groupLabelsMax) {
                 groups.add(groupStats);
             } else if (groups.size() == groupLabelsMax) {
-                groups.add(groupStats.merge(new GroupStats(OTHER, OTHER, 0, 0, 0)));
+                // Merging with zeros relabels the entry as "other".
+                groups.add(groupStats.merge(
+                        new GroupStats(OTHER, OTHER, /* lag= */ 0, /* pending= */ 0, /* deadLetters= */ 0)));
             } else {
                 groups.set(groupLabelsMax, groups.get(groupLabelsMax).merge(groupStats));
             }

@@ -13,7 +13,7 @@ public final class StreamIdCodec {
     /** Maximum length of an id: two numbers of 20 digits and the dash. */
     public static final int CHARS_MAX = 41;
 
-    /** Maximum length of an id as a RESP bulk string. */
+    /** Maximum length of an id as a RESP bulk string: a five-byte header, the text and CRLF. */
     public static final int BULK_BYTES_MAX = 5 + CHARS_MAX + 2;
 
     /** Maximum length of text that is parsed as an id; numbers may have leading zeros. */
@@ -51,6 +51,7 @@ public final class StreamIdCodec {
     public boolean readBound(NativeRange text, long defaultSequence) {
         int first = text.length() == 1 ? RawMemory.getByte(text.address()) : 0;
         if (first == '-' || first == '+') {
+            // -1 is the greatest unsigned value.
             long extreme = first == '-' ? 0 : -1;
             set(extreme, extreme);
             return true;
@@ -69,12 +70,12 @@ public final class StreamIdCodec {
 
     /** Like {@link #read(NativeRange, long)}, for a native address and a length. */
     public boolean read(long address, int length, long defaultSequence) {
-        return read(address, length, defaultSequence, false);
+        return read(address, length, defaultSequence, /* mayBePartial= */ false);
     }
 
     /** Parses the id of an event to append, which may be partial. */
     public boolean readNew(NativeRange text) {
-        return read(text.address(), text.length(), 0, true);
+        return read(text.address(), text.length(), 0, /* mayBePartial= */ true);
     }
 
     private boolean read(long address, int length, long defaultSequence, boolean mayBePartial) {
@@ -89,7 +90,7 @@ public final class StreamIdCodec {
         if (!isNumber(address, dash)) {
             return false;
         }
-        millis = number(address, dash);
+        millis = parseUnsigned(address, dash);
         if (dash == length) {
             sequence = defaultSequence;
             return true;
@@ -104,7 +105,7 @@ public final class StreamIdCodec {
         if (!isNumber(rest, restLength)) {
             return false;
         }
-        sequence = number(rest, restLength);
+        sequence = parseUnsigned(rest, restLength);
         return true;
     }
 
@@ -119,7 +120,7 @@ public final class StreamIdCodec {
             if (digit < 0 || digit > 9) {
                 return false;
             }
-            // Eighteen digits cannot overflow.
+            // Overflow check: -1 - digit is the unsigned maximum minus the digit. The first 18 digits cannot overflow.
             if (i >= 18 && Long.compareUnsigned(value, Long.divideUnsigned(-1 - digit, 10)) > 0) {
                 return false;
             }
@@ -128,7 +129,7 @@ public final class StreamIdCodec {
         return true;
     }
 
-    private static long number(long address, int length) {
+    private static long parseUnsigned(long address, int length) {
         long value = 0;
         for (int i = 0; i < length; i++) {
             value = value * 10 + (RawMemory.getByte(address + i) - '0');
@@ -167,7 +168,8 @@ public final class StreamIdCodec {
 
     /** Writes an id as a RESP bulk string and returns the address after it. */
     public static long putBulk(long target, long millis, long sequence) {
-        // Leaves two digits for the length; shorter ids are rare, and are written again.
+        // Assume a five-byte header: '$', two length digits and CRLF. An id shorter than ten characters is rare, and is
+        // rewritten one byte earlier.
         long text = target + 5;
         long end = put(text, millis, sequence);
         int length = (int) (end - text);
@@ -191,6 +193,7 @@ public final class StreamIdCodec {
         if (number >= 0) {
             return RespText.putLong(target, number);
         }
+        // The number is 2^63 or more. Without its last digit it fits a signed long.
         long tens = Long.divideUnsigned(number, 10);
         long position = RespText.putLong(target, tens);
         RawMemory.putByte(position, (byte) ('0' + (number - tens * 10)));

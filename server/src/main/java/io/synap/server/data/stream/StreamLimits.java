@@ -20,7 +20,10 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
     /** The total event size at which one group command stops delivering. */
     private static final long READ_BYTES_MAX = 1024 * 1024;
 
-    /** Up to this size a command can copy groups although the heap is full, so that ordinary rooms can be renamed. */
+    /**
+     * A command may copy consumer groups of up to this heap size even when the heap limit is reached, so that renaming
+     * an ordinary room still works.
+     */
     private static final long UNCHECKED_HEAP_BYTES = 1024 * 1024;
 
     /** Maximum length of a room's name, which is kept on the heap. */
@@ -47,12 +50,12 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
      *
      * @throws SynapException LIMIT_REACHED
      */
-    public void ensureRoom(StorageEngine engine) {
-        ensureRooms(engine, 1);
+    public void checkCanCreateRoom(StorageEngine engine) {
+        checkCanCreateRooms(engine, 1);
     }
 
-    /** Checks that {@code added} more rooms can be created, like {@link #ensureRoom}. */
-    public void ensureRooms(StorageEngine engine, int added) {
+    /** Checks that {@code added} more rooms can be created, like {@link #checkCanCreateRoom}. */
+    public void checkCanCreateRooms(StorageEngine engine, int added) {
         RetainedHeapLimit.check();
         long rooms = 0;
         for (int i = 0; i < HashSlots.SHARDS; i++) {
@@ -65,14 +68,14 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
     }
 
     /** @throws SynapException LIMIT_REACHED if {@code added} more shared groups would exceed the node's limit */
-    public void ensureGroups(StorageEngine engine, int added) {
+    public void checkCanCreateGroups(StorageEngine engine, int added) {
         if (added > 0 && engine.sharedGroupCount() + added > groupsMax) {
             throw tooManyGroups(groupsMax);
         }
     }
 
     /** @throws SynapException LIMIT_REACHED if adding groups and consumers of this size would exceed the heap limit */
-    public static void ensureHeap(long bytes) {
+    public static void checkHeapCapacity(long bytes) {
         if (bytes > UNCHECKED_HEAP_BYTES && RetainedHeapLimit.isReachedWith(bytes)) {
             throw RetainedHeapLimit.refusal();
         }

@@ -52,11 +52,20 @@ public final class StreamService {
     private LongConsumer appendListener = operation -> {};
     private boolean serverWritesAllowed;
 
-    // The append that is being encoded.
+    // Whether the append that is being encoded includes a trim.
     private boolean trims;
+
+    /** The writer position of the event count, which {@link #endAppend} fills in. */
     private long eventCountMark;
+
     private int eventCount;
+
+    /**
+     * The writer position of the current event's 8-byte header (field count and byte length), which {@link #endEvent}
+     * fills in.
+     */
     private long fieldsMark;
+
     private int fieldCount;
 
     /** @param eventBytesMax maximum size of an event's fields */
@@ -182,6 +191,8 @@ public final class StreamService {
     public StreamService beginEvent() {
         long now = access.now();
         long wall = access.toWall(now);
+        // AUTOMATIC takes the id from the node's clock. If that differs from the wall clock, CLOCK logs the wall time
+        // explicitly.
         return beginEvent(wall == now ? EventId.Kind.AUTOMATIC : EventId.Kind.CLOCK, wall, 0);
     }
 
@@ -229,9 +240,11 @@ public final class StreamService {
 
     private StreamService field(int code, long name, int nameLength, long value, int valueLength) {
         long bytes = writer.mark() - fieldsMark + nameLength + (long) valueLength;
+        // The event's 8-byte header does not count toward the limit.
         if (bytes > access.messageLimit(eventBytesMax) + 8L) {
             throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
         }
+        // Code 0 is a custom name. A predefined name is stored only as its code.
         writer.putFieldHead(code, name, code == 0 ? nameLength : 0, valueLength).putRaw(value, valueLength);
         fieldCount++;
         return this;

@@ -22,11 +22,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The service for exclusive consumer groups. The members of a group divide the partitions of a topic or a room: each
- * partition has one owner, which commits offsets. Confined to its accessor's thread. See {@link TopicService} for
- * errors.
+ * The service for exclusive consumer groups, which work like Kafka's. The members of a group divide the partitions of a
+ * topic or a room (a single stream): each partition has one owner, which commits offsets. A shared topic is one that
+ * spans several shard groups, each of which has a copy of its metadata. Confined to its accessor's thread. See
+ * {@link TopicService} for errors.
  */
 public final class ExclusiveGroupService {
+    /** The estimated memory of a group for each partition. */
+    private static final long PARTITION_BYTES = 16L;
+
     /** The estimated memory of a group, excluding its names and partitions. */
     private static final int GROUP_BYTES = 256;
 
@@ -58,10 +62,11 @@ public final class ExclusiveGroupService {
         TopicShardLookup.checkName(group, "a group's name");
         checkSessionTimeout(sessionTimeoutMillis);
         access.ensureServing();
-        boolean isShared = source == Source.TOPIC && shards.replicated(sourceName) != null;
+        boolean isShared = source == Source.TOPIC && shards.authoritativeCopy(sourceName) != null;
         long shardMask = shards.shardBit(group) | (isShared ? 0 : shards.shardBit(sourceName));
         access.ensureServed(shardMask);
-        // Checked before the limits, because a worker tries to create its group at each start.
+        // Checked before the limits: applications create their group at each start, and expect GROUP_EXISTS even on a
+        // full server.
         if (find(group) != null) {
             throw new SynapException(ErrorCode.GROUP_EXISTS);
         }
@@ -69,7 +74,8 @@ public final class ExclusiveGroupService {
         if (shards.count(shard -> shard.topics().groupCount()) >= limits.groupsMax()) {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
-        access.admit(group.length() + sourceName.length() + (long) GROUP_BYTES + 16L * limits.partitionsMax());
+        access.admit(
+                group.length() + sourceName.length() + (long) GROUP_BYTES + PARTITION_BYTES * limits.partitionsMax());
         access.begin(shardMask);
         try {
             if (shards.lockedGroup(group) != null) {
@@ -99,7 +105,7 @@ public final class ExclusiveGroupService {
             }
             return 1;
         }
-        SharedTopic shared = shards.replicated(sourceName);
+        SharedTopic shared = shards.authoritativeCopy(sourceName);
         TopicState topic = null;
         if (shared != null) {
             topic = shared.visible();

@@ -68,7 +68,8 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
     /**
      * Fetches the statistics with a blocking RPC.
      *
-     * @param withHistory whether all shard groups support history sizes; an extra byte in the request asks for them
+     * @param withHistory whether to request {@code memoryBytes} and {@code sealedBytes} too, which shard groups of
+     *     an older release do not support
      */
     private static RemotePartitionStats fetch(ScatterGather.Shards groups, List<Bytes> rooms, boolean withHistory)
             throws IOException, InterruptedException {

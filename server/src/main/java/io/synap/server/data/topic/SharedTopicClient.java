@@ -19,10 +19,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
 /**
- * The steps of a topic command that need other shard groups. Confined to one event loop.
+ * Executes the steps of a topic command that need other shard groups. A topic is shared if its partitions or consumer
+ * groups span several shard groups; such topics are changed only through the {@link SharedTopicCoordinator}. Confined
+ * to one event loop.
  *
- * <p>A method that needs a response {@linkplain CommandExecutor#suspend suspends} the handler. The handler starts again
- * with the response and calls the same method, which then returns.
+ * <p>A method that needs an RPC response throws the exception from {@link CommandExecutor#suspend}. When the response
+ * arrives, the command handler runs again from its start and calls the same method, which then returns normally.
  */
 public final class SharedTopicClient {
     private final CommandExecutor executor;
@@ -76,22 +78,26 @@ public final class SharedTopicClient {
     }
 
     /**
-     * Shares a topic that gets a consumer group in another shard group.
+     * Converts a topic to a shared topic if the consumer group that is about to be created belongs to another shard
+     * group.
      *
      * @throws SynapException TOPIC_NOT_FOUND
      */
-    public void shareFor(Bytes group, Bytes topic) {
+    public void shareFor(Bytes consumerGroup, Bytes topic) {
         SharedTopic shared = TopicShardLookup.shared(groups, topic);
         if (isResumed() && shared == null) {
             throw new SynapException(ErrorCode.TOPIC_NOT_FOUND);
         }
+        // Nothing is needed if the conversion has just finished, this group serves all shards, or the topic is already
+        // shared.
         if (isResumed() || groups.servesAll() || (shared != null && shared.state() != SharedTopic.State.SHARING)) {
             return;
         }
         if (topic.length() == 0 || topic.length() > TopicLimits.NAME_BYTES_MAX) {
             throw new SynapException(ErrorCode.TOPIC_NOT_FOUND);
         }
-        if (groups.owner(HashSlots.shardOf(group.toArray())) != groups.owner(HashSlots.shardOf(topic.toArray()))) {
+        if (groups.owner(HashSlots.shardOf(consumerGroup.toArray()))
+                != groups.owner(HashSlots.shardOf(topic.toArray()))) {
             ensureFeatureLevel();
             ScatterGather scatterGather = groups.scatterGather();
             CoordinatorCall share = new CoordinatorCall(
@@ -112,6 +118,7 @@ public final class SharedTopicClient {
         throw executor.suspend(RemotePartitionStats.request(groups, rooms).thenApply(fetched::merge));
     }
 
+    /** Whether the handler is running again after the coordinator's response. */
     private boolean isResumed() {
         return executor.resumedWith(Boolean.class) != null;
     }

@@ -40,17 +40,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates, shares and deletes topics that span shard groups. It is active on the leader of shard group 1. Every shard
- * group stores a copy of the metadata of these topics in its {@link SharedTopicCopyStore}.
+ * Creates and deletes shared topics, whose parts (metadata, partitions and consumer groups) span several shard groups.
+ * To share a topic is to convert a local one. A group in this class is a shard group: a Raft group that serves some of
+ * the shards. The coordinator is active on the leader of group 1, and every group stores a copy of each shared topic's
+ * metadata in its {@link SharedTopicCopyStore}.
  *
  * <p>Thread-safe. RPC handler threads and one background thread share a lock, so one change runs at a time. A change
  * has these steps:
  *
  * <ol>
- *   <li>Group 1 commits the topic's pending {@link State}. From here on the change is never rolled back.
- *   <li>The pending state is copied to every other group.
- *   <li>The shards create or delete their parts of the topic, in {@link TopicPartExecutor}.
- *   <li>Group 1 commits the result, an active or a removed topic, and copies it to every other group.
+ * <li>Group 1 commits the topic's pending {@link State}. From here on the change is never rolled back.
+ * <li>The pending state is copied to every other group.
+ * <li>The shards create or delete their parts of the topic, in {@link TopicPartExecutor}.
+ * <li>Group 1 commits the result, an active or a removed topic, and copies it to every other group.
  * </ol>
  *
  * <p>Each step is idempotent, so the next request, or the background thread of any later leader, completes an
@@ -74,8 +76,7 @@ public final class SharedTopicCoordinator {
     private static final int PAGE_TOPICS = 256;
 
     /**
-     * The size limit of all topic metadata. It is half of the limit for system records, so that accounts can still be
-     * created.
+     * The size limit of all topic metadata. It is half of the limit for system records, which also store user accounts.
      */
     private static final long BYTES_MAX = 8L << 20;
 
@@ -132,11 +133,11 @@ public final class SharedTopicCoordinator {
         });
         coordinator.registerHandler(ColocationRules.SHARE_TOPICS, in -> {
             List<Bytes> names = ShardGroupRpcCodec.readNames(in);
-            int target = in.readInt();
-            return () -> coordinator.share(names, target);
+            int targetGroup = in.readInt();
+            return () -> coordinator.share(names, targetGroup);
         });
-        // A restore from a backup is noticed as a leader change: the group has a different leader, or had none for a
-        // while.
+        // A restore from a backup is visible only as a leader change, so every such change invalidates the confirmed
+        // copies.
         coordinator.groups.onChange(coordinator::invalidate);
         coordinator.node.onRoleChange(coordinator::invalidate);
         // The topic copies and the feature level are stored as system records.
@@ -216,7 +217,10 @@ public final class SharedTopicCoordinator {
         }
     }
 
-    /** Deletions come first, because they can free the space that a creation waits for. */
+    /**
+     * Completes all pending changes, and then repairs the active topics if needed. Deletions come first, because they
+     * can free the space that a creation waits for.
+     */
     private void completeAll() throws IOException, InterruptedException {
         complete(topic -> topic.state() == State.DELETING);
         complete(topic -> topic.state() != State.ACTIVE);
@@ -226,13 +230,14 @@ public final class SharedTopicCoordinator {
     }
 
     private void create(SharedTopic requested) throws IOException, InterruptedException {
-        resume(requested.name(), requested.id(), topic -> topic.state() != State.ACTIVE);
+        completeInterruptedChange(requested.name(), requested.id(), topic -> topic.state() != State.ACTIVE);
         SharedTopic current = table.find(requested.name());
         if (current == null) {
             ensureCapacity(List.of(requested));
             byte[] request = ShardGroupRpcCodec.encode(requested::writeTo);
+            // Validate in all affected groups first, because the change cannot be rolled back.
             var _ = rpcClient.gather(TopicPartExecutor.CHECK, requested.shards(), () -> request);
-            begin(List.of(requested));
+            commitAndComplete(List.of(requested));
         } else if (current.id() != requested.id()) {
             throw new SynapException(ErrorCode.TOPIC_EXISTS);
         }
@@ -246,10 +251,10 @@ public final class SharedTopicCoordinator {
     private void delete(Bytes name, long id, boolean isRetry) throws IOException, InterruptedException {
         SharedTopic before = table.find(name);
         // An unfinished creation is not completed before the deletion, because it may never succeed.
-        resume(name, id, topic -> topic.state() == State.SHARING || topic.state() == State.DELETING);
+        completeInterruptedChange(name, id, topic -> topic.state() == State.SHARING || topic.state() == State.DELETING);
         SharedTopic current = table.find(name);
         if (current != null && current.id() == id) {
-            begin(List.of(current.deleting()));
+            commitAndComplete(List.of(current.deleting()));
             if (table.find(name) != null) {
                 throw new SynapException(ErrorCode.LEADER_LOST, "a shard group has a later state of the topic");
             }
@@ -265,19 +270,24 @@ public final class SharedTopicCoordinator {
      * @throws SynapException LEADER_LOST if the failed change is the request's own, because other errors mean that
      *     nothing has changed
      */
-    private void resume(Bytes name, long id, Predicate<SharedTopic> isPending)
+    private void completeInterruptedChange(Bytes name, long id, Predicate<SharedTopic> isPending)
             throws IOException, InterruptedException {
         SharedTopic before = table.find(name);
         try {
             complete(topic -> topic.name().equals(name) && isPending.test(topic));
         } catch (SynapException e) {
+            // True if the pending change is a creation or deletion of the very topic that this request names.
             boolean hasBegun =
                     before != null && before.id() == id && before.state() != State.SHARING && isPending.test(before);
             throw hasBegun ? new SynapException(ErrorCode.LEADER_LOST, String.valueOf(e.getMessage())) : e;
         }
     }
 
-    private void share(List<Bytes> names, int target) throws IOException, InterruptedException {
+    /**
+     * Converts the named topics to shared ones. Unless {@code targetGroup} is 0, also brings that group's copies up to
+     * date.
+     */
+    private void share(List<Bytes> names, int targetGroup) throws IOException, InterruptedException {
         if (!names.isEmpty()) {
             completePending(Set.copyOf(names));
             List<SharedTopic> added = names.stream()
@@ -285,10 +295,10 @@ public final class SharedTopicCoordinator {
                     .map(name -> SharedTopic.sharing(name, random.nextLong()))
                     .toList();
             ensureCapacity(added);
-            begin(added);
+            commitAndComplete(added);
         }
-        if (target != 0 && target != groups.ownGroup()) {
-            copyTo(target);
+        if (targetGroup != 0 && targetGroup != groups.ownGroup()) {
+            copyTo(targetGroup);
         }
     }
 
@@ -305,8 +315,8 @@ public final class SharedTopicCoordinator {
     }
 
     /** Commits the pending states in group 1, and then completes the changes. */
-    private void begin(List<SharedTopic> changes) throws InterruptedException {
-        node.featureLevel().use(FeatureLevel.SHARED_TOPICS, true);
+    private void commitAndComplete(List<SharedTopic> changes) throws InterruptedException {
+        node.featureLevel().use(FeatureLevel.SHARED_TOPICS, /* isMember= */ true);
         try {
             for (List<SharedTopic> page : pages(changes)) {
                 var _ = store.update(SystemRecordOperation.ANY_VERSION, page, List.of());
@@ -339,6 +349,10 @@ public final class SharedTopicCoordinator {
         copyToAll();
     }
 
+    /**
+     * Commits step 4: a pending topic becomes active if the shards report it in {@code stored}, and is removed
+     * otherwise. An active topic is updated if its metadata was recreated.
+     */
     private void commitResults(List<SharedTopic> page, Map<Bytes, TopicState> stored)
             throws IOException, InterruptedException {
         List<SharedTopic> active = new ArrayList<>();
@@ -394,6 +408,7 @@ public final class SharedTopicCoordinator {
         if (groups.leader(group) == null) {
             throw new SynapException(ErrorCode.NO_LEADER, "group " + group + " of the cluster has no leader");
         }
+        // The memory_bytes setting requires a newer release in the receiving group.
         int level =
                 table.all().values().stream().anyMatch(topic -> topic.settings().memoryBytes() != null)
                         ? FeatureLevel.HISTORY
@@ -410,16 +425,20 @@ public final class SharedTopicCoordinator {
         confirmed.remove(group);
         try {
             Copies current = confirmedCopies != null ? confirmedCopies : listAndAdopt(group);
-            // An update would mark the feature level as used.
+            // Skip the update if shared topics were never used, because it would raise the group's feature level (its
+            // data format version).
             boolean isUnused = !store.isUsed() && current.topics().isEmpty();
-            confirmed.put(group, isUnused ? current : update(group, current));
+            confirmed.put(group, isUnused ? current : pushCopies(group, current));
         } catch (IOException | SynapException e) {
             throw new SynapException(
                     ErrorCode.NO_LEADER, "group " + group + " of the cluster does not answer: " + e.getMessage());
         }
     }
 
-    /** Reads a group's copies, and stores the creations and deletions that one of the two groups has lost in a restore. */
+    /**
+     * Reads a group's copies and reconciles them after a restore. Group 1 adopts the active topics that only the other
+     * group knows, and marks topics for deletion if either group has their tombstone.
+     */
     private Copies listAndAdopt(int group) throws IOException, InterruptedException {
         long version = store.version();
         DataInputStream response = rpcClient.call(group, SharedTopicCopyStore.LIST, Body.NONE);
@@ -433,7 +452,7 @@ public final class SharedTopicCoordinator {
             }
         }
         for (SharedTopic copy : current.topics().values()) {
-            if (isUnknown(copy)) {
+            if (shouldAdopt(copy)) {
                 adopted.put(copy.name(), tombstones.contains(copy.tombstone()) ? copy.deleting() : copy);
             }
         }
@@ -445,14 +464,18 @@ public final class SharedTopicCoordinator {
         return current;
     }
 
-    private boolean isUnknown(SharedTopic copy) {
+    /** Whether the copy is an active topic that group 1 lacks, or a newer topic with the same name. */
+    private boolean shouldAdopt(SharedTopic copy) {
         TopicState active = copy.visible();
         SharedTopic local = table.find(copy.name());
         return active != null && (local == null || (local.id() != copy.id() && isNewer(active, local)));
     }
 
-    /** Sends at least one update, which makes the delayed updates of a former leader fail. */
-    private Copies update(int group, Copies current) throws IOException, InterruptedException {
+    /**
+     * Sends the differences to a group as compare-and-set updates. Even without differences one update is sent: it
+     * raises the version, which fences delayed updates of a former leader.
+     */
+    private Copies pushCopies(int group, Copies current) throws IOException, InterruptedException {
         Map<Bytes, SharedTopic> desired = table.all();
         // Confirms that this node was still the leader after it read its own topics and the other group's copies.
         rpcClient.awaitCommitted();

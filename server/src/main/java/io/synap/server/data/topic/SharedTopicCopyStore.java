@@ -28,8 +28,9 @@ import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores this shard group's copies of the shared topics' metadata, on its leader. Thread-safe; must not be called on an
- * event loop.
+ * Stores this shard group's copy of the metadata of shared topics, which are those that span several shard groups. It
+ * runs on the group's leader, and receives its updates from the {@link SharedTopicCoordinator} in group 1. Thread-safe;
+ * must not be called on an event loop.
  *
  * <p>Each update is a compare-and-set on the version, so a delayed update, or an update from a former leader of group
  * 1, changes nothing.
@@ -155,7 +156,7 @@ final class SharedTopicCopyStore {
 
     private synchronized long execute(long expectedVersion, List<SharedTopic> written, List<Bytes> removed)
             throws IOException, InterruptedException {
-        node.featureLevel().use(FeatureLevel.SHARED_TOPICS, true);
+        node.featureLevel().use(FeatureLevel.SHARED_TOPICS, /* isMember= */ true);
         batch.clear();
         batch.add(new SystemRecordOperation.Put(Bytes.utf8(VERSION_RECORD), tombstonesAfter(removed), expectedVersion));
         for (SharedTopic topic : written) {

@@ -120,6 +120,8 @@ final class TopicGaugeReader implements TopicGaugeSource {
         TopicService topicService = newTopicService().withRemoteStats(rooms -> RemotePartitionStats.NONE);
         Map<Bytes, SharedTopic> shared = node.groups().sharedTopics().all();
         Consumer<Bytes> report = name -> report(topicService, name, action);
+        // Report local topics first, and then the shared ones, which span shard groups and may be listed by name only
+        // in another group.
         forEachName(
                 after -> topicService.topicNames(after, PAGE_SIZE, name -> !isActive(shared.get(Bytes.of(name)))),
                 report);

@@ -9,7 +9,8 @@ package io.synap.server.data.topic;
  * @param membersMax members of one group
  */
 public record TopicLimits(int partitionsMax, int roomsMax, int groupsMax, int membersMax) {
-    public static final TopicLimits DEFAULTS = new TopicLimits(1_000, 100_000, 10_000, 1_000);
+    public static final TopicLimits DEFAULTS = new TopicLimits(
+            /* partitionsMax= */ 1_000, /* roomsMax= */ 100_000, /* groupsMax= */ 10_000, /* membersMax= */ 1_000);
 
     /** Maximum length of the names of topics and groups. */
     public static final int NAME_BYTES_MAX = 512;

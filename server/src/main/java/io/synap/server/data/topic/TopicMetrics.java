@@ -61,6 +61,7 @@ public final class TopicMetrics implements MetricSource {
             }
         });
         families.gauge("consumer_group_members", "Members of exclusive groups.", members::write);
+        // Label names and values alternate, so index 1 is the group and index 3 the topic.
         families.gauge(
                 StreamGauges.GROUP_LAG,
                 StreamGauges.GROUP_LAG_HELP,

@@ -26,10 +26,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Creates and deletes the parts of a shared topic that lie in some shards of this group: its metadata, its partitions and
- * its consumer groups. Confined to the thread of its accessor, which can block.
+ * Executes the requests of the {@link SharedTopicCoordinator} in one shard group. A shared topic spans several shard
+ * groups. Its parts are its metadata, its partitions (one room, or stream, each) and its consumer groups. An instance
+ * creates or deletes the parts in a given set of shards. Confined to the thread of its accessor, which can block.
  *
- * <p>It acts only on a request that equals this group's copy of the topic, so a delayed request changes nothing.
+ * <p>It acts only on a request that equals this group's copy of the topic's state, so a delayed request changes
+ * nothing.
  */
 final class TopicPartExecutor {
     /** The RPC that validates a creation before it begins. */
@@ -44,26 +46,27 @@ final class TopicPartExecutor {
     private final OperationBatch batch = new OperationBatch();
 
     /** Bit i is shard i. */
-    private final long shards;
+    private final long shardMask;
 
-    private TopicPartExecutor(ShardAccessor access, TopicLimits limits, long shards) {
+    private TopicPartExecutor(ShardAccessor access, TopicLimits limits, long shardMask) {
         this.access = access;
         this.topics = new TopicService(access, limits);
         this.lookup = new TopicShardLookup(access);
-        this.shards = shards;
+        this.shardMask = shardMask;
     }
 
     static void registerRpcHandlers(ShardGroupRpcClient rpcClient, TopicLimits limits, SharedTopicCopyStore copies) {
-        rpcClient.onShards(FIND, (access, shards, in, out) -> {
+        rpcClient.onShards(FIND, (access, shardMask, in, out) -> {
             out.writeBoolean(new TopicShardLookup(access).topic(Bytes.of(in.readAllBytes())) != null);
         });
         rpcClient.onShards(
                 CHECK,
-                (access, shards, in, out) -> new TopicPartExecutor(access, limits, shards).check(SharedTopic.read(in)));
+                (access, shardMask, in, out) ->
+                        new TopicPartExecutor(access, limits, shardMask).check(SharedTopic.read(in)));
         rpcClient.onShards(
                 EXECUTE,
-                (access, shards, in, out) ->
-                        new TopicPartExecutor(access, limits, shards).handleExecute(in, out, copies.tombstones()));
+                (access, shardMask, in, out) ->
+                        new TopicPartExecutor(access, limits, shardMask).handleExecute(in, out, copies.tombstones()));
     }
 
     /** Returns whether the topic exists, according to the shard group that serves its name. */
@@ -82,6 +85,7 @@ final class TopicPartExecutor {
             throws IOException, InterruptedException {
         byte[] request = ShardGroupRpcCodec.encode(out -> SharedTopicCopyStore.writeTopics(out, pending));
         Map<Bytes, TopicState> stored = new HashMap<>();
+        // The mask -1 selects all shards.
         for (DataInputStream in : groups.query(EXECUTE, -1L, request)) {
             while (in.available() > 0) {
                 Bytes name = Bytes.of(ShardGroupRpcCodec.readBytes(in));
@@ -97,8 +101,9 @@ final class TopicPartExecutor {
             switch (topic.state()) {
                 case CREATING -> create(topic);
                 case DELETING -> {
-                    // A deletion is repeated for a restored group. Groups that have completed it skip it, because the
-                    // room names may have been reused.
+                    // The coordinator repeats a deletion after a shard group was restored from a backup. A group with
+                    // the tombstone has already deleted its parts and skips it, because the room names may have been
+                    // reused.
                     if (!tombstones.contains(topic.tombstone())) {
                         delete(topic);
                     }
@@ -158,8 +163,8 @@ final class TopicPartExecutor {
     }
 
     /**
-     * Returns whether a newer topic has the same name. A restored group 1 can repeat a deletion after this group has
-     * created such a topic locally.
+     * Whether a newer topic has the same name. After the coordinator's group was restored from a backup, it can repeat
+     * an old deletion, which must not remove the newer topic.
      */
     private boolean isReplaced(SharedTopic topic) {
         TopicState stored = isInShards(topic.name()) ? lookup.lockedTopic(topic.name()) : null;
@@ -183,7 +188,7 @@ final class TopicPartExecutor {
                     rooms.stream()
                             .filter(room -> lookup.lockedRoom(room) != null)
                             .forEach(room -> batch.add(new StreamOperation.Delete(room)));
-                    topics.lockedConsumerGroupsOf(shards, Source.TOPIC, topic.name(), rooms)
+                    topics.lockedConsumerGroupsOf(shardMask, Source.TOPIC, topic.name(), rooms)
                             .forEach(group -> batch.add(new TopicOperation.DeleteGroup(group)));
                 });
     }
@@ -196,7 +201,7 @@ final class TopicPartExecutor {
     private void applyChange(SharedTopic topic, int count, Runnable operations) throws InterruptedException {
         access.awaitLogSpace(TopicService.bytesMax(count));
         access.ensureServing();
-        access.begin(shards);
+        access.begin(shardMask);
         try {
             ensureCurrent(topic);
             batch.clear();
@@ -224,6 +229,6 @@ final class TopicPartExecutor {
     }
 
     private boolean isInShards(Bytes name) {
-        return (shards & lookup.shardBit(name)) != 0;
+        return (shardMask & lookup.shardBit(name)) != 0;
     }
 }

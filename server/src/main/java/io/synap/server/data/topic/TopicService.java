@@ -31,7 +31,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topic service for all transports. Confined to its accessor's thread.
+ * Creates, deletes and publishes to Kafka-style topics, for all transports. Each partition is a room (a stream), stored
+ * in the shard of its own name. A topic that spans several shard groups is called shared, and is created and deleted by
+ * the {@link SharedTopicCoordinator} instead. Confined to its accessor's thread.
  *
  * <p>A command that throws {@link SynapException} has changed nothing. The caller first checks that the log has
  * capacity, see {@link #bytesMax}.
@@ -91,7 +93,10 @@ public final class TopicService {
         return groups;
     }
 
-    /** Maximum size in the log of a command with this number of offsets or rooms. */
+    /**
+     * Returns an upper bound for the log size of a command: a fixed allowance, plus one operation, name and offset for
+     * each of {@code count} items.
+     */
     public static long bytesMax(int count) {
         return 4L * OPERATION_BYTES_MAX
                 + 3L * TopicLimits.NAME_BYTES_MAX
@@ -161,8 +166,8 @@ public final class TopicService {
     }
 
     /**
-     * Called under the shard locks, because the topic may have become shared since the command began. On a standalone
-     * server that has the data of a former cluster, it adds the removal of the topic's leftover copy to the batch.
+     * Throws if the topic has become shared since the command began; called under the shard locks. A standalone server
+     * can have leftover shared-topic metadata from a former cluster, whose removal is added to the batch.
      */
     private void ensureNotShared(Bytes topic) {
         if (TopicShardLookup.shared(access.groups(), topic) != null) {
@@ -276,6 +281,7 @@ public final class TopicService {
         }
         Bytes topic = Bytes.of(TopicPartitioner.topicOfRoom(room.toArray()));
         SharedTopic shared = access.groups().sharedTopics().find(topic);
+        // A mask of -1 is all shards. With fewer, offsets in other shard groups could not be reset atomically.
         if (shared != null && partition < shared.partitions() && shardMask != -1L) {
             throw new SynapException(
                     ErrorCode.CROSS_SLOT,
@@ -360,7 +366,7 @@ public final class TopicService {
      * find an unshared topic.
      */
     public @Nullable TopicState findTopicByName(Bytes topic) {
-        SharedTopic shared = shards.replicated(topic);
+        SharedTopic shared = shards.authoritativeCopy(topic);
         return shared == null ? shards.topic(topic) : shared.visible();
     }
 

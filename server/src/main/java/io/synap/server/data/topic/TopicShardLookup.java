@@ -26,7 +26,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds topics, groups and rooms in their shards. Confined to its accessor's thread.
+ * Finds topics, consumer groups and rooms (streams) in their shards. A shared topic spans several shard groups, each of
+ * which has a copy of its metadata. Confined to its accessor's thread.
  *
  * <p>For methods that start with "locked" the caller has locked the shard. All others lock one shard at a time.
  */
@@ -60,11 +61,11 @@ final class TopicShardLookup {
     }
 
     /**
-     * Returns the local copy of a shared topic if that copy is authoritative. Returns null if the metadata in the shard
-     * of the topic's name applies instead.
+     * Like {@link #shared}, but returns null while the topic is still being converted to a shared one. Until then, the
+     * metadata in the shard of the topic's name is authoritative.
      */
     @Nullable
-    SharedTopic replicated(Bytes topic) {
+    SharedTopic authoritativeCopy(Bytes topic) {
         SharedTopic shared = shared(access.groups(), topic);
         return shared == null || shared.state() == SharedTopic.State.SHARING ? null : shared;
     }
@@ -92,6 +93,7 @@ final class TopicShardLookup {
         return result;
     }
 
+    /** Returns the statistics of the room whose name {@link #loadName} has loaded last; null if it does not exist. */
     private @Nullable PartitionStats stats(Shard shard) {
         StreamRoom found = shard.streams().find(name.address(), name.length());
         return found == null ? null : PartitionStats.of(found);
@@ -184,6 +186,7 @@ final class TopicShardLookup {
         return name.set(text.toArray()).address();
     }
 
+    /** Returns the key's shard, and leaves the key in the name buffer. */
     private Shard lockedShard(Bytes key) {
         int index = HashSlots.shardOf(loadName(key), name.length());
         access.ensureServed(1L << index);

@@ -149,7 +149,7 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
         boolean matches = id != null
                 ? id.text().equals(status.analysisId()) && !hasSentFinalStatus
                 : project == null || project.equals(status.project());
-        if (matches && ExtensionCaller.may(identity, Permission.READ, status.project())) {
+        if (matches && ExtensionCaller.hasProjectPermission(identity, Permission.READ, status.project())) {
             hasSentFinalStatus = !status.type().equals("progress");
             sink.send(new Event(status, cursor));
         }
@@ -185,6 +185,7 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
         @Override
         public void send(SubscriptionEvent event) {
             if (event.type().equals("event")) {
+                // An event's JSON has only the members, without the enclosing braces.
                 byte[] json =
                         ("{" + new String(event.json(), StandardCharsets.UTF_8) + "}").getBytes(StandardCharsets.UTF_8);
                 AnalysisStatusEvent.fromJson(

@@ -53,12 +53,14 @@ public final class ApiStatsSubscriptionSource implements ExtensionSubscriptionSo
         ClientIdentity identity = call.identity();
         if (project != null) {
             ExtensionCaller.require(identity, Permission.READ, project);
+            // Throws PROJECT_NOT_FOUND if the project does not exist.
             var _ = tails.resolveStart(project, arguments.objectNode());
         }
         return new Subscription(
                 sink,
                 project,
-                new RequestMetricFeed(arguments, id -> ExtensionCaller.may(identity, Permission.READ, id)));
+                new RequestMetricFeed(
+                        arguments, id -> ExtensionCaller.hasProjectPermission(identity, Permission.READ, id)));
     }
 
     /** {@code metric-update}: {@code {window}}. */

@@ -50,10 +50,10 @@ public record ExtensionCaller(
 
     @Override
     public boolean hasPermission(Permission permission, String project) {
-        return may(identity, permission, project);
+        return hasProjectPermission(identity, permission, project);
     }
 
-    static boolean may(ClientIdentity identity, Permission permission, String project) {
+    static boolean hasProjectPermission(ClientIdentity identity, Permission permission, String project) {
         return identity.permissions()
                 .allows(PermissionDomain.LOGS, permission, project.getBytes(StandardCharsets.UTF_8));
     }
@@ -64,7 +64,7 @@ public record ExtensionCaller(
     }
 
     static void require(ClientIdentity identity, Permission permission, String project) {
-        if (!may(identity, permission, project)) {
+        if (!hasProjectPermission(identity, permission, project)) {
             throw EffectivePermissions.missingGrant(
                     PermissionDomain.LOGS, permission, JsonObjectReader.shorten(project));
         }

@@ -30,8 +30,10 @@ import java.util.Optional;
 
 /** Converts the server's configuration to the settings of the extensions. Stateless. */
 public final class ExtensionConfigMapper {
-    // The default retention of a project without history.
+    // The default size limit of a project's log records if they are kept only in memory.
     private static final long RECORD_MEMORY_BYTES = 256L << 20;
+
+    /** The default size limit of a project's HTTP request records if they are kept only in memory. */
     private static final long REQUEST_MEMORY_BYTES = 64L << 20;
 
     private ExtensionConfigMapper() {}
@@ -47,7 +49,9 @@ public final class ExtensionConfigMapper {
     }
 
     /**
-     * The settings of log analysis.
+     * Returns the settings of log analysis, with the configured sizes capped to shares of the available memory. Search
+     * vectors get at most 1/3 of the extensions' heap, and {@code memoryBytesMax} is at most 5/8 of it. Retained
+     * records and stored analyses each get at most 1/4 of the memory for rooms (streams).
      *
      * @param roomsBytesMax the memory for rooms; 0 for no limit
      */
@@ -142,7 +146,11 @@ public final class ExtensionConfigMapper {
                 new RollupSettings.WindowRetention(Duration.ofDays(config.dayDays()), config.dayBytes()));
     }
 
-    /** @param roomsBytesMax the memory for rooms; 0 for no limit */
+    /**
+     * Returns the settings of HTTP replay, whose retention is capped at 1/8 of the memory for rooms.
+     *
+     * @param roomsBytesMax the memory for rooms; 0 for no limit
+     */
     private static HttpReplaySettings replay(ReplayConfig config, long roomsBytesMax) {
         return new HttpReplaySettings(
                 config.allowedHosts(),

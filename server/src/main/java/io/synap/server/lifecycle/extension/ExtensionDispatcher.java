@@ -59,7 +59,7 @@ public final class ExtensionDispatcher {
         static final Content NONE = new Content(Map.of(), InputStream::nullInputStream);
     }
 
-    /** Adds the named commands to the registry. */
+    /** Registers the commands that clients can call by name, as opposed to only through a REST route. */
     public ExtensionDispatcher(
             ExtensionHost host,
             CompletionEventPublisher.CompletionListener reports,
@@ -152,7 +152,8 @@ public final class ExtensionDispatcher {
         access.ensureServed(1L << ExtensionHost.SHARD);
         InputStream body = content.body().get();
         ExtensionHeapReservation heap = host.newHeapReservation();
-        // A WebSocket needs no admission, because it has flow control and runs one command at a time.
+        // Reserve heap for the body of a write. Push connections such as WebSockets are exempt, because they have flow
+        // control and run one command at a time.
         if (command.permission() == Permission.WRITE && !call.supportsPush()) {
             heap.admit(heapBytes(arguments)
                     + (body instanceof ByteArrayInputStream bufferedBody ? bufferedBody.available() : 0));
@@ -164,6 +165,8 @@ public final class ExtensionDispatcher {
         var _ = handled.whenComplete((_, _) -> heap.close());
         call.await(handled, result -> {
             if (command.writes()) {
+                // The handler wrote through its own client. Count those writes as this call's, so that the reply meets
+                // its durability requirement.
                 access.adoptWrites(ExtensionHost.SHARD);
             }
             respond.accept(result);

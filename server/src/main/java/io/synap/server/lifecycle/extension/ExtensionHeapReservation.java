@@ -8,9 +8,11 @@ import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RequestHeapBudget;
 
 /**
- * One request's reservation from {@code logs.heap_bytes_max}. All requests share the part that log patterns and jobs do
- * not use, at most half of the setting, so that other commands keep a part of the {@link RequestHeapBudget}. Confined
- * to one thread at a time.
+ * The heap memory that one extension request has reserved. Confined to one thread at a time.
+ *
+ * <p>All requests share one limit: {@code logs.heap_bytes_max} minus the memory of log patterns and jobs, but between a
+ * quarter and a half of that setting. The upper bound leaves part of the server-wide {@link RequestHeapBudget} to other
+ * commands.
  */
 final class ExtensionHeapReservation implements ExtensionRequest.Heap {
     /** Requests up to this size may exceed the limit by a quarter, so that large ones do not starve them. */
@@ -32,7 +34,7 @@ final class ExtensionHeapReservation implements ExtensionRequest.Heap {
      * @throws SynapException TOO_MANY_REQUESTS
      */
     void admit(long bodyBytes) {
-        if (!reserve(bodyBytes, limit() / 2)) {
+        if (!reserve(bodyBytes, sharedLimitBytes() / 2)) {
             throw new SynapException(
                     ErrorCode.TOO_MANY_REQUESTS,
                     "waiting requests fill their share of logs.heap_bytes_max; retry later");
@@ -44,7 +46,7 @@ final class ExtensionHeapReservation implements ExtensionRequest.Heap {
         if (!RequestHeapBudget.GLOBAL.tryReserve(bytes)) {
             return false;
         }
-        boolean fits = reserve(bytes, limit());
+        boolean fits = reserve(bytes, sharedLimitBytes());
         if (!fits) {
             RequestHeapBudget.GLOBAL.release(bytes);
         }
@@ -62,7 +64,7 @@ final class ExtensionHeapReservation implements ExtensionRequest.Heap {
         release(reservedBytes);
     }
 
-    private long limit() {
+    private long sharedLimitBytes() {
         return Math.clamp(
                 budgetBytes - counters.memoryBytes.get() - counters.jobHeapBytes.get(),
                 budgetBytes / 4,
@@ -70,15 +72,16 @@ final class ExtensionHeapReservation implements ExtensionRequest.Heap {
     }
 
     /**
-     * Tries to reserve memory. A request may exceed the limit if the other requests hold almost nothing, because a
-     * retry would not find more memory.
+     * Tries to reserve memory. It succeeds in three cases: the other requests hold at most 1/8 of the limit, so that a
+     * retry would find little more; the total stays within the limit; or this request is small, see
+     * {@link #SMALL_BYTES}.
      */
     private boolean reserve(long bytes, long limit) {
         long totalBytes = counters.requestHeapBytes.addAndGet(bytes);
         reservedBytes += bytes;
         if (totalBytes - reservedBytes <= limit / 8
                 || totalBytes <= limit
-                || (reservedBytes <= SMALL_BYTES && totalBytes <= limit() + limit() / 4)) {
+                || (reservedBytes <= SMALL_BYTES && totalBytes <= sharedLimitBytes() + sharedLimitBytes() / 4)) {
             return true;
         }
         release(bytes);

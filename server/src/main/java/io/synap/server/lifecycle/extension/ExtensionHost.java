@@ -143,7 +143,7 @@ public final class ExtensionHost implements AutoCloseable {
         audit = auditLog;
         if (enabled) {
             node.onServingChange(SHARD, this::onRoleChange);
-            if (mayRun() && hasData()) {
+            if (isWritable() && hasData()) {
                 onRoleChange();
             }
         }
@@ -162,7 +162,7 @@ public final class ExtensionHost implements AutoCloseable {
 
     /** Called by the thread that changes the node's role, which must not block. */
     private void onRoleChange() {
-        if (!mayRun()) {
+        if (!isWritable()) {
             lostWriteAccess.set(true);
         }
         lifecycleExecutor.execute(this::applyRole);
@@ -170,7 +170,7 @@ public final class ExtensionHost implements AutoCloseable {
 
     private synchronized void applyRole() {
         try {
-            if (!closed && (runtime != null || isStandby || (mayRun() && hasData()))) {
+            if (!closed && (runtime != null || isStandby || (isWritable() && hasData()))) {
                 ExtensionRuntime current = reconcileRuntime();
                 if (isStandby) {
                     current.standBy();
@@ -184,11 +184,13 @@ public final class ExtensionHost implements AutoCloseable {
         }
     }
 
-    boolean mayRun() {
+    /** Whether this node is the primary or leader, and serves the extensions' shard. */
+    boolean isWritable() {
         return node.role() == ReplicationRole.PRIMARY
                 && node.engine().shard(SHARD).isServed();
     }
 
+    /** Whether any room exists that shows that an extension is in use. */
     private boolean hasData() {
         return ExtensionRegistry.namesWith(ExtensionStorageFlag.ACTIVATES).stream()
                 .anyMatch(this::hasRoom);
@@ -213,7 +215,7 @@ public final class ExtensionHost implements AutoCloseable {
      */
     public ExtensionRuntime runtime() {
         ExtensionRuntime current = runtime;
-        return current != null && started == mayRun() ? current : reconcileRuntime();
+        return current != null && started == isWritable() ? current : reconcileRuntime();
     }
 
     /** Creates the runtime if needed, and starts or stops it to match the node's role. */
@@ -233,11 +235,11 @@ public final class ExtensionHost implements AutoCloseable {
         }
         // Another node may have written in the meantime, so the loaded state is stale. Stopping also cleans up after a
         // failed start.
-        if (lostWriteAccess.getAndSet(false) || !mayRun()) {
+        if (lostWriteAccess.getAndSet(false) || !isWritable()) {
             started = false;
             current.stop();
         }
-        if (!started && mayRun()) {
+        if (!started && isWritable()) {
             current.start();
             started = true;
         }
@@ -303,6 +305,7 @@ public final class ExtensionHost implements AutoCloseable {
 
     /** Runs a query in the read pool. */
     <T> CompletableFuture<T> read(Function<LogProjectStore, T> query) {
+        // The command only selects the pool. All such queries share the pseudo project "*" in its fair queue.
         return pools.run(
                 RequestMetricDescriptors.LIST_METRICS,
                 "*",
@@ -326,7 +329,8 @@ public final class ExtensionHost implements AutoCloseable {
             // An unauthenticated client must not start the runtime.
             throw ShareLinkCommands.unknownLink();
         }
-        // Starting the runtime can take seconds, so revocation is checked afterwards.
+        // A request is revoked when the cluster member that forwarded it gives up. Starting the runtime can take
+        // seconds, so that is checked afterwards.
         ExtensionRuntime running = runtime();
         if (isRevoked.getAsBoolean()) {
             throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the forwarding member has abandoned the request");

@@ -31,9 +31,10 @@ public final class ExtensionRoutes {
     private final ExtensionDispatcher dispatcher;
     private final NativeByteString pathSegment = new NativeByteString();
 
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
     private record Response(int status, Map<String, String> headers, byte[] body) {
         void writeTo(HttpServerExchange exchange) {
+            // Status 0 selects the route's default.
             exchange.status(status == 0 ? exchange.route().status() : status)
                     .out()
                     .raw(body);
@@ -73,6 +74,7 @@ public final class ExtensionRoutes {
     private void execute(CommandSpec command, List<String> variables, HttpServerExchange exchange) {
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
         exchange.query().forEach(arguments::put);
+        // These query parameters are handled by the transport, and are not arguments of the command.
         arguments.remove(DurabilityRequirement.NAMES).remove(QueryString.STALE);
         if (exchange.route().body() == CommandRoute.Body.JSON) {
             arguments.setAll(
@@ -127,6 +129,7 @@ public final class ExtensionRoutes {
                 if (exchange.isHead()) {
                     yield head;
                 }
+                // Streams the body, and returns the unsent remainder.
                 byte[] rest = new ResponseBodyStream(
                                 exchange, () -> head.writeTo(exchange), () -> dispatcher.isStarving(command))
                         .fill(stream.writer());

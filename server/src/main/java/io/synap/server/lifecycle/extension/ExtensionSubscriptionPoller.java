@@ -15,6 +15,9 @@ import org.slf4j.LoggerFactory;
  * its event loop.
  */
 final class ExtensionSubscriptionPoller<T> {
+    /** The delay before the next poll if the read pool is full. */
+    private static final int BUSY_RETRY_MILLIS = 1000;
+
     static final int SUBSCRIPTIONS_MAX = 200;
 
     private final ExtensionHost host;
@@ -67,7 +70,8 @@ final class ExtensionSubscriptionPoller<T> {
         try {
             switch (failure) {
                 case null -> consumer.accept(result);
-                case SynapException busy when busy.code() == ErrorCode.TOO_MANY_REQUESTS -> schedulePoll(1000);
+                case SynapException busy
+                when busy.code() == ErrorCode.TOO_MANY_REQUESTS -> schedulePoll(BUSY_RETRY_MILLIS);
                 case SynapException error -> onEnd.accept(error);
                 default -> {
                     LoggerFactory.getLogger(ExtensionSubscriptionPoller.class).error("a subscription failed", failure);

@@ -28,21 +28,27 @@ import java.util.concurrent.TimeUnit;
  * time out. Thread-safe.
  */
 final class ExtensionThreadPools {
+    private static final int EXPORT_THREADS_MIN = 4;
+    private static final int EXPORT_THREADS_MAX = 16;
+    private static final int EXPORT_REQUESTS_MAX = 64;
+
     /** The maximum number of running and queued requests of one kind. */
     static final int REQUESTS_MAX = 1024;
 
     private static final long IDLE_SECONDS = 30;
 
-    /** The heap budget for each thread of exports. An export holds about a quarter of this. */
+    /**
+     * The heap budget per export thread, which determines the size of that pool. One export uses about a quarter of it.
+     */
     private static final long EXPORT_BUDGET_BYTES = 4 << 20;
 
-    /** Most of these threads wait for the disk, and one fsync serves them all. */
+    /** The pool for log ingestion. It has many threads, because most of them wait for the same fsync. */
     private final Pool ingest = new Pool("lines", 16, REQUESTS_MAX, "too many requests with log lines at once");
 
     private final Pool reads = new Pool("reads", 4, REQUESTS_MAX, "too many requests that read logs at once");
     private final Pool changes = new Pool("changes", 8, REQUESTS_MAX, "too many changes of projects at once");
-    private final Pool streams;
-    /** Most of these threads wait for another server. */
+    private final Pool exportPool;
+    /** The pool for commands that mostly wait for another server, such as an AI provider. */
     private final Pool slow =
             new Pool("slow", 32, 512, "too many slow requests, such as those to an AI model, at once");
     /** The pool for unauthenticated clients, which must not delay authenticated clients. */
@@ -81,8 +87,9 @@ final class ExtensionThreadPools {
     }
 
     ExtensionThreadPools(int uploadsMax, long heapBytes) {
-        int exports = Math.clamp(heapBytes / EXPORT_BUDGET_BYTES, 4, 16);
-        streams = new Pool("streams", exports, exports / 2, 64, "too many exports at once");
+        int exportThreads = Math.clamp(heapBytes / EXPORT_BUDGET_BYTES, EXPORT_THREADS_MIN, EXPORT_THREADS_MAX);
+        exportPool =
+                new Pool("streams", exportThreads, exportThreads / 2, EXPORT_REQUESTS_MAX, "too many exports at once");
         uploads = new Pool("uploads", uploadsMax, uploadsMax, "too many uploads at once (logs.uploads_max)");
     }
 
@@ -94,8 +101,9 @@ final class ExtensionThreadPools {
             return anonymous;
         }
         if (command.waits()) {
-            return command.has(CommandTrait.SLOW) ? slow : streams;
+            return command.has(CommandTrait.SLOW) ? slow : exportPool;
         }
+        // Ingestion needs the WRITE permission. Writes with any other permission change the configuration.
         return command.permission() == Permission.WRITE ? ingest : command.writes() ? changes : reads;
     }
 
@@ -107,7 +115,7 @@ final class ExtensionThreadPools {
         boolean queued = pool.queue.offer(project, () -> {
             try {
                 result.complete(call(pool, project, handler));
-            } catch (Throwable failure) { // the caller must get an answer after an Error too
+            } catch (Throwable failure) { // The result must complete even after an Error.
                 result.completeExceptionally(mapFailure(failure));
             }
         });
@@ -124,6 +132,7 @@ final class ExtensionThreadPools {
             try {
                 pool.threads.execute(next);
             } catch (RejectedExecutionException e) {
+                // The pool has been shut down, so running the task only fails it with SHUTTING_DOWN.
                 next.run();
             }
         }
@@ -180,10 +189,10 @@ final class ExtensionThreadPools {
      */
     void close(Duration grace) {
         closed = true;
-        List<Pool> pools = List.of(ingest, changes, reads, anonymous, uploads, streams, slow);
+        List<Pool> pools = List.of(ingest, changes, reads, anonymous, uploads, exportPool, slow);
         pools.forEach(pool -> pool.threads.shutdown());
         pools.forEach(this::dispatch);
-        List.of(uploads, streams, slow)
+        List.of(uploads, exportPool, slow)
                 .forEach(pool -> pool.threads.shutdownNow().forEach(Runnable::run));
         long deadline = System.nanoTime() + grace.toNanos();
         for (Pool pool : pools) {

@@ -34,6 +34,8 @@ final class FairRequestQueue {
     /** Queues a request. Returns false if the queue or the project's share of it is full. */
     synchronized boolean offer(String project, Runnable request) {
         Queue<Runnable> projectQueue = waiting.getOrDefault(project, new ArrayDeque<>());
+        // The last quarter of the slots is reserved for projects with nothing queued, and one project may queue at most
+        // half. Neither limit is below the thread count.
         int limit = projectQueue.isEmpty() ? requestsMax : Math.max(threads, requestsMax / 4 * 3);
         if (requests >= limit || projectQueue.size() >= Math.max(threads, requestsMax / 2)) {
             return false;
@@ -61,6 +63,7 @@ final class FairRequestQueue {
     }
 
     private Runnable start(String project) {
+        // Removing and reinserting the project moves it to the end of the round-robin order.
         Queue<Runnable> projectQueue = Objects.requireNonNull(waiting.remove(project));
         if (projectQueue.size() > 1) {
             waiting.put(project, projectQueue);

@@ -64,7 +64,8 @@ final class HttpAccessLogWriter {
         this.counters = counters;
         this.options = new AccessRecordSink.Options(
                 settings.paths(),
-                // A server that exports its spans to itself would record each export.
+                // These ingestion commands are excluded, because a server that exports its spans to itself would record
+                // each export.
                 List.of(RequestRecordDescriptors.PUSH.name(), RequestRecordDescriptors.OTLP.name()),
                 Stream.concat(GeoLocationParser.HEADERS.stream(), Stream.of(settings.geoHeader()))
                         .filter(name -> !name.isEmpty())
@@ -114,7 +115,7 @@ final class HttpAccessLogWriter {
 
     /** Queues a batch, or counts its records as dropped. Never blocks. */
     private void submit(RequestRecordEncoder batch) {
-        if (!host.mayRun()) {
+        if (!host.isWritable()) {
             counters.notWritable.add(batch.count());
         } else if (!queue.offer(batch)) {
             counters.overflowed.add(batch.count());

@@ -20,7 +20,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the updates of a {@link LiveTailSubscription} as fast as its client receives them. Confined to its event loop. */
+/**
+ * Sends the updates of a live log tail ({@link LiveTailSubscription}) as fast as its client receives them. An update is
+ * a log record, or a gap of missed records if its JSON is null. Confined to its event loop.
+ */
 final class LiveTailSender implements SubscriptionHandle {
     /**
      * The parameters of a tail.
@@ -74,6 +77,7 @@ final class LiveTailSender implements SubscriptionHandle {
             if (hasGap) {
                 out.name("dropped_entries").beginArray().beginObject();
                 out.name("labels").beginObject().endObject();
+                // Loki's timestamps are in nanoseconds.
                 out.name("timestamp")
                         .text(System.currentTimeMillis() + "000000")
                         .endObject()
@@ -154,7 +158,7 @@ final class LiveTailSender implements SubscriptionHandle {
             sink.send(loki == null ? new Event(pending.remove(), start) : new LokiTailEvent(loki, pending));
         }
         if (pending.size() < before) {
-            // The tail reads only what is durable.
+            // Position 0 means that no fsync is awaited, because the tail reads only durable records.
             sink.flush(0);
         }
         // Fetch only when the sink has capacity: the first update can have any size, so it must not be buffered here.
@@ -167,6 +171,7 @@ final class LiveTailSender implements SubscriptionHandle {
     private void end(SynapException reason) {
         close();
         try {
+            // If the shard has moved to another node, report that instead of the original reason.
             access.ensureServed(1L << ExtensionHost.SHARD);
         } catch (SynapException e) {
             sink.end(e);

@@ -84,7 +84,7 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
         String project = new String(name.toArray(), StandardCharsets.UTF_8);
         ExtensionCaller.require(call.identity(), Permission.READ, project);
         ObjectNode filters = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
-        return open(project, filters, true, sink);
+        return open(project, filters, /* isSingleProject= */ true, sink);
     }
 
     private SubscriptionHandle open(
@@ -99,6 +99,8 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
             start.put("time", from);
         }
         StreamHandlerRegistry.Start position = resolveStart(project, start);
+        // One stream event holds several records. The cursor's index within that event applies only if the event still
+        // exists.
         int index = resumed != null && position.recovered() ? resumed.index() : 0;
         return new LiveTailSender(
                 host.tails(),
@@ -132,16 +134,17 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
                 from = Long.toString(
                         Set.of("", "next").contains(from) ? now : ListQuerySchema.parseMillis("from", from));
             }
+            // Only validates the filters.
             var _ = LogRecordQuery.filter(filters.without("from"));
             ClientIdentity identity = call.identity();
             return new MultiProjectLiveTail(
                     host,
                     sink,
                     LogRecordQuery.projects(filters)
-                            .and(project -> ExtensionCaller.may(identity, Permission.READ, project)),
+                            .and(project -> ExtensionCaller.hasProjectPermission(identity, Permission.READ, project)),
                     from,
                     (project, start, projectSink) -> LiveTailSubscriptionSource.this.open(
-                            project, filters.deepCopy().put("from", start), false, projectSink));
+                            project, filters.deepCopy().put("from", start), /* isSingleProject= */ false, projectSink));
         }
     }
 
@@ -179,7 +182,8 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
                     host.tails(),
                     sink,
                     access,
-                    new LiveTailSender.Start(project, noFilters, cursor, true, request, true));
+                    new LiveTailSender.Start(
+                            project, noFilters, cursor, /* recovered= */ true, request, /* isSingleProject= */ true));
         }
 
         private String project(CommandCall call) {

@@ -72,6 +72,7 @@ final class MultiProjectLiveTail implements SubscriptionHandle {
                 }
             }
         }
+        // A project that a later poll finds was created after this one, so its tail starts at this poll's time.
         from = Long.toString(listing.millis());
         poller.schedulePoll(POLL_INTERVAL_MILLIS);
     }

@@ -79,7 +79,7 @@ import java.util.stream.Stream;
  * The server's features, each with its commands and handlers, in the order in which Redis's {@code COMMAND} lists them.
  * Immutable.
  */
-@SuppressWarnings("ImmutableEnumChecker") // Descriptors are frozen.
+@SuppressWarnings("ImmutableEnumChecker") // The command descriptors are never modified after initialization.
 public enum ServerFeature {
     KEYS(KvValueDescriptors.ALL, KeyDescriptors.ALL) {
         @Override

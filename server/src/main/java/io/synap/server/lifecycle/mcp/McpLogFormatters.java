@@ -18,6 +18,10 @@ import java.util.stream.Collectors;
 /**
  * Formats the results of log commands for MCP clients: redacted, and within the token budget of the requested detail
  * level (tier). Stateless.
+ *
+ * <p>Each {@link PromptFieldSelector} has three lists of fields: those of the lowest tier, and those that each of the
+ * two higher tiers adds. {@code name=path} outputs the value at a JSON path under another name, and {@code name@path}
+ * formats it as a time.
  */
 final class McpLogFormatters {
     private static final PromptFieldSelector TOTAL = new PromptFieldSelector("total=metadata/total", "", "");

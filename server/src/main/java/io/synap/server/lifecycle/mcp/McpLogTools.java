@@ -29,7 +29,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.BiFunction;
 
-/** The MCP tools for logs, the knowledge base and tickets. Immutable. */
+/**
+ * Declares the Model Context Protocol (MCP) tools for logs, the knowledge base and tickets (issue reports). Each tool
+ * wraps a server command, and its descriptions are read by an AI model. Immutable.
+ */
 public final class McpLogTools {
     private static final String CURSOR_DESCRIPTION = "The previous cursor, with the same arguments.";
     private static final String[] LEVELS = {"trace", "debug", "info", "warn", "error", "fatal"};

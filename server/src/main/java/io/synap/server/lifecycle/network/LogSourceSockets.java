@@ -91,6 +91,7 @@ public final class LogSourceSockets implements LogSourceTransport, AutoCloseable
 
     @Override
     public Runnable reserveFile() throws IOException {
+        // opened() counts the descriptor, and returns a positive number if that exceeds the limit.
         if (ConnectionLimit.opened(node) > 0) {
             ConnectionLimit.closed();
             throw new IOException(

@@ -131,11 +131,12 @@ final class OutboundHttpRequest {
         response.exceptionHandler(this::fail);
         if (receiver != null) {
             receiver.onHeaders(response.statusCode(), headers(response));
-            response.handler(bytes -> receiver.onBodyChunk(bytes.getBytes())).endHandler(_ -> finish(response, false));
+            response.handler(bytes -> receiver.onBodyChunk(bytes.getBytes()))
+                    .endHandler(_ -> finish(response, /* hasMore= */ false));
             return;
         }
         if (bytesMax == 0) {
-            finish(response, false);
+            finish(response, /* hasMore= */ false);
         } else if (response.statusCode() == PARTIAL_CONTENT) {
             skippedBytes = rangeStart;
             if (!String.valueOf(response.getHeader("content-range")).startsWith("bytes " + rangeStart + "-")) {
@@ -143,18 +144,22 @@ final class OutboundHttpRequest {
                         new IOException("the server has sent another range than the one asked for"));
             }
         } else if (response.statusCode() != OK) {
-            finish(response, false);
+            finish(response, /* hasMore= */ false);
         }
-        response.handler(bytes -> onChunk(response, bytes)).endHandler(_ -> finish(response, false));
+        response.handler(bytes -> onChunk(response, bytes)).endHandler(_ -> finish(response, /* hasMore= */ false));
     }
 
+    /**
+     * Buffers up to {@link #bytesMax} bytes. If the server has ignored the Range header, the bytes before
+     * {@link #rangeStart} are skipped here.
+     */
     private void onChunk(HttpClientResponse response, Buffer bytes) {
         int start = (int) Math.min(bytes.length(), rangeStart - skippedBytes);
         skippedBytes += start;
         int end = Math.min(bytes.length(), start + bytesMax - body.size());
         body.writeBytes(bytes.getBytes(start, end));
         if (end < bytes.length()) {
-            finish(response, true);
+            finish(response, /* hasMore= */ true);
         }
     }
 

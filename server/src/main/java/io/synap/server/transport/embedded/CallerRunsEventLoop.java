@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * no thread is inside, the helper thread enters to run them. No task is missed, because each side writes before it
  * reads: a caller adds its task and then checks for an owner, and the owner leaves and then checks for tasks.
  */
-@SuppressWarnings("ReferenceEquality") // Threads are who they are.
+@SuppressWarnings("ReferenceEquality") // Threads are compared by identity.
 final class CallerRunsEventLoop extends AbstractScheduledEventExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(CallerRunsEventLoop.class);
     /** How often a thread spins to enter the loop before it queues its task instead. */

@@ -24,7 +24,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** One call of an embedded client. Confined to its loop, except where noted. */
+/**
+ * One command call of a client in the server's process. It executes in an {@link EmbeddedEventLoop}, usually on the
+ * caller's thread, and its result is delivered after that thread has left the loop. The home loop is the one that owns
+ * the client's subscriptions, and the helper is the background thread that runs the loops when no caller does. Confined
+ * to its loop, except where noted.
+ */
 class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     /**
      * Thrown when a subscription command runs on a loop that does not own the client's subscriptions. The call is then
@@ -122,8 +127,6 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         return (call.isDone() || call.isAbandoned()) && !(call.needsAnswer() && (executed || largeValueWriter != null));
     }
 
-    // Execution.
-
     @Override
     public final ClientIdentity identity() {
         return transport.identity;
@@ -186,7 +189,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
 
     @Override
     protected void onDeferred() {
-        loop().register(this);
+        loop().trackPending(this);
     }
 
     @Override
@@ -224,7 +227,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     @Override
     protected void setAwaitingHook(boolean waiting) {
         if (waiting) {
-            loop().register(this);
+            loop().trackPending(this);
         }
     }
 
@@ -233,18 +236,21 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         setAwaitingLogCapacity(waiting);
     }
 
-    /** Does not block the loop's later calls, because they may belong to other clients. */
+    /**
+     * Called when the call starts or stops waiting for stream events to load from disk. Later calls are not held back
+     * meanwhile, because they may belong to other clients.
+     */
     @Override
     protected void setAwaitingHistory(boolean waiting) {
         if (waiting) {
-            loop().register(this);
+            loop().trackPending(this);
         }
     }
 
     @Override
     protected void setAwaitingLogCapacity(boolean waiting) {
         if (waiting) {
-            loop().register(this);
+            loop().trackPending(this);
         }
         loop().awaitsLogCapacity(waiting);
     }
@@ -257,33 +263,34 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         failure = SynapClientException.ofServer(code.name(), detail);
     }
 
-    // Completion.
+    // Finishes the call once the log is synced up to this position; 0 means that no sync is needed.
 
     @Override
     protected void send(long position) {
         recordCompletion(System.nanoTime() - startNanos());
         executed = true;
         if (position == 0) {
-            release();
+            onLogSynced();
         } else {
-            loop().register(this);
-            loop().commands().syncBarrier().await(position, this::release);
+            loop().trackPending(this);
+            loop().commands().syncBarrier().await(position, this::onLogSynced);
         }
     }
 
     /** Called when the log is synced up to the position that the response depends on. */
-    private void release() {
+    private void onLogSynced() {
         LargeValueBody body = largeBody();
         if (finished || body == null) {
             finish();
         } else {
-            loop().register(this);
+            loop().trackPending(this);
             out().clear();
             largeValueWriter = new LargeProtoWriter(0, body);
             copyChunk();
         }
     }
 
+    /** Copies one chunk of a large value into the result, and lets other tasks run before the next. */
     private void copyChunk() {
         LargeProtoWriter value = largeValueWriter;
         if (value == null || isFinished()) {
@@ -330,6 +337,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         finished = true;
         closeLargeBody();
         withdrawSubscription();
+        // SHUTTING_DOWN would imply that the command did not run. It did, so report an unknown outcome instead.
         failure = executed && reason.is(ErrorCode.SHUTTING_DOWN)
                 ? SynapClientException.of(ClientFault.CONNECTION_LOST)
                 : reason;
@@ -349,10 +357,11 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     /** Fails the call if it was cancelled or its deadline has passed. */
-    void sweep(long now) {
+    void failIfCancelledOrOverdue(long now) {
         if (isUnwanted()) {
             end(SynapClientException.of(ClientFault.CLIENT_CLOSED));
         } else if (call.deadlineNanos() - now <= 0) {
+            // An idempotent command is reported as unsent, which tells the client that a retry is safe.
             end(
                     call.command().retry() == Command.Retry.FREELY
                             ? SynapClientException.unsent(

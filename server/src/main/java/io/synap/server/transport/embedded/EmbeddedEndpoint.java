@@ -47,6 +47,7 @@ public final class EmbeddedEndpoint implements AutoCloseable {
         });
         helper.setRemoveOnCancelPolicy(true);
         int processors = Runtime.getRuntime().availableProcessors();
+        // Twice the processor count, rounded up to a power of two so that a bit mask can select a loop.
         int count = Math.min(LOOPS_MAX, 2 * Integer.highestOneBit(Math.max(1, 2 * processors - 1)));
         for (int i = 0; i < count; i++) {
             loops.add(new EmbeddedEventLoop(services, metrics.get(), subscriptionsMax, helper));

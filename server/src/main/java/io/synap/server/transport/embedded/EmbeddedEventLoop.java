@@ -19,25 +19,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes commands on the threads of their callers. Confined to the thread that has entered its executor, except where
- * noted.
+ * Executes the commands of in-process clients on the threads of their callers. A thread enters the
+ * {@link CallerRunsEventLoop}, which makes it the event loop, runs its command and any queued tasks, and leaves. If
+ * another thread is inside, the command is queued. A background thread, the helper, runs timers and any tasks that no
+ * caller runs. Confined to the thread that is inside, except where noted.
  *
- * <p>Results are delivered after that thread has left the executor, because delivery runs the application's code.
+ * <p>Results are delivered after that thread has left, because delivery runs the application's code.
  */
 final class EmbeddedEventLoop {
+    private static final int CALL_COUNT_INDEX = 0;
+    private static final int DELIVERY_DEPTH_INDEX = 1;
+
+    /** The shortest delay before a check for timed-out calls. */
+    private static final int SWEEP_NANOS_MIN = 1_000_000;
+
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedEventLoop.class);
     private static final int TASKS_PER_ITERATION = 256;
+
     /** How often a caller enters the loop to run other threads' tasks, before it leaves them to the helper. */
     private static final int ITERATIONS_MAX = 8;
 
     private static final int OUTPUT_BYTES = 512;
     private static final long SWEEP_NANOS_MAX = 100_000_000;
     private static final long CLOSE_PARK_NANOS = 50_000;
+
     /** The number of calls of a thread between two checks of its stack depth; a power of two. */
     private static final int CALLS_PER_CHECK = 64;
 
-    /** Per-thread counters: index 0 counts the thread's calls, and index 1 the deliveries on its stack. */
-    private static final ThreadLocal<int[]> CALLS = ThreadLocal.withInitial(() -> new int[2]);
+    /** Two counters per thread: its number of calls, and its number of nested deliveries. */
+    private static final ThreadLocal<int[]> THREAD_COUNTERS = ThreadLocal.withInitial(() -> new int[2]);
 
     private static final long UNWIND_MILLIS = 1;
 
@@ -105,7 +115,7 @@ final class EmbeddedEventLoop {
                     run(call);
                 }
             } finally {
-                leave();
+                drainExitAndDeliver();
             }
         } else {
             enqueue(call);
@@ -120,18 +130,18 @@ final class EmbeddedEventLoop {
     }
 
     /**
-     * Whether the caller's stack is so deep that the helper thread must complete the call. Calls complete before they
-     * return, so an application that makes the next call in a callback would overflow its stack. Only some calls are
-     * checked.
+     * Whether the caller's stack is so deep that the helper thread must complete the call. Callbacks usually run
+     * synchronously, so an application that makes each call from the previous call's callback would overflow its stack.
+     * The depth is measured only once in {@link #CALLS_PER_CHECK} calls.
      */
     private static boolean isStackDeep() {
-        int[] counters = CALLS.get();
-        if (++counters[0] % CALLS_PER_CHECK != 0) {
+        int[] counters = THREAD_COUNTERS.get();
+        if (++counters[CALL_COUNT_INDEX] % CALLS_PER_CHECK != 0) {
             return false;
         }
         if (StackDepthCheck.isDeep()) {
             // The next call checks again, because the stack may still be deep.
-            counters[0]--;
+            counters[CALL_COUNT_INDEX]--;
             return true;
         }
         return false;
@@ -143,7 +153,7 @@ final class EmbeddedEventLoop {
             try {
                 var _ = eventLoop.offer(task);
             } finally {
-                leave();
+                drainExitAndDeliver();
             }
         } else {
             eventLoop.execute(task);
@@ -153,12 +163,12 @@ final class EmbeddedEventLoop {
     /** Runs the waiting tasks. Called by the helper. */
     private void runOnHelper() {
         if (eventLoop.enter()) {
-            leave();
+            drainExitAndDeliver();
         }
     }
 
     /** Runs the waiting tasks, exits, and then delivers the results. */
-    private void leave() {
+    private void drainExitAndDeliver() {
         EmbeddedCall finished = null;
         EmbeddedCall tail = null;
         List<EmbeddedSubscription> subscriptions = List.of();
@@ -205,8 +215,8 @@ final class EmbeddedEventLoop {
         if (finished == null && subscriptions.isEmpty()) {
             return;
         }
-        int[] counters = CALLS.get();
-        counters[1]++;
+        int[] counters = THREAD_COUNTERS.get();
+        counters[DELIVERY_DEPTH_INDEX]++;
         try {
             for (EmbeddedCall call = finished; call != null; ) {
                 EmbeddedCall next = call.next;
@@ -220,13 +230,13 @@ final class EmbeddedEventLoop {
             }
             subscriptions.forEach(subscription -> deliver(subscription::deliver));
         } finally {
-            counters[1]--;
+            counters[DELIVERY_DEPTH_INDEX]--;
         }
     }
 
     /** Whether the calling thread is delivering results. It must not block then, because other results may follow. */
     static boolean isDelivering() {
-        return CALLS.get()[1] > 0;
+        return THREAD_COUNTERS.get()[DELIVERY_DEPTH_INDEX] > 0;
     }
 
     /**
@@ -254,7 +264,7 @@ final class EmbeddedEventLoop {
         if (closed || call.isFinished()) {
             call.end(call.transport().closedReason());
         } else if (awaitingLogCapacity > 0 || !held.isEmpty()) {
-            register(call);
+            trackPending(call);
             held.add(call);
         } else {
             begin(call);
@@ -296,7 +306,7 @@ final class EmbeddedEventLoop {
     }
 
     /** Watches the deadline of a pending call. */
-    void register(EmbeddedCall call) {
+    void trackPending(EmbeddedCall call) {
         if (pending.add(call)) {
             call.countPending();
             scheduleSweep(call.deadlineNanos());
@@ -327,7 +337,7 @@ final class EmbeddedEventLoop {
 
     private void scheduleSweep(long deadlineNanos) {
         long now = System.nanoTime();
-        long dueNanos = now + Math.clamp(deadlineNanos - now, 1_000_000, SWEEP_NANOS_MAX);
+        long dueNanos = now + Math.clamp(deadlineNanos - now, SWEEP_NANOS_MIN, SWEEP_NANOS_MAX);
         if (!sweepScheduled || dueNanos - sweepNanos < 0) {
             sweepScheduled = true;
             sweepNanos = dueNanos;
@@ -344,7 +354,7 @@ final class EmbeddedEventLoop {
         sweepScheduled = false;
         commands.replyScheduler().failOverdue(now);
         for (EmbeddedCall call : List.copyOf(pending)) {
-            call.sweep(now);
+            call.failIfCancelledOrOverdue(now);
         }
         pending.forEach(call -> scheduleSweep(call.deadlineNanos()));
     }
@@ -384,7 +394,7 @@ final class EmbeddedEventLoop {
             }
             closed = true;
             terminated = eventLoop.tryTerminate();
-            leave();
+            drainExitAndDeliver();
         }
     }
 }

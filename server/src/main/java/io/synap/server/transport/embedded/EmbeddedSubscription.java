@@ -138,12 +138,12 @@ final class EmbeddedSubscription implements Feed {
 
     @Override
     public void credit(long amount) {
-        transport.credit(this, amount, false);
+        transport.credit(this, amount, /* replace= */ false);
     }
 
     @Override
     public void revokeCredit() {
-        transport.credit(this, 0, true);
+        transport.credit(this, 0, /* replace= */ true);
     }
 
     @Override

@@ -86,6 +86,7 @@ final class EmbeddedTransport implements Transport {
      * deadline, on an interrupt, or if this thread must not block.
      */
     private boolean awaitCapacity(Call<?> call) {
+        // Netty event loop threads, the helper thread and threads in a result callback must not block.
         boolean refused = Thread.currentThread() instanceof FastThreadLocalThread
                 || endpoint.isHelperThread()
                 || EmbeddedEventLoop.isDelivering();

@@ -8,8 +8,9 @@ import io.vertx.core.Vertx;
 import java.nio.ByteBuffer;
 
 /**
- * Applies a route's {@link CanonicalMapping} to a response. The translation replaces the buffer copy that every
- * response needs anyway. Stateless.
+ * Translates a handler's JSON response to the canonical field names and formats of the REST API, as defined by the
+ * route's {@link CanonicalMapping}. The translation also serves as the buffer copy that every response needs.
+ * Stateless.
  */
 final class CanonicalResponses {
     /** A worker thread translates larger responses, because that takes more than a millisecond. */
@@ -17,7 +18,10 @@ final class CanonicalResponses {
 
     private CanonicalResponses() {}
 
-    /** Whether the exchange has a result in JSON that its route translates. */
+    /**
+     * Whether the route has a mapping, and the response is successful, non-empty JSON that is fully buffered rather
+     * than streamed.
+     */
     static boolean needsTranslation(HttpServerExchange exchange) {
         return exchange.entry != null
                 && exchange.route()

@@ -18,7 +18,10 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Copies the headers that a proxy forwards, and adds those of a member. Stateless. */
+/**
+ * Builds the headers of a request that this cluster member forwards to a leader: the client's end-to-end headers (RFC
+ * 9110), plus internal headers that identify the member and the original client. Stateless.
+ */
 final class EndToEndHeaders {
     /** The headers that are hop-by-hop (RFC 9110, section 7.6.1), or that the forwarding member sets itself. */
     private static final Set<String> NOT_FORWARDED = Set.of(
@@ -63,6 +66,10 @@ final class EndToEndHeaders {
         }
     }
 
+    /**
+     * Adds the ticket, if there is one. It is a fencing token by which this member can later revoke the forwarded
+     * request.
+     */
     static void putTicket(RequestOptions options, Ticket ticket) {
         String text = ticket.text();
         if (text != null) {
@@ -110,6 +117,7 @@ final class EndToEndHeaders {
         if (exchange.connection.isFromMember()) {
             options.putHeader(HeaderNames.FORWARDED_TWICE, HeaderNames.TRUE);
         } else {
+            // The leader trusts these internal headers, so a client must not be able to set them.
             options.getHeaders().remove(HeaderNames.LINK).remove(HeaderNames.WAITED_MILLIS);
         }
         if (!HttpLeaderForwarder.hasBody(request)) {

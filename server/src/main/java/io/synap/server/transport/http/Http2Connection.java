@@ -16,7 +16,10 @@ import java.util.Set;
  * because streams can have different client identities and end independently.
  */
 final class Http2Connection extends HttpConnectionState {
+    /** The HTTP/2 error code for a stream that ends normally (RFC 9113, section 7). */
     private static final long NO_ERROR = 0;
+
+    /** The HTTP/2 error code for a stream that is no longer needed. */
     private static final long CANCEL = 8;
 
     private final Set<Stream> streams = new HashSet<>();

@@ -124,7 +124,9 @@ final class HttpAccessRecorder {
         return paths.contains(path);
     }
 
-    @SuppressWarnings("ReferenceEquality") // Each command exists once, and comparing its parts is slow.
+    @SuppressWarnings(
+            "ReferenceEquality") // Each CommandSpec has a single instance, and equals() would compare all its
+                                 // components.
     private boolean isExcluded(CommandSpec command) {
         for (int i = 0; i < excludedCommands.size(); i++) {
             if (excludedCommands.get(i) == command) {

@@ -86,6 +86,7 @@ final class HttpAuthenticator {
         exchange.connection.readSender(exchange.request().headers());
         ClientIdentity guest = authenticator.guest();
         ConnectionAuthState authState = exchange.connection.authState;
+        // The guest identity is valid only if the server requires no login. Credentials are then ignored.
         String header = guest.isValid() ? null : exchange.request().getHeader(HeaderNames.AUTHORIZATION);
         if (header == null) {
             String token = guest.isValid() ? null : token(exchange);
@@ -113,10 +114,13 @@ final class HttpAuthenticator {
         if (!header.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "Authorization must be Bearer or Basic");
         }
-        return basic(exchange, header);
+        return authenticateBasic(exchange, header);
     }
 
-    /** The credentials of an identified request, as a header {@code Authorization}; null if it has none or needs none. */
+    /**
+     * Returns the credentials of an authenticated request as an {@code Authorization} header value; null if it has none
+     * or needs none.
+     */
     @Nullable
     String authorization(HttpServerExchange exchange) {
         if (authenticator.guest().isValid() || !exchange.identity().isValid()) {
@@ -132,7 +136,7 @@ final class HttpAuthenticator {
         exchange.identity(identity);
     }
 
-    private @Nullable CompletionStage<ClientIdentity> basic(HttpServerExchange exchange, String header) {
+    private @Nullable CompletionStage<ClientIdentity> authenticateBasic(HttpServerExchange exchange, String header) {
         String pair = decode(header.substring(BASIC.length()).strip());
         int colon = pair.indexOf(':');
         if (colon < 0) {
@@ -179,6 +183,7 @@ final class HttpAuthenticator {
                 .orElse(null);
     }
 
+    /** Returns the token from the query or the WebSocket subprotocol of a GET request; null if there is none. */
     private static @Nullable String token(HttpServerExchange exchange) {
         if (!exchange.request().method().equals(HttpMethod.GET)) {
             return null;
@@ -187,6 +192,7 @@ final class HttpAuthenticator {
         if (token == null) {
             token = subprotocolToken(exchange.header(HeaderNames.SOCKET_PROTOCOL));
         }
+        // A token consists of three dot-separated parts, which distinguishes it from an API key.
         if (token != null && token.chars().filter(c -> c == '.').count() != 2) {
             throw new SynapException(
                     ErrorCode.WRONG_CREDENTIALS,

@@ -24,7 +24,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one HTTP connection. Written by its event loop; other threads may read it for reports and see slightly
- * old values.
+ * stale values.
+ *
+ * <p>The connection is always in one {@link Phase}, which determines its timeout. A periodic sweep collects timed-out
+ * connections with {@link #addOverdue} and ends them with {@link #expire}. "Member" means another node of the cluster,
+ * which forwards the requests of its own clients.
  */
 class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     enum Phase {
@@ -56,17 +60,25 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     /** The client's authentication state, from the credentials of its last request. */
     final ConnectionAuthState authState;
 
-    /** Null with HTTP/2. */
+    /** The encoder of HTTP/1 responses; null for HTTP/2. */
     @Nullable
     Http1ResponseEncoder encoder;
 
     private Phase phase = Phase.FRESH;
+
+    /** The time at which the current phase began or last made progress. Timeouts are measured from it. */
     private long sinceNanos;
+
     private long requests;
     private @Nullable Runnable onBodyTimeout;
     private @Nullable String eventStreamRoute;
-    private @Nullable HttpServerRequest watched;
-    private long watchedBytes;
+
+    /** The request whose response is relayed from another server and monitored for stalls; null if there is none. */
+    private @Nullable HttpServerRequest relayedRequest;
+
+    /** The bytes of the relayed response that had been written at the last check. */
+    private long relayedBytes;
+
     private boolean isLongPolling;
     private boolean inputEnded;
     private boolean closing;
@@ -139,6 +151,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
      * @throws SynapException MALFORMED if the headers are ambiguous
      */
     void readSender(MultiMap headers) {
+        // A member reports the client's address directly, so there are no proxy addresses to skip.
         TrustedProxies trusted = fromMember ? TrustedProxies.NONE : proxies;
         if (trusted != null) {
             TrustedProxies.Sender forwardedSender =
@@ -279,7 +292,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     final void clearRequestState() {
         onBodyTimeout = null;
         eventStreamRoute = null;
-        watched = null;
+        relayedRequest = null;
         isLongPolling = false;
         isForwarded = false;
         changesAccounts = false;
@@ -334,18 +347,21 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
 
     /** Watches a response that is relayed from another server, and aborts it if the client stops reading. */
     final void watchRelayedResponse(HttpServerRequest request) {
-        watched = request;
+        relayedRequest = request;
         sinceNanos = System.nanoTime();
     }
 
-    /** Returns whether a watched response is still being sent, and records its progress. */
-    private boolean isWatched(long now) {
-        HttpServerResponse response = watched == null ? null : watched.response();
+    /**
+     * Returns whether a relayed response is still being sent. Restarts its timeout unless the client has stopped
+     * reading.
+     */
+    private boolean trackRelayProgress(long now) {
+        HttpServerResponse response = relayedRequest == null ? null : relayedRequest.response();
         if (response == null || response.ended() || response.closed()) {
             return false;
         }
-        if (response.bytesWritten() != watchedBytes || !response.writeQueueFull()) {
-            watchedBytes = response.bytesWritten();
+        if (response.bytesWritten() != relayedBytes || !response.writeQueueFull()) {
+            relayedBytes = response.bytesWritten();
             sinceNanos = now;
         }
         return true;
@@ -356,8 +372,8 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
         Runnable timeoutHandler = onBodyTimeout;
         if (phase == Phase.BODY && timeoutHandler != null) {
             timeoutHandler.run();
-        } else if (watched != null) {
-            abort(watched.version());
+        } else if (relayedRequest != null) {
+            abort(relayedRequest.version());
         } else {
             close();
         }
@@ -397,7 +413,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     }
 
     final boolean isOverdue(HttpLimits limits, long now) {
-        Phase effectivePhase = isWatched(now) ? Phase.SENDING : phase;
+        Phase effectivePhase = trackRelayProgress(now) ? Phase.SENDING : phase;
         long millis = (now - sinceNanos) / 1_000_000;
         return switch (effectivePhase) {
             case FRESH -> millis > limits.headerTimeoutMillis();

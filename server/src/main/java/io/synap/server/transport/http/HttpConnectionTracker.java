@@ -80,7 +80,7 @@ final class HttpConnectionTracker {
         if (!http2) {
             state.encoder = Http1ResponseEncoder.install(context.pipeline(), encoders);
             context.pipeline().addBefore(context.name(), "state", state);
-            HalfCloseHandler.allow(context.channel(), true);
+            HalfCloseHandler.allow(context.channel(), /* allowed= */ true);
             if (!connection.isSsl()) {
                 context.pipeline().addBefore(context.name(), "grpc-hint", new GrpcPortHint());
             }
@@ -143,7 +143,8 @@ final class HttpConnectionTracker {
     }
 
     /**
-     * Stops tracking a connection that is a member link or carries heartbeats, because it is not a client. Idempotent.
+     * Stops tracking a connection that carries internal traffic between cluster members, because it is not a client.
+     * Idempotent.
      */
     void detach(HttpConnection connection) {
         HttpConnectionState state = states.get(connection);
@@ -152,7 +153,7 @@ final class HttpConnectionTracker {
         }
         ChannelHandlerContext context = VertxInternals.handlerContext(connection);
         context.pipeline().remove(state);
-        HalfCloseHandler.allow(context.channel(), false);
+        HalfCloseHandler.allow(context.channel(), /* allowed= */ false);
         closed(connection);
     }
 }

@@ -42,17 +42,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards HTTP requests to the leader, or to the shard group that serves a shard, and relays the responses. Confined
- * to one event loop. This node has matched the route and checked the origin; the leader checks everything else.
+ * Forwards HTTP requests to the Raft leader, or to the shard group (a separate Raft group) that serves a shard, and
+ * relays the responses. Confined to one event loop. This node has matched the route and checked the origin; the leader
+ * checks everything else.
  *
  * <p>A request takes these steps:
  *
  * <ol>
- *   <li>{@link LeaderRouter} finds the leader. If this node has become the leader, the request runs locally. If no
- *       leader is found in time, it fails with NO_LEADER.
- *   <li>The request gets a ticket, by which it can be revoked, and a pooled connection. A WebSocket upgrade gets a
- *       {@link TcpTunnel} instead.
- *   <li>The request body and the response are streamed with backpressure.
+ * <li>{@link LeaderRouter} finds the leader. If this node has become the leader, the request runs locally. If no leader
+ * is found in time, it fails with NO_LEADER.
+ * <li>The request gets a pooled connection and a ticket: a fencing token that this node revokes when it abandons the
+ * request, so that the leader cannot start it later. A WebSocket upgrade gets a {@link TcpTunnel} instead of a pooled
+ * connection.
+ * <li>The request body and the response are streamed with backpressure.
  * </ol>
  *
  * <p>If the leader is lost before the response starts, the request is retried if {@link HttpMemberRouting} finds that
@@ -62,7 +64,10 @@ import org.slf4j.LoggerFactory;
  */
 final class HttpLeaderForwarder {
     private static final Logger LOG = LoggerFactory.getLogger(HttpLeaderForwarder.class);
-    /** Shorter than the time after which the leader closes an idle connection. */
+    /**
+     * The keep-alive time of pooled connections. It is shorter than the time after which the leader closes an idle
+     * connection.
+     */
     private static final int IDLE_SECONDS_MAX = 5;
     /**
      * The hop limit between shard groups. Each group knows where it has migrated a shard, so a request can follow a
@@ -70,6 +75,7 @@ final class HttpLeaderForwarder {
      */
     private static final int GROUP_HOPS_MAX = 4;
 
+    /** How often a long poll may restart the timeout for finding a leader. */
     private static final int TIMEOUT_RESTARTS_MAX = 3;
 
     /**
@@ -153,7 +159,8 @@ final class HttpLeaderForwarder {
                     return;
                 }
                 if (ShardGroupConnector.mode(exchange).survivesFailover()) {
-                    // Not forwarded, because the calling node must know which leader its connection depends on.
+                    // This is another node's internal WebSocket. It is refused with NO_LEADER instead of being
+                    // forwarded, because that node must know which leader its connection depends on.
                     onLeaderTimeout();
                 } else if (leader.ports().http() == 0 || wasForwardedTwice(exchange)) {
                     retry.run();
@@ -173,6 +180,7 @@ final class HttpLeaderForwarder {
      */
     boolean forward(HttpServerExchange exchange, int shard, Consumer<HttpServerExchange> localHandler) {
         String hops = Objects.requireNonNullElse(exchange.header(HeaderNames.GROUP_HOPS), "");
+        // Each shard group appends one "+" to the header, so its length is the hop count.
         if (hops.length() >= GROUP_HOPS_MAX || exchange.request().response().headWritten()) {
             return false;
         }
@@ -183,7 +191,7 @@ final class HttpLeaderForwarder {
                 // Runs in a separate task, because the handler may be the caller.
                 vertx.runOnContext(later -> {
                     if (!abandonIfClosed(exchange)) {
-                        // The handler starts again.
+                        // The handler runs again from the start, so its earlier deferral no longer applies.
                         exchange.deferred = false;
                         runLocally(exchange, localHandler);
                     }
@@ -235,7 +243,12 @@ final class HttpLeaderForwarder {
         }
     }
 
-    /** Gets a ticket and a connection, and sends the request. */
+    /**
+     * Gets a ticket and a connection, and sends the request.
+     *
+     * @param retry looks for the leader again if nothing was sent yet
+     * @param resend repeats a request that was sent but whose response was lost
+     */
     private void open(
             HttpServerExchange exchange,
             Server leader,
@@ -280,14 +293,14 @@ final class HttpLeaderForwarder {
                 leader,
                 leader.ports().http(),
                 tls.clientOptions(),
-                socket -> connect(exchange, leader, ticket, options, socket),
+                socket -> startTunnel(exchange, leader, ticket, options, socket),
                 retry);
     }
 
     private static void markForwarded(HttpServerExchange exchange) {
         exchange.connection.setForwarded(true);
         if (exchange.dispatcher.routing.mayLongPoll(exchange)) {
-            // A message must not go to a client that may be gone.
+            // Treats a half-close as a disconnect, so that no message is delivered to a client that may be gone.
             exchange.connection.markLongPoll();
         }
     }
@@ -314,7 +327,7 @@ final class HttpLeaderForwarder {
         return exchange.connection.isFromMember() && exchange.header(HeaderNames.FORWARDED_TWICE) != null;
     }
 
-    /** With HTTP/2, a request that has ended cannot be resumed. */
+    /** Resumes reading the request unless it has ended, because HTTP/2 does not allow resuming an ended request. */
     static void resume(HttpServerExchange exchange) {
         if (!exchange.request().isEnded()) {
             exchange.request().resume();
@@ -376,9 +389,10 @@ final class HttpLeaderForwarder {
             var _ = request.reset();
         };
         router.addInFlight(cancel, leader, ticket, AFTER_TRANSFER_MILLIS_MAX);
+        // The leader sends 103 Early Hints when the request starts to long-poll.
         request.earlyHintsHandler(_ -> HttpMemberRouting.markLongPoll(exchange));
         clientResponse.closeHandler(closed -> {
-            // With HTTP/2, the stream of a request closes after each reply.
+            // With HTTP/2, this handler also runs after each complete response, which is not a disconnect.
             if (!clientResponse.ended() && router.removeInFlight(cancel)) {
                 cancel.run();
                 responseWriter.abandon(exchange);
@@ -390,7 +404,8 @@ final class HttpLeaderForwarder {
                         done -> {
                             router.removeInFlight(cancel);
                             if (!clientRequest.isEnded()) {
-                                // The leader has refused a part of the body, and would wait for the rest.
+                                // The leader has responded before the whole body was sent. Without a reset, it would
+                                // wait for the rest.
                                 var _ = request.reset();
                             }
                             responseWriter.onForwarded(exchange);
@@ -488,7 +503,7 @@ final class HttpLeaderForwarder {
      * Tunnels the whole connection of a WebSocket upgrade. If the leader refuses the upgrade, it closes the connection
      * after its response.
      */
-    private void connect(
+    private void startTunnel(
             HttpServerExchange exchange, Server leader, Ticket ticket, RequestOptions options, NetSocket socket) {
         if (exchange.request().response().closed()) {
             var _ = socket.close();
@@ -516,6 +531,6 @@ final class HttpLeaderForwarder {
         });
         ChannelHandlerContext context = ProtocolUpgrade.prepare(exchange, tunnel);
         upgrade.complete(exchange, tunnel, new byte[0], listEntry);
-        tunnel.start(context, false);
+        tunnel.start(context, /* isInputEnded= */ false);
     }
 }

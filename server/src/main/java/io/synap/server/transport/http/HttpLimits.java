@@ -28,12 +28,12 @@ public record HttpLimits(
     public static final HttpLimits DEFAULTS = new HttpLimits(
             10 * MIB,
             64L * MIB,
-            10_000,
+            /* connectionsMax= */ 10_000,
             16 * 1024,
             // A key of the largest size with every byte percent-encoded, and some space for the rest.
             3 * 65_535 + 8 * 1024,
-            10_000,
-            60_000,
-            60_000,
+            /* headerTimeoutMillis= */ 10_000,
+            /* bodyTimeoutMillis= */ 60_000,
+            /* idleTimeoutMillis= */ 60_000,
             32 * 1024);
 }

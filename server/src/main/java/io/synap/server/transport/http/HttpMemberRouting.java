@@ -24,8 +24,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which HTTP requests a follower serves itself, after a read fence, and which forwarded requests it may retry.
- * Thread-safe.
+ * Decides which HTTP requests a Raft follower serves itself, and which forwarded requests it may retry. Thread-safe.
+ *
+ * <p>A follower serves reads and subscriptions after a read fence: as with Raft's ReadIndex, it waits until it has
+ * applied every write acknowledged before the request. A command envelope is the JSON body of {@code POST
+ * /api/v1/command}, which holds a command's name and payload.
  */
 record HttpMemberRouting(DataNode node) {
     boolean servesLocally(HttpServerExchange exchange) {
@@ -34,7 +37,7 @@ record HttpMemberRouting(DataNode node) {
         }
         MemberLinks links = Objects.requireNonNull(node.leadership()).links();
         if (!exchange.hasFence() && links.isCutOff() && links.toLeader() != null) {
-            // This node is far behind, and its leader can serve the client.
+            // This follower is connected to the leader but lags far behind it, so the request is forwarded.
             return false;
         }
         HttpRoute route = exchange.route().select(exchange);
@@ -68,6 +71,7 @@ record HttpMemberRouting(DataNode node) {
         }
         try {
             JsonObjectReader envelope = JsonObjectReader.of(exchange.json());
+            // The leader deduplicates a request that has an idempotency session, so resending it is safe.
             exchange.isRetry = CommandEnvelope.session(envelope) != null;
             CommandRegistry.Entry command = commandOf(exchange, envelope);
             return exchange.isRetry || (command != null && isRead(command.spec()));
@@ -88,6 +92,7 @@ record HttpMemberRouting(DataNode node) {
             return true;
         }
         byte[] body = exchange.body();
+        // A large body has already been parsed by a worker thread, so reading its JSON costs nothing.
         boolean isParsed = body.length > HttpRequestDispatcher.PARSED_INLINE_BYTES_MAX;
         if (!isParsed && !new String(body, StandardCharsets.ISO_8859_1).contains(CommonCommandFields.WAIT_MS.name())) {
             return false;
@@ -96,7 +101,7 @@ record HttpMemberRouting(DataNode node) {
             CommandRegistry.Entry command = commandOf(exchange, JsonObjectReader.of(exchange.json()));
             return command != null && command.spec().waits();
         } catch (SynapException e) {
-            // The leader says why it refuses the request.
+            // A malformed request does not wait. The leader reports the parse error.
             return false;
         }
     }

@@ -23,7 +23,15 @@ import io.vertx.core.http.RequestOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends and answers the heartbeats of member sessions, and checks the tickets of forwarded requests. Confined to one event loop. */
+/**
+ * The HTTP transport of member sessions, which fence the requests that a cluster member forwards to a leader. Confined
+ * to one event loop.
+ *
+ * <p>A member opens and renews its session with heartbeats, and the leader responds with the session's epoch. Each
+ * forwarded request carries the leader's token, which authenticates the member, and a ticket: the epoch plus a request
+ * number. The leader refuses a ticket that was revoked or whose session has ended, so an abandoned request cannot run
+ * after its retry.
+ */
 final class HttpMemberSessions {
     private static final Logger LOG = LoggerFactory.getLogger(HttpMemberSessions.class);
     private static final String REFUSED = "refused";
@@ -78,7 +86,8 @@ final class HttpMemberSessions {
         if (token == null) {
             return false;
         }
-        // A member of an earlier version would forward this header from a client, together with its own token.
+        // Ignores a heartbeat header on a client's request. A member of an earlier version would forward a forged one
+        // together with its valid token.
         boolean isForClient = request.getHeader(HeaderNames.FORWARDED_FOR) != null;
         String heartbeat = isForClient ? null : request.getHeader(HeaderNames.MEMBER_HEARTBEAT);
         if (heartbeat != null && leadership.isValidToken(token)) {
@@ -94,6 +103,10 @@ final class HttpMemberSessions {
         return false;
     }
 
+    /**
+     * Binds the connection to the ticket, so that revoking the ticket closes it. Returns false if the ticket is
+     * invalid.
+     */
     private boolean admit(HttpServerRequest request, String ticket) {
         return ForwardedChannel.admit(
                 leadership.sessionTable(),

@@ -47,6 +47,12 @@ import org.jspecify.annotations.Nullable;
  * response.
  */
 final class HttpRequestDispatcher {
+    /** The JSON nesting depth of the arguments in a command envelope, where they are inside {@code payload}. */
+    private static final int ENVELOPE_ARGUMENT_DEPTH = 2;
+
+    /** The JSON nesting depth of the arguments in any other request body. */
+    private static final int BODY_ARGUMENT_DEPTH = 1;
+
     /** Larger JSON bodies are parsed by a worker thread, because that takes milliseconds. */
     static final int PARSED_INLINE_BYTES_MAX = 256 * 1024;
     /** The cache TTL of a CORS preflight response. */
@@ -113,7 +119,8 @@ final class HttpRequestDispatcher {
         out.clear();
         HttpConnectionCloser.beforeRequest(exchange);
         if (exchange.connection.isFromMember() && isUpgrade(exchange, request.method())) {
-            // The other member has forwarded the whole connection, so it must not be used again after a refusal.
+            // The other member tunnels the client's whole connection, so it must not carry further requests if the
+            // upgrade is refused.
             closeWhenSent(exchange);
         }
         ErrorCode tooLong = InvalidRequestClassifier.checkSizeLimits(request, limits);
@@ -144,8 +151,9 @@ final class HttpRequestDispatcher {
         try {
             if (authFailure != null && !node.isNonLeaderMember()) {
                 // Sets the CORS origin, so that an allowed page can read the error.
-                exchange.origin =
-                        exchange.header(HeaderNames.ORIGIN) == null ? null : checkOrigin(exchange, false, false);
+                exchange.origin = exchange.header(HeaderNames.ORIGIN) == null
+                        ? null
+                        : checkOrigin(exchange, /* isPublic= */ false, /* isWrite= */ false);
                 refuse(exchange, authFailure);
             } else if (!admit(exchange, exchange.request().method())) {
                 responseWriter.send(exchange);
@@ -155,7 +163,8 @@ final class HttpRequestDispatcher {
                 } else if (authFailure == null
                         && routing.buffersBody(exchange)
                         && !exchange.connection.isFromMember()) {
-                    // It is routed again when its body has arrived.
+                    // Buffers the body first, so that it can be resent after a failover. The request is forwarded once
+                    // the body has arrived.
                     execute(exchange);
                 } else {
                     forwarder.forward(exchange, authFailure == null ? this::execute : this::reauthenticate);
@@ -171,11 +180,13 @@ final class HttpRequestDispatcher {
     }
 
     /**
-     * Waits for a read fence and then authenticates again, because the entries applied meanwhile can add or revoke
-     * credentials. Requests with wrong credentials go to the leader, which counts failed attempts.
+     * Waits for a read fence, that is, until this follower has applied all writes acknowledged before the request. Then
+     * authenticates again, because those writes can add or revoke credentials. Requests with wrong credentials go to
+     * the leader, which counts failed attempts.
      */
     private void executeAfterFence(HttpServerExchange exchange) {
         HttpLeaderForwarder.pause(exchange);
+        // The flag keeps a permission change from closing the connection during the wait.
         exchange.connection.setForwarded(true);
         var _ = exchange.fence(Objects.requireNonNull(node.leadership()).links())
                 .whenCompleteAsync(
@@ -298,6 +309,7 @@ final class HttpRequestDispatcher {
             return true;
         }
         HttpRoute route = entry.route();
+        // HEAD must have no side effects, so the handler of a GET route that changes data does not run.
         if (isHead && route.isMutating()) {
             exchange.contentType(route.media().getFirst());
             return false;
@@ -406,7 +418,10 @@ final class HttpRequestDispatcher {
                 exchange,
                 bodyBudget,
                 limits.bodyBytesMax(),
-                isReadAsJson(exchange) ? new JsonHeapEstimate(route.template().endsWith("/command") ? 2 : 1) : null,
+                isReadAsJson(exchange)
+                        ? new JsonHeapEstimate(
+                                route.template().endsWith("/command") ? ENVELOPE_ARGUMENT_DEPTH : BODY_ARGUMENT_DEPTH)
+                        : null,
                 body -> onBodyRead(exchange, body),
                 reason -> {
                     out.clear();
@@ -461,19 +476,22 @@ final class HttpRequestDispatcher {
         return commands;
     }
 
-    /** Sends a reply when that log position is synced; 0 for immediately. */
+    /**
+     * Sends the response once the write-ahead log is durable up to the given position, or immediately if the position
+     * is 0.
+     */
     void send(HttpServerExchange exchange, long position) {
         ResultTransformingCall call = exchange.transformingCall;
         if (call != null) {
-            call.finish(vertx, () -> sendSynced(exchange, position));
+            call.finish(vertx, () -> sendWhenDurable(exchange, position));
         } else if (CanonicalResponses.needsTranslation(exchange)) {
-            CanonicalResponses.translate(vertx, exchange, () -> sendSynced(exchange, position));
+            CanonicalResponses.translate(vertx, exchange, () -> sendWhenDurable(exchange, position));
         } else {
-            sendSynced(exchange, position);
+            sendWhenDurable(exchange, position);
         }
     }
 
-    private void sendSynced(HttpServerExchange exchange, long position) {
+    private void sendWhenDurable(HttpServerExchange exchange, long position) {
         if (position == 0) {
             reply(exchange);
             return;
@@ -514,7 +532,7 @@ final class HttpRequestDispatcher {
         return limits;
     }
 
-    /** Fails the requests that have waited too long for the log, and flushes the access records. */
+    /** Fails the requests that have waited too long for the write-ahead log, and flushes the access records. */
     void sweep(long now) {
         commands.replyScheduler().failOverdue(now);
         if (responseWriter.recorder != null) {

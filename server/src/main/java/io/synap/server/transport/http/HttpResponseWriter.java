@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes replies to the connection and counts them. Confined to one event loop. */
+/**
+ * Sends HTTP responses: sets the standard headers, writes the body (whole, compressed, chunked or as gRPC), and records
+ * the request's metrics, span and access record. Confined to one event loop.
+ */
 final class HttpResponseWriter {
     private static final Logger LOG = LoggerFactory.getLogger(HttpResponseWriter.class);
 
@@ -44,9 +47,13 @@ final class HttpResponseWriter {
      * The process-wide budget for large responses that clients have not read. It protects the direct memory, without
      * which all transports fail.
      */
-    static final ConnectionBufferBudget UNREAD = new ConnectionBufferBudget(PlatformDependent.maxDirectMemory() / 3);
+    static final ConnectionBufferBudget UNREAD_RESPONSE_BUDGET =
+            new ConnectionBufferBudget(PlatformDependent.maxDirectMemory() / 3);
 
-    /** RFC 9110, section 5.6.7: the day has two digits, unlike in Java's own format. */
+    /**
+     * The format of the Date header (RFC 9110, section 5.6.7). Java's RFC_1123_DATE_TIME does not pad the day to two
+     * digits.
+     */
     private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.ofPattern(
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.US)
             .withZone(ZoneOffset.UTC);
@@ -55,7 +62,7 @@ final class HttpResponseWriter {
     private final int gzipBytesMin;
     private final HttpRouteMetrics unrouted;
 
-    /** Null if the server does not record its requests. */
+    /** Writes the access records; null if the server does not record its requests. */
     final @Nullable HttpAccessRecorder recorder;
 
     private CharSequence date = "";
@@ -86,8 +93,9 @@ final class HttpResponseWriter {
         if (length <= PendingReply.LARGE_REPLY_BYTES) {
             return () -> {};
         }
-        UNREAD.adjust(length);
-        return CLEANER.register(exchange, () -> UNREAD.adjust(-length))::clean;
+        UNREAD_RESPONSE_BUDGET.adjust(length);
+        // If the response is never sent, the cleaner releases the budget when the exchange is garbage-collected.
+        return CLEANER.register(exchange, () -> UNREAD_RESPONSE_BUDGET.adjust(-length))::clean;
     }
 
     void send(HttpServerExchange exchange) {
@@ -96,6 +104,7 @@ final class HttpResponseWriter {
             abandon(exchange);
             return;
         }
+        // The count is negative until sendChunk has started a streamed response.
         if (exchange.streamedBytes >= 0) {
             endStream(exchange, response);
             return;
@@ -197,15 +206,15 @@ final class HttpResponseWriter {
         Future<Void> sent = hasBody ? response.end(body) : response.end();
         int length = body.length();
         if (length > PendingReply.LARGE_REPLY_BYTES) {
-            UNREAD.adjust(length);
-            var _ = sent.onComplete(_ -> UNREAD.adjust(-length));
+            UNREAD_RESPONSE_BUDGET.adjust(length);
+            var _ = sent.onComplete(_ -> UNREAD_RESPONSE_BUDGET.adjust(-length));
         }
         finish(exchange, head ? 0 : body.length());
         exchange.connection.onResponseEnded(sent);
     }
 
     /** Prepares a response whose body another class writes. It is counted immediately, because it may never end. */
-    HttpServerResponse begin(HttpServerExchange exchange) {
+    HttpServerResponse beginEventStream(HttpServerExchange exchange) {
         HttpServerResponse response = exchange.request().response();
         setStatusAndHeaders(exchange, response);
         response.setChunked(true);
@@ -306,6 +315,7 @@ final class HttpResponseWriter {
         add(headers, HeaderNames.CONTENT_TYPE_OPTIONS, HeaderNames.NO_SNIFF);
         add(headers, HeaderNames.REQUEST_ID, exchange.requestId());
         add(headers, HeaderNames.DATE, date());
+        // A negative version means that the response has no ETag, so caches must not store it.
         long version = exchange.version();
         add(headers, HeaderNames.CACHE_CONTROL, version < 0 ? HeaderNames.NO_STORE : HeaderNames.NO_CACHE);
         add(headers, HeaderNames.VARY, version < 0 ? HeaderNames.VARY_ORIGIN : HeaderNames.VARY_ACCEPT_AND_ORIGIN);

@@ -38,14 +38,17 @@ public final class HttpRoute {
     private final @Nullable Predicate<HttpServerExchange> gate;
     private final @Nullable Alternative alternative;
 
-    // Derived once, because each request needs them.
+    // This field and the following ones are derived from the declaration once, because each request needs them.
     private final HttpMethod method;
     private final PathTemplate path;
     private final FieldSchema query;
     private final FieldSchema request;
     private final QueryOptions options;
 
-    /** Computed lazily. A race is harmless, because every thread computes the same value. */
+    /**
+     * The mapping between the canonical field names and the declared ones. It is computed lazily; a race is harmless,
+     * because every thread computes the same value.
+     */
     private @Nullable CanonicalMapping canonical;
 
     public HttpRoute(String command, CommandRoute declared, RouteHandler handler) {
@@ -74,6 +77,7 @@ public final class HttpRoute {
         this.options = new QueryOptions(query, request, declared.body() == CommandRoute.Body.JSON);
     }
 
+    /** Returns a copy of this route with another path template. */
     public HttpRoute at(String template) {
         return new HttpRoute(spec, declared.at(template), handler, gate, alternative);
     }

@@ -75,7 +75,10 @@ final class HttpRouter {
         hot = HOT_ROUTES.stream().flatMap(this::withSiblings).toArray(Entry[]::new);
     }
 
-    /** The routes with the same method, resource and number of segments. No other route can take precedence over one of them. */
+    /**
+     * Returns a hot route and all routes with the same method, resource and number of segments. Only those can match
+     * the same paths, so the fast path keeps the precedence order.
+     */
     private Stream<Entry> withSiblings(String route) {
         String[] methodAndPath = route.split(" ", 2);
         int segments = new PathTemplate(methodAndPath[1]).segments();
@@ -96,7 +99,8 @@ final class HttpRouter {
                     .useNormalizedPath(false)
                     .handler(_ -> matched = entry);
         }
-        // The dispatcher answers 404 and 405, after the origin guard.
+        // This catch-all handler suppresses the router's own error responses. The dispatcher sends 404 and 405 after
+        // the CORS origin check.
         router.route().handler(_ -> {});
         return router;
     }
@@ -105,7 +109,7 @@ final class HttpRouter {
      * Normalizes a path: rewrites {@code /api} to {@code /api/v1}, and removes the trailing slash that MCP clients
      * append.
      */
-    static String versioned(@Nullable String path) {
+    static String normalizePath(@Nullable String path) {
         if (path == null) {
             return "";
         }

@@ -37,8 +37,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request and its reply. Confined to its event loop. A handler reads the request, writes the reply into {@link
- * #out}, and sets the status and the headers that differ from 200 and JSON.
+ * One HTTP request and its response. Confined to its event loop. A handler reads the request, writes the body into
+ * {@link #out}, and sets the status and the headers that differ from 200 and JSON.
+ *
+ * <p>The output buffer is shared by all requests of the event loop. A response that is not complete when the handler
+ * returns is "deferred", and gets its own buffer. A command envelope is the JSON wrapper of {@code POST
+ * /api/v1/command}, which reports errors in its body with status 200.
  */
 public final class HttpServerExchange extends PendingReply {
     final HttpRequestDispatcher dispatcher;
@@ -82,10 +86,18 @@ public final class HttpServerExchange extends PendingReply {
     private JsonResultEncoder out;
     private int status = 200;
     private CharSequence contentType = HeaderNames.JSON;
+
+    /** The version from which the ETag is built; -1 if the response has no ETag. */
     private long version = -1;
+
     String etagSuffix = "";
+
+    /** Additional response headers as alternating names and values; null if there are none. */
     private @Nullable List<CharSequence> headers;
+
+    /** The request ID to echo in the command envelope; null if the request is not an envelope. */
     private @Nullable String envelopeId;
+
     boolean deferred;
 
     /** The total size of the chunks sent so far; -1 if the response is not streamed. */
@@ -107,7 +119,7 @@ public final class HttpServerExchange extends PendingReply {
             JsonResultEncoder out) {
         this.dispatcher = dispatcher;
         this.request = request;
-        this.path = HttpRouter.versioned(request.path());
+        this.path = HttpRouter.normalizePath(request.path());
         this.connection = connection;
         // Starts as a guest, not with the connection's identity: a proxy or another member sends many clients' requests
         // on one connection.
@@ -201,7 +213,7 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     /**
-     * Who sent the request, as its headers say: the client's request id, and {@code X-User-Id}.
+     * Returns the sender's request ID and {@code X-User-Id} from the headers.
      *
      * @throws SynapException INVALID_ARGUMENT if the user id is invalid
      */
@@ -224,7 +236,7 @@ public final class HttpServerExchange extends PendingReply {
 
     // The reply.
 
-    /** Where the reply's body is written. */
+    /** Returns the encoder for the response body. */
     @Override
     public JsonResultEncoder out() {
         return out;
@@ -235,7 +247,7 @@ public final class HttpServerExchange extends PendingReply {
         return this;
     }
 
-    /** The version of the value, sent as entity tag and as a header. */
+    /** Sets the value's version, which is sent as the ETag and as {@code X-Synap-Version}. */
     public HttpServerExchange version(long number) {
         return version(number, "");
     }
@@ -318,7 +330,7 @@ public final class HttpServerExchange extends PendingReply {
     public HttpServerResponse takeOver(CharSequence type) {
         deferred = true;
         contentType = type;
-        return dispatcher.responseWriter().begin(this);
+        return dispatcher.responseWriter().beginEventStream(this);
     }
 
     /** Called when a response from {@link #takeOver} has ended, so that the connection can be reused. */
@@ -331,7 +343,7 @@ public final class HttpServerExchange extends PendingReply {
         connection.close();
     }
 
-    // For the dispatcher.
+    // The methods that the dispatcher uses.
 
     public HttpServerRequest request() {
         return request;
@@ -399,7 +411,7 @@ public final class HttpServerExchange extends PendingReply {
 
     @Override
     protected ConnectionBufferBudget unreadReplyBudget() {
-        return HttpResponseWriter.UNREAD;
+        return HttpResponseWriter.UNREAD_RESPONSE_BUDGET;
     }
 
     @Override
@@ -414,7 +426,7 @@ public final class HttpServerExchange extends PendingReply {
 
     @Override
     public void onDisconnect(Runnable action) {
-        // With HTTP/2, the stream of a request closes after each reply.
+        // With HTTP/2, this handler also runs after each complete response, which is not a disconnect.
         request.response().closeHandler(closed -> {
             if (!request.response().ended()) {
                 action.run();
@@ -495,11 +507,14 @@ public final class HttpServerExchange extends PendingReply {
     /** Turns the reply into an error in the form of its route. */
     @Override
     protected void fail(ErrorCode code, String detail) {
+        // This retry failed before deduplication, so the first attempt may have been executed. LEADER_LOST reports that
+        // the outcome is unknown.
         if (HttpMemberRouting.hidesFirstAttempt(this, code)) {
             fail(ErrorCode.LEADER_LOST, ErrorCode.LEADER_LOST.message());
             return;
         }
         reset();
+        // The metrics count a missing key as a miss, not as a failure.
         if (envelopeId == null && code == ErrorCode.KEY_NOT_FOUND) {
             missed();
         } else {

@@ -125,6 +125,10 @@ final class HttpVerticle extends VerticleBase {
                 .recover(failed -> Future.failedFuture(new HttpApiServer.GrpcPortException(setup, failed)));
     }
 
+    /**
+     * Returns the request handler. In a cluster, it intercepts the internal handshakes and heartbeats of other members
+     * before dispatching.
+     */
     private Handler<HttpServerRequest> requestHandler(
             HttpRequestDispatcher dispatcher, HttpConnectionTracker connections) {
         DataNode node = setup.services().node();
@@ -142,6 +146,10 @@ final class HttpVerticle extends VerticleBase {
         };
     }
 
+    /**
+     * Notifies the transports and the waiting requests when this node steps down as leader but keeps its client
+     * connections.
+     */
     private void watchLeadership(DataNode node, CommandExecutor commands) {
         node.onServingChange(0, () -> {
             if (node.role() == ReplicationRole.LOADING && LeaderForwardingPolicy.servesOwnClients(node)) {
@@ -157,7 +165,8 @@ final class HttpVerticle extends VerticleBase {
         transports.forEach(transport -> transport.sweep(now));
         LeaderTracker leadership = setup.services().node().leadership();
         if (leadership != null && leadership.links().isReloading()) {
-            // Ratis takes seconds to close, and the clients can use another member meanwhile.
+            // This member is reloading, and the Raft library (Ratis) takes seconds to close. Subscribers are
+            // disconnected first, so that they can use another member meanwhile.
             var _ = stop();
         } else if (leadership != null && leadership.links().isCutOff()) {
             transports.forEach(SubscriptionTransport::cutOff);

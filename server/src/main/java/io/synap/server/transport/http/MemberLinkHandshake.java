@@ -23,7 +23,10 @@ import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens and accepts member links by an HTTP upgrade, with the leader's token. Confined to one event loop. */
+/**
+ * Opens and accepts member links: the persistent internal connections from each cluster member to its leader. A link
+ * starts as an HTTP upgrade that is authenticated by the leader's token. Confined to one event loop.
+ */
 final class MemberLinkHandshake {
     private static final int SWITCHING_PROTOCOLS = 101;
     private static final Logger LOG = LoggerFactory.getLogger(MemberLinkHandshake.class);

@@ -18,8 +18,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Upgrades a connection from HTTP to another protocol. Confined to its event loop. It keeps no reference to the request
- * or to the handlers of HTTP, to save memory for each connection.
+ * Upgrades a connection from HTTP to another protocol, and holds the client's context afterwards. Confined to its event
+ * loop. To save memory per connection, it keeps no reference to the request or to the HTTP handlers.
+ *
+ * <p>Hooks are HTTP callbacks by which the application's backend authorizes clients; the hook session is their
+ * per-connection state.
  */
 public final class ProtocolUpgrade {
     private final HttpConnectionTracker connections;
@@ -30,7 +33,7 @@ public final class ProtocolUpgrade {
     private final boolean allowsStaleReads;
     private final ConnectionAuthState authState;
 
-    /** Null on a standalone server. */
+    /** The scheme and credentials to forward to other nodes; null on a standalone server. */
     private ShardGroupConnector.@Nullable ForwardedClient forwardedClient;
 
     private @Nullable HookSession hookSession;
@@ -71,6 +74,7 @@ public final class ProtocolUpgrade {
      */
     public void startHookSession(HookClient hookClient, HttpServerExchange exchange) {
         String forwardedSession = ShardGroupConnector.isLink(exchange) ? exchange.header(HeaderNames.LINK) : null;
+        // The header value "true" marks a forwarded connection without a hook session.
         hookSession = forwardedSession == null || forwardedSession.contentEquals(HeaderNames.TRUE)
                 ? HookSession.of(
                         hookClient,

@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * closes.
  */
 final class RequestBodyReader {
+    /** The buffer's growth factor if Content-Length is known, which caps the buffer at the body's exact size. */
+    private static final int KNOWN_LENGTH_GROWTH_FACTOR = 8;
+
     private static final byte[] EMPTY = new byte[0];
 
     /** The initial reservation for a body with a Content-Length. The rest is reserved as it arrives. */
@@ -57,7 +60,7 @@ final class RequestBodyReader {
     private final HttpServerExchange exchange;
     private final HttpServerRequest request;
     private final RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
-    private final Budget budget;
+    private final Budget loopBudget;
     private final int bytesMax;
     /** Null when the body is not JSON. */
     private final @Nullable JsonHeapEstimate jsonEstimate;
@@ -82,14 +85,14 @@ final class RequestBodyReader {
 
     RequestBodyReader(
             HttpServerExchange exchange,
-            Budget budget,
+            Budget loopBudget,
             int bytesMax,
             @Nullable JsonHeapEstimate jsonEstimate,
             Consumer<byte[]> onComplete,
             Consumer<SynapException> onRefused) {
         this.exchange = exchange;
         this.request = exchange.request();
-        this.budget = budget;
+        this.loopBudget = loopBudget;
         this.bytesMax = bytesMax;
         this.sizeLimit = (int) Math.min(bytesMax, heapBudget.bytesMax());
         this.jsonEstimate = jsonEstimate;
@@ -129,9 +132,9 @@ final class RequestBodyReader {
             refuse(new SynapException(ErrorCode.MALFORMED, "Content-Length is not a number"));
             return;
         }
-        if (fits(length)) {
+        if (checkSize(length)) {
             sizeLimit = (int) length;
-            growthFactor = 8;
+            growthFactor = KNOWN_LENGTH_GROWTH_FACTOR;
             int initialBytes = Math.min(sizeLimit, PREALLOCATED_BYTES);
             if (reserve(initialBytes)) {
                 content = new byte[initialBytes];
@@ -139,7 +142,8 @@ final class RequestBodyReader {
         }
     }
 
-    private boolean fits(long length) {
+    /** Refuses the request if this length exceeds the limit. Returns whether reading may continue. */
+    private boolean checkSize(long length) {
         if (length > sizeLimit) {
             refuse(length > bytesMax ? tooLarge() : heapBudget.tooLargeError());
         }
@@ -151,7 +155,7 @@ final class RequestBodyReader {
             return;
         }
         int needed = size + chunk.length();
-        if (!fits(needed)) {
+        if (!checkSize(needed)) {
             return;
         }
         if (needed > content.length) {
@@ -177,14 +181,14 @@ final class RequestBodyReader {
     }
 
     private boolean reserve(long bytes) {
-        if (!budget.tryReserve(bytes)) {
+        if (!loopBudget.tryReserve(bytes)) {
             refuse(LimitHitCounter.ARRIVING_BODIES.recordRefusal(
                     new SynapException(ErrorCode.OVERLOADED, "too many request bodies at once; retry later")));
             return false;
         }
         reservedBytes += bytes;
         if (!heapBudget.tryReserve(bytes)) {
-            budget.release(bytes);
+            loopBudget.release(bytes);
             reservedBytes -= bytes;
             refuse(heapBudget.overloadedError());
             return false;
@@ -197,6 +201,7 @@ final class RequestBodyReader {
         onRefused.accept(reason);
     }
 
+    /** Called at the end of the body. Reserves heap for parsing it, and waits if other requests hold that memory. */
     private void finish() {
         if (released) {
             exchange.closeConnection();
@@ -207,7 +212,7 @@ final class RequestBodyReader {
             onAdmitted(needed);
             return;
         }
-        heapBudget.await(needed, reservedBytes, budget.timers, budget.loop, refusal -> {
+        heapBudget.await(needed, reservedBytes, loopBudget.timers, loopBudget.loop, refusal -> {
             if (refusal == null) {
                 onAdmitted(needed);
             } else if (!released) {
@@ -247,7 +252,7 @@ final class RequestBodyReader {
     void release() {
         released = true;
         content = EMPTY;
-        budget.release(reservedBytes);
+        loopBudget.release(reservedBytes);
         heapBudget.release(reservedBytes + parsedBytes + embeddedBytes);
         reservedBytes = 0;
         parsedBytes = 0;

@@ -169,6 +169,8 @@ final class RequestBodyStream extends InputStream {
             if (released || failure != null) {
                 throw new IOException(Objects.requireNonNullElse(failure, "the request has ended"));
             }
+            // Resumes once the queue has drained to half its limit. After a wait without data, the same task checks for
+            // a disconnect.
             if ((paused && queuedBytes < QUEUED_BYTES_MAX / 2) || (hasWaited && chunks.isEmpty())) {
                 paused = false;
                 exchange.connection.runLater(this::requestMore);

@@ -18,8 +18,9 @@ import java.util.function.Consumer;
  * when the result is as durable as required.
  */
 public abstract class ResultTransformingCall extends HttpCommandCall {
-    private static final RequestHeapBudget MEMORY = RequestHeapBudget.GLOBAL;
+    private static final RequestHeapBudget HEAP_BUDGET = RequestHeapBudget.GLOBAL;
 
+    /** Results up to this size are not charged to the heap budget. */
     private static final int UNCOUNTED_BYTES = 2048;
 
     /**
@@ -67,12 +68,13 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
             return;
         }
         byte[] result = exchange.out().toArray();
-        // The result of a write is never refused, because it can contain a delivery.
+        // The result of a write is exempt from the budget. It can contain a dequeued message, so it must not be
+        // replaced by an error.
         boolean isCounted = result.length > UNCOUNTED_BYTES
                 && !CommandCatalogue.get(exchange.commandName()).writes();
         long reservedBytes = isCounted ? result.length : 0;
-        if (reservedBytes > 0 && !MEMORY.tryReserve(reservedBytes)) {
-            ReplyScheduler.fail(exchange, MEMORY.overloadedError());
+        if (reservedBytes > 0 && !HEAP_BUDGET.tryReserve(reservedBytes)) {
+            ReplyScheduler.fail(exchange, HEAP_BUDGET.overloadedError());
             send.run();
             return;
         }
@@ -82,7 +84,7 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
                         () -> reservedBytes == 0 ? rewrite(result) : rewriteLarge(result),
                         reservedBytes > PARALLEL_BYTES_MAX)
                 .onComplete(body -> {
-                    MEMORY.release(reservedBytes);
+                    HEAP_BUDGET.release(reservedBytes);
                     if (body.succeeded()) {
                         exchange.out().raw(body.result());
                     } else {
@@ -92,16 +94,21 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
                 });
     }
 
-    /** Parsed JSON can need many times the heap of its text. */
+    /**
+     * Reserves heap for the parsed result while transforming it, because a JSON tree can be many times larger than its
+     * text.
+     */
     private byte[] rewriteLarge(byte[] result) {
         long heap = JsonHeapEstimate.bytesOf(result);
-        if (!MEMORY.tryReserve(heap)) {
-            throw heap > MEMORY.bytesMax() ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : MEMORY.overloadedError();
+        if (!HEAP_BUDGET.tryReserve(heap)) {
+            throw heap > HEAP_BUDGET.bytesMax()
+                    ? new SynapException(ErrorCode.REPLY_TOO_LARGE)
+                    : HEAP_BUDGET.overloadedError();
         }
         try {
             return rewrite(result);
         } finally {
-            MEMORY.release(heap);
+            HEAP_BUDGET.release(heap);
         }
     }
 

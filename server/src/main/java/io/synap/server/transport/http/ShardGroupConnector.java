@@ -18,8 +18,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens WebSocket connections, called links, to the leaders of this and other shard groups, on behalf of clients.
- * Confined to one event loop.
+ * Opens internal WebSocket connections, called links, that forward one client's requests to the leader of this or
+ * another shard group. Confined to one event loop.
+ *
+ * <p>The handshake carries the client's address and credentials, a ticket (the fencing token by which this node can
+ * revoke the link), and the hook session (the client's state for the authorization callbacks to the application's
+ * backend).
  */
 public final class ShardGroupConnector {
 
@@ -48,7 +52,10 @@ public final class ShardGroupConnector {
 
     /** The kind of peer that has opened a link. */
     public enum Mode {
-        /** Another group without member links. */
+        /**
+         * A node of another shard group whose link does not survive a failover. It is the default if the handshake
+         * names no mode.
+         */
         LEGACY,
         GROUP,
         /** A node of the same group, whose requests the leader forwards to other groups. */

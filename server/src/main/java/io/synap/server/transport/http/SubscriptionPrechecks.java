@@ -13,7 +13,12 @@ import java.util.Objects;
 public final class SubscriptionPrechecks {
     private SubscriptionPrechecks() {}
 
-    /** @throws io.synap.server.core.topology.ShardNotServedException so that the whole connection goes to the group that serves the path's shard */
+    /**
+     * Checks that this shard group serves the subscription's shard.
+     *
+     * @throws io.synap.server.core.topology.ShardNotServedException if not; the whole connection is then forwarded
+     *     to the group that does
+     */
     public static void ensureServed(HttpServerExchange exchange, SubscriptionRoute route) {
         ShardAccessor access = exchange.dispatcher.commands().access();
         if (!access.groups().servesAll()) {
@@ -32,7 +37,7 @@ public final class SubscriptionPrechecks {
         return 1L << HashSlots.shardOf(name.toArray());
     }
 
-    /** Returns whether the connect hook must authorize this client. */
+    /** Returns whether the connect hook, a callback to the application's backend, must authorize this client. */
     public static boolean needsHook(HttpServerExchange exchange) {
         HookClient hookClient = exchange.dispatcher.commands().hookClient();
         return hookClient != null

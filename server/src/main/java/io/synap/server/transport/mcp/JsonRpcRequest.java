@@ -46,7 +46,10 @@ record JsonRpcRequest(JsonNode id, String method, JsonNode params, boolean state
         return valid ? id : MissingNode.getInstance();
     }
 
-    /** Clients send null for no parameters, and PHP encodes an empty object as an empty array. */
+    /**
+     * Returns whether a value is an object or stands for an empty one. Clients send null for no parameters, and PHP
+     * encodes an empty object as an empty array.
+     */
     static boolean isObjectOrNothing(JsonNode value) {
         return value.isObject() || value.isMissingNode() || value.isNull() || (value.isArray() && value.isEmpty());
     }

@@ -14,28 +14,28 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Formats the results of key, queue and room commands for MCP clients, within the token budget of the requested detail
- * level (tier). Stateless.
+ * Formats the results of key, queue and room (event stream) commands for MCP clients. Each result must fit the LLM
+ * token budget of the requested detail level, called the tier, and has a link to the web console. Stateless.
  */
 final class McpDataFormatters {
     private static final int LINK_TOKENS_MAX = 150;
 
     /** The fields of a key, queue, message, room or event in the tier {@code minimal}. */
-    private static final Set<String> MINIMAL =
+    private static final Set<String> MINIMAL_TIER_FIELDS =
             Set.of(("key version ttl_ms depth ready in_flight dead_letters message_id receipt state delivery_count"
                             + " payload_length preview preview_base64 room length offset event data data_base64 fields"
                             + " redelivered queue internal")
                     .split(" ", -1));
 
     /** The fields only in the tier {@code full}. */
-    private static final Set<String> DETAILS =
+    private static final Set<String> FULL_TIER_FIELDS =
             Set.of(("id stream_id epoch last_stream_id entries_added retry_count max_retries deliveries_total history"
                             + " ready_by_priority settings retention compaction")
                     .split(" ", -1));
 
     private McpDataFormatters() {}
 
-    /** The result of a write. */
+    /** Formats the result of a write, leaving space in the token budget for the console link. */
     static ObjectNode outcome(JsonNode result, McpToolInput input) {
         String link = link(input);
         ObjectNode fields = ((ObjectNode) result).without("success");
@@ -54,7 +54,10 @@ final class McpDataFormatters {
         return value(result, "value", input, "Repeat the call with");
     }
 
-    /** A delivery always shows its receipt. Its message stays in the queue until the model acknowledges it. */
+    /**
+     * Formats a received queue message. Every tier includes the receipt, which the model needs to acknowledge the
+     * message.
+     */
     static ObjectNode delivery(JsonNode result, McpToolInput input) {
         JsonNode message = result.path("messages").path(0);
         return message.isMissingNode()
@@ -118,7 +121,7 @@ final class McpDataFormatters {
 
     private static TokenBudget fitPage(String name, JsonNode rows, String cursor, McpToolInput input) {
         ObjectNode result = JsonNodeFactory.instance.objectNode();
-        // An object with an encoding is a binary name.
+        // A row with an "encoding" field is the encoded form of a binary name, so all its fields are kept.
         result.putArray(name)
                 .addAll(rows.valueStream()
                         .map(row -> row.isObject() && !row.has("encoding") ? selectFields(row, input.tier()) : row)
@@ -133,8 +136,8 @@ final class McpDataFormatters {
     private static ObjectNode selectFields(JsonNode item, OutputDetailLevel tier) {
         ObjectNode fields = (ObjectNode) item;
         return switch (tier) {
-            case MINIMAL -> fields.retain(MINIMAL);
-            case STANDARD -> fields.remove(DETAILS);
+            case MINIMAL -> fields.retain(MINIMAL_TIER_FIELDS);
+            case STANDARD -> fields.remove(FULL_TIER_FIELDS);
             case FULL -> fields;
         };
     }

@@ -14,7 +14,10 @@ import io.synap.server.core.value.JsonObjectReader;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The MCP tools for keys, queues and rooms. Immutable. */
+/**
+ * The MCP tools for keys, queues and rooms (event streams). Each tool wraps one server command, and takes a tier: the
+ * detail level that limits the rows and tokens of its result. Immutable.
+ */
 final class McpDataTools {
     private static final String OFFSET = "The first byte to return, from next_offset.";
     private static final String TEXT = "Text, which can be JSON.";
@@ -168,7 +171,10 @@ final class McpDataTools {
                         .withPayloadMapper((payload, _) -> textAsData(payload)));
     }
 
-    /** A transport imports no command family, so it finds the command by name. */
+    /**
+     * Creates a tool for a command. The command is looked up by name, because transport packages must not depend on the
+     * command packages.
+     */
     private static McpTool tool(String name, String command, String description) {
         return McpTool.of(name, CommandCatalogue.get(command), description);
     }
@@ -191,18 +197,18 @@ final class McpDataTools {
                 .withFormatter(McpDataFormatters::outcome);
     }
 
-    private static McpTool paged(McpTool tool, int factor) {
-        return withLimit(tool, factor).accepts("cursor", "The previous cursor.");
+    private static McpTool paged(McpTool tool, int rowLimitFactor) {
+        return withLimit(tool, rowLimitFactor).accepts("cursor", "The previous cursor.");
     }
 
     /**
      * Adds a {@code limit} argument that the tier caps.
      *
-     * @param factor multiplies the tier's row limit; 2 if the rows are only names
+     * @param rowLimitFactor multiplies the tier's row limit; 2 if the rows are only names
      */
-    private static McpTool withLimit(McpTool tool, int factor) {
+    private static McpTool withLimit(McpTool tool, int rowLimitFactor) {
         return tool.accepts("limit", "Most rows. The tier limits them too.").withPayloadMapper((payload, input) -> {
-            long rowsMax = (long) factor * input.tier().rowsMax();
+            long rowsMax = (long) rowLimitFactor * input.tier().rowsMax();
             payload.put("limit", Math.min(rowsMax, payload.path("limit").asLong(rowsMax)));
         });
     }

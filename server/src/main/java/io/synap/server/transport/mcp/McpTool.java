@@ -66,6 +66,7 @@ public record McpTool(
 
     /** Requires an argument that the command does not declare in this form. See {@link McpToolArgument} for the types. */
     public McpTool requires(Field field) {
+        // Inserts the argument before "tier", which always stays last.
         List<McpToolArgument> all = Stream.concat(
                         arguments.stream().limit(arguments.size() - 1L),
                         Stream.of(McpToolArgument.of(field), McpToolArgument.TIER))

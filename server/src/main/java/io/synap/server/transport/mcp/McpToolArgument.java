@@ -29,7 +29,7 @@ record McpToolArgument(String name, String type, boolean required, String descri
     static final McpToolArgument TIER = new McpToolArgument(
             "tier",
             "string",
-            false,
+            /* required= */ false,
             "Most tokens in the result: minimal %d, standard %d (default), full %d."
                     .formatted(
                             OutputDetailLevel.MINIMAL.tokensMax(),
@@ -59,7 +59,10 @@ record McpToolArgument(String name, String type, boolean required, String descri
         return schema.put("description", description);
     }
 
-    /** Models and proxies send null, an empty string or 0 for an argument that they do not use. */
+    /**
+     * Returns whether the argument counts as omitted. Models and proxies send null, an empty string or 0 for an
+     * argument that they do not use.
+     */
     boolean isAbsent(JsonNode input) {
         boolean isUnused = !required
                 && !type.equals("any")

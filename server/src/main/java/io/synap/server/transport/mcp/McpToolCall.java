@@ -24,7 +24,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.stream.Collectors;
 
-/** One call of a tool, or one read of its resource. Confined to its event loop, except for {@link #rewrite}. */
+/**
+ * Executes one MCP tool call or resource read as a server command, and formats the result within the LLM token budget
+ * of the requested detail level (tier). Confined to its event loop, except for {@link #rewrite}.
+ */
 final class McpToolCall extends ResultTransformingCall {
     private static final String META = "io.synap/";
     private static final int ERROR_TOKENS_MAX = 500;
@@ -123,9 +126,9 @@ final class McpToolCall extends ResultTransformingCall {
             int count = Math.min(length - from, McpValueChunk.bytesMax(input.tier()));
             NativeByteString part = new NativeByteString();
             body.value().copy(from, count, part.reserve(count));
-            body.frame().before(out(), false);
+            body.frame().before(out(), /* text= */ false);
             out().base64(part.toArray()).name(McpValueChunk.WHOLE_LENGTH).number(length);
-            body.frame().after(out(), false);
+            body.frame().after(out(), /* text= */ false);
         } finally {
             body.close();
         }
@@ -143,7 +146,7 @@ final class McpToolCall extends ResultTransformingCall {
             throw JsonObjectReader.invalid(
                     "the result does not fit into the tier " + input.tier().text() + "; use a higher tier");
         }
-        return response(text, false);
+        return response(text, /* failed= */ false);
     }
 
     private static JsonNode parse(byte[] result) {
@@ -159,7 +162,7 @@ final class McpToolCall extends ResultTransformingCall {
         String hint = code.hint();
         String text = code.name() + ": " + LlmTokenEstimator.truncate(detail, ERROR_TOKENS_MAX)
                 + (hint.isEmpty() ? "" : "\n" + hint);
-        out().raw(isResource() ? resourceError(code, text) : response(text, true));
+        out().raw(isResource() ? resourceError(code, text) : response(text, /* failed= */ true));
     }
 
     private boolean isResource() {
@@ -167,7 +170,9 @@ final class McpToolCall extends ResultTransformingCall {
     }
 
     private byte[] resourceError(ErrorCode code, String text) {
-        var _ = recordTokens(text, true);
+        var _ = recordTokens(text, /* failed= */ true);
+        // Statuses below 429 are the caller's mistakes. Rate limits and server failures are reported as internal
+        // errors.
         JsonRpcException error = code.httpStatus() == 404
                 ? request.unknownResource(request.text("uri"), text)
                 : new JsonRpcException(

@@ -22,8 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the commands of MULTI and scripts, within a shard transaction that the caller has started. Confined to one
- * event loop.
+ * Executes the individual commands of a MULTI/EXEC transaction or a Lua script. The caller has started the shard
+ * transaction that makes them atomic. Confined to one event loop.
+ *
+ * <p>There are three entry points: {@link #execute} appends the reply to the client's output, {@link #capture} returns
+ * it to a script, and {@link #check} tests a queued command in a dry run before EXEC executes anything.
  */
 public final class AtomicCommandExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(AtomicCommandExecutor.class);
@@ -38,6 +41,7 @@ public final class AtomicCommandExecutor {
     private static final Set<String> COMPENSATING_WRITES =
             Set.of("LPUSH", "RPUSH", "SADD", "ZADD", "QPUBLISH", "QNACK");
 
+    /** The capacity to which the buffer for captured replies shrinks after a large reply. */
     private static final int RETAINED_BYTES_MAX = 64 * 1024;
 
     private final RespEventLoop loop;
@@ -124,15 +128,20 @@ public final class AtomicCommandExecutor {
             dryRun.recordName(spec, words.address(key), words.length(key));
             return none;
         });
+        // SELECT always runs, so that the following commands are checked against the right database.
         if (TransactionDryRun.needsCheck(access, spec, arguments.bytesFrom(1))
-                || mayBeDeniedRoom(caller.client(), spec, arguments)
+                || needsRoomPermissionCheck(caller.client(), spec, arguments)
                 || spec.redisName().equals("SELECT")) {
             var _ = dryRun.check(spec, () -> runWithoutReply(caller, command, arguments));
         }
         dryRun.endCommand(spec);
     }
 
-    private boolean mayBeDeniedRoom(RespClientState client, CommandSpec spec, RespArguments arguments) {
+    /**
+     * Returns whether one of the command's keys is a room (a stream), for which the client's permissions need a
+     * separate check.
+     */
+    private boolean needsRoomPermissionCheck(RespClientState client, CommandSpec spec, RespArguments arguments) {
         if (!TransactionDryRun.needsCheckOnRoom(spec, client.identity().permissions())) {
             return false;
         }
@@ -143,8 +152,8 @@ public final class AtomicCommandExecutor {
 
     private void runWithoutReply(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
         RespCommandContext call = enter();
-        String enclosing = caller.client().lastCommand();
-        int errors = reply.errorCount();
+        String enclosingCommand = caller.client().lastCommand();
+        int errorsBefore = reply.errorCount();
         reply.enterNested();
         try {
             call.begin(caller, arguments, command);
@@ -154,8 +163,8 @@ public final class AtomicCommandExecutor {
             reply.disableLimit();
             reply.rewind();
             reply.leaveNested();
-            reply.restoreErrorCount(errors);
-            leave(call, caller.client(), enclosing);
+            reply.restoreErrorCount(errorsBefore);
+            leave(call, caller.client(), enclosingCommand);
         }
     }
 
@@ -184,29 +193,33 @@ public final class AtomicCommandExecutor {
     }
 
     private boolean run(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
-        boolean fits = true;
+        boolean replyFits = true;
         RespCommandContext call = enter();
         RespClientState client = caller.client();
-        String enclosing = client.lastCommand();
-        int errors = reply.errorCount();
-        int operations = access.transaction().operations();
+        String enclosingCommand = client.lastCommand();
+        int errorsBefore = reply.errorCount();
+        int operationsBefore = access.transaction().operations();
         access.transaction().beginCommand();
         try {
             call.begin(caller, arguments, command);
             handle(call, command);
-            // A script gets a copy of large values.
+            // A script's reply is copied, including large values that a client would get by reference, so its whole
+            // size must be within the limit.
             if (isCapturing && reply.bytesSinceMark() > reply.limit()) {
                 reply.sizeLimit.onExceeded();
             }
         } catch (SynapException e) {
             reply.rewind();
-            if (e instanceof ShardBusyException && access.transaction().operations() == operations) {
+            // The command has written nothing, so the caller can retry it when the shard is free.
+            if (e instanceof ShardBusyException && access.transaction().operations() == operationsBefore) {
                 throw e;
             }
             if (e.code() == ErrorCode.NO_PERMISSION) {
                 client.identity()
                         .auditRefusal(command.lowerName(), client.authState().host(), e);
                 if (caller instanceof RespConnection connection) {
+                    // The command comes from a script if it is nested inside another command of EXEC, or if no MULTI is
+                    // open.
                     boolean inScript = depth > 1 || client.transaction() == null;
                     loop.shared().aclLog().recordRefusal(connection, call.name(), inScript, e);
                 }
@@ -215,19 +228,23 @@ public final class AtomicCommandExecutor {
                 access.transaction().noteFailedScriptRead(e);
             }
             reply.error(e);
-            fits = e.code() != ErrorCode.REPLY_TOO_LARGE;
+            replyFits = e.code() != ErrorCode.REPLY_TOO_LARGE;
         } catch (RuntimeException e) {
             LOG.error("connection {}: a command failed", client.id(), e);
             reply.rewind();
             reply.error(ErrorCode.INTERNAL);
         } finally {
-            leave(call, client, enclosing);
+            leave(call, client, enclosingCommand);
         }
-        call.recordMetrics(command, reply.errorCount() != errors);
-        reply.restoreErrorCount(errors);
-        return fits;
+        call.recordMetrics(command, reply.errorCount() != errorsBefore);
+        reply.restoreErrorCount(errorsBefore);
+        return replyFits;
     }
 
+    /**
+     * Returns whether an error kept a script from getting the data that it asked for. The script may then execute only
+     * {@link #COMPENSATING_WRITES}.
+     */
     private static boolean isFailedRead(CommandSpec spec, SynapException error) {
         boolean readsOnly = spec.has(RedisCommandFlag.READONLY);
         return error.code() == ErrorCode.REPLY_TOO_LARGE
@@ -241,9 +258,9 @@ public final class AtomicCommandExecutor {
         return calls.get(depth++);
     }
 
-    private void leave(RespCommandContext call, RespClientState client, String enclosing) {
+    private void leave(RespCommandContext call, RespClientState client, String enclosingCommand) {
         depth--;
-        client.setLastCommand(enclosing);
+        client.setLastCommand(enclosingCommand);
         SlicedCommandProgress progress = call.takeProgress();
         if (progress != null) {
             progress.end();
@@ -251,7 +268,7 @@ public final class AtomicCommandExecutor {
     }
 
     /** Whether a command can change something that is not in a shard, such as its connection. */
-    static boolean hasOtherEffects(CommandSpec spec) {
+    static boolean hasEffectsOutsideShards(CommandSpec spec) {
         return !spec.keys().hasKeys()
                 && !spec.has(RedisCommandFlag.READONLY)
                 && !WITHOUT_SHARDS.contains(spec.redisName());
@@ -276,7 +293,7 @@ public final class AtomicCommandExecutor {
         }
         access.begin(shardsOf(command.spec(), call.arguments()));
         try {
-            if (hasOtherEffects(command.spec())) {
+            if (hasEffectsOutsideShards(command.spec())) {
                 access.transaction().markEffect();
             }
             call.execute(command);

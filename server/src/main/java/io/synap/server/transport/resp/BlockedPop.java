@@ -71,6 +71,7 @@ final class BlockedPop implements BlockingCommand.Attempt {
         loop.call().begin(connection, arguments, command);
         loop.call().waiter(waiter);
         loop.call().handle(command);
+        // The handler writes no reply while the keys are still empty.
         return reply.bytes() > before;
     }
 }

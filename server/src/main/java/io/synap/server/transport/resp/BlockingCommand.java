@@ -16,11 +16,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that blocks on queues, rooms or keys until it can reply, its timeout expires, or its client disconnects.
- * Confined to the connection's event loop.
+ * A blocking command such as BLPOP or XREAD BLOCK. It waits on queues, rooms (streams) or keys until it can reply, its
+ * timeout expires, or its client disconnects. Each wake-up runs its {@link Attempt} again. Confined to the connection's
+ * event loop.
  */
 public final class BlockingCommand {
-    /** The space that the log must have before an attempt, since most attempts write. */
+    /** The free space that the write-ahead log must have before an attempt, since most attempts write. */
     private static final int ATTEMPT_BYTES = 1024 * 1024;
 
     /** An attempt to complete the command. */
@@ -43,14 +44,19 @@ public final class BlockingCommand {
     private @Nullable SuspendedCommand suspension;
     private boolean awaitsMemory;
 
-    /** See {@link SuspendedCommand#request}. */
+    /** The encoded command, for forwarding to the next leader after a failover; null if the command needs no leader. */
     private final byte @Nullable [] request;
 
     private BlockingCommand(
-            RespCommandContext call, DataTypeStore.Kind kind, boolean sorted, List<byte[]> names, Attempt attempt) {
+            RespCommandContext call,
+            DataTypeStore.Kind kind,
+            boolean isSortedSet,
+            List<byte[]> names,
+            Attempt attempt) {
         this.connection = call.connection();
         this.access = call.access();
         this.eventLoop = call.loop().eventLoop();
+        // XREAD changes nothing, so it can keep waiting on a follower.
         boolean needsLeader =
                 call.loop().node().leadership() != null && !call.name().equals("xread");
         this.request = needsLeader ? RespRequestEncoder.encode(call.arguments()) : null;
@@ -71,10 +77,11 @@ public final class BlockingCommand {
                 return timedOut;
             }
         };
+        // Queues belong to no database, which -1 denotes.
         int database = kind == DataTypeStore.Kind.QUEUE ? -1 : access.database();
         int retainedBytes = request == null ? 0 : request.length;
         this.waiter =
-                access.waiters().add(kind, access.database(), sorted, names, retainedBytes, eventLoop, this::wake);
+                access.waiters().add(kind, access.database(), isSortedSet, names, retainedBytes, eventLoop, this::wake);
         this.awaited = names.stream()
                 .map(name -> new SuspendedCommand.AwaitedResource(database, Bytes.of(name)))
                 .toList();
@@ -87,17 +94,18 @@ public final class BlockingCommand {
      */
     public static void await(
             RespCommandContext call, DataTypeStore.Kind kind, List<byte[]> names, long timeoutMillis, Attempt attempt) {
-        if (attempt.tryReply(call.reply(), false)) {
+        if (attempt.tryReply(call.reply(), /* timedOut= */ false)) {
             return;
         }
+        // As in Redis, a command in a transaction or script does not block, and replies as if it had timed out.
         if (!call.hasConnection() || call.isAtomic()) {
             replyOnTimeout(attempt, call.reply());
             return;
         }
-        BlockingCommand blocking = new BlockingCommand(call, kind, false, names, attempt);
+        BlockingCommand blocking = new BlockingCommand(call, kind, /* isSortedSet= */ false, names, attempt);
         // A message may have arrived before the waiter was added.
         try {
-            if (attempt.tryReply(call.reply(), false)) {
+            if (attempt.tryReply(call.reply(), /* timedOut= */ false)) {
                 blocking.waiter.cancel();
                 return;
             }
@@ -110,8 +118,8 @@ public final class BlockingCommand {
 
     /** Blocks the connection on keys, after the caller has found them empty. */
     static BlockedClientRegistry.Waiter awaitKeys(
-            RespCommandContext call, boolean sorted, List<byte[]> keys, long timeoutMillis, Attempt attempt) {
-        BlockingCommand blocking = new BlockingCommand(call, DataTypeStore.Kind.KEY, sorted, keys, attempt);
+            RespCommandContext call, boolean isSortedSet, List<byte[]> keys, long timeoutMillis, Attempt attempt) {
+        BlockingCommand blocking = new BlockingCommand(call, DataTypeStore.Kind.KEY, isSortedSet, keys, attempt);
         blocking.suspend(timeoutMillis);
         // An element may have arrived before the waiter was added.
         blocking.waiter.trySoon();
@@ -125,6 +133,7 @@ public final class BlockingCommand {
         suspended.onEnd(waiter::cancel);
         suspended.allowUnblock(reply -> replyOnTimeout(attempt, reply));
         suspension = suspended;
+        // Time that the command has already spent blocked on another node counts towards its timeout.
         long waitedMillis = connection.route().blockedMillis();
         suspended.blockedSinceNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(waitedMillis);
         suspended.scheduleTimeout(BlockingTimeoutRewriter.remainingMillis(timeoutMillis, waitedMillis));
@@ -132,7 +141,7 @@ public final class BlockingCommand {
 
     private static void replyOnTimeout(Attempt attempt, RespReplyEncoder reply) {
         try {
-            var _ = attempt.tryReply(reply, true);
+            var _ = attempt.tryReply(reply, /* timedOut= */ true);
         } catch (ShardBusyException e) {
             reply.rewind();
             reply.nullArray();

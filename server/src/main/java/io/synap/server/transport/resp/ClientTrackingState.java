@@ -107,7 +107,11 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         }
     }
 
-    /** A client that has lost its permission since it read a key still gets the invalidation. */
+    /**
+     * Hides a change only if the client may read this name as a key but not as a room (stream), or the reverse, and the
+     * change concerns the forbidden kind. A client that may read neither has lost its permission since its read, and
+     * still gets the invalidation.
+     */
     @Override
     public boolean observes(Bytes name, int database, boolean isRoom) {
         RespConnection owner = connection;
@@ -142,6 +146,10 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         }
     }
 
+    /**
+     * Implements NOLOOP. A change is the client's own if it happens on the client's event loop while its commands are
+     * executing.
+     */
     private boolean skipsOwnWrite(RespConnection owner) {
         return options.noLoop && owner.loop().eventLoop().inEventLoop() && owner.isInBatch();
     }

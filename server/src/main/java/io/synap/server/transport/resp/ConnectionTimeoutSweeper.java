@@ -55,8 +55,16 @@ final class ConnectionTimeoutSweeper {
     }
 
     /**
-     * Closes connections that have timed out, or that wait although their permissions have changed or the member is cut
-     * off. Closes all connections if the node has failed or is reloading its data.
+     * Closes the connections that meet one of these conditions:
+     *
+     * <ul>
+     * <li>They have been idle or closing for too long.
+     * <li>They are blocked or subscribed, and their permissions have changed.
+     * <li>They wait for other clients, and this cluster member is cut off: it has been without a usable leader for too
+     * long.
+     * </ul>
+     *
+     * <p>Closes all connections if the node has failed or is reloading its data.
      */
     private void sweep() {
         boolean failed = loop.node().failure() != null;
@@ -65,7 +73,8 @@ final class ConnectionTimeoutSweeper {
         loop.shared().statistics().sample(loop.node().engine().usedBytes());
         LeaderTracker leadership = loop.node().leadership();
         boolean cutOff = leadership != null && leadership.links().isCutOff();
-        // Ratis takes seconds to close, and the clients can use another member meanwhile.
+        // During a reload, the Raft library (Ratis) takes seconds to close. Disconnected clients can use another member
+        // meanwhile.
         boolean reloading = leadership != null && leadership.links().isReloading();
         long idleTimeoutMillis = loop.shared().dynamicSettings().idleTimeoutMillis();
         for (RespConnection connection : connections.toArray(RespConnection[]::new)) {
@@ -75,7 +84,8 @@ final class ConnectionTimeoutSweeper {
             // A client that waits for the server is not idle.
             boolean isWaiting = isListening || (connection.blockReasons().isBlocked() && !connection.isClosing());
             RespClusterRoute route = connection.route();
-            // The member that relays a connection knows whether its client is idle.
+            // For a relayed connection, the follower applies the idle timeout, not the leader. There, a client that
+            // waits for the leader's replies or messages is not idle.
             boolean isRelayedOrForwarding =
                     route.isRelayed() || route.isForwarding() || route.hasUpstreamFlag(RelayCheckpoint.LISTENING);
             boolean idleTimedOut =
@@ -84,17 +94,18 @@ final class ConnectionTimeoutSweeper {
                     && (connection.client().isSubscriber()
                             || connection.blockReasons().awaitsOtherClients());
             boolean closeTimedOut = connection.isClosing() && inactiveMillis > CLOSING_MILLIS_MAX;
-            // Called unconditionally, because the call consumes the change.
+            // Called unconditionally, because the call also clears the "changed" flag.
             boolean permissionsChanged = connection.client().authState().pollPermissionsChanged();
-            // A login needs no permission, and the leader checks the connections that are forwarded to it.
-            boolean exempt = connection
+            // A permission change does not end a login or the client's own account change. A request that goes to the
+            // leader is checked there.
+            boolean survivesPermissionChange = connection
                             .blockReasons()
                             .has(RespBlockReasons.LOGGING_IN
                                     | RespBlockReasons.CHANGING_ACCOUNTS
                                     | RespBlockReasons.AWAITING_LEADER
                                     | RespBlockReasons.AWAITING_UPSTREAM)
                     && !isListening;
-            boolean accessRevoked = (isWaiting && permissionsChanged && !exempt)
+            boolean accessRevoked = (isWaiting && permissionsChanged && !survivesPermissionChange)
                     || (isMonitor
                             && CutOffAdminCheck.refusal(
                                             loop.node(), connection.client().authState())

@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * {@code start} and {@code end} are native memory addresses. Confined to one event loop.
  */
 final class FastPath {
+    private static final int CRLF_BYTES = 2;
+
     /** The result of {@link #execute} for a request that the fast path does not execute. */
     static final long NOT_FAST = 0;
 
@@ -43,10 +45,15 @@ final class FastPath {
     /** The length of the array header and the command name of a GET or SET. */
     private static final int PREFIX_BYTES = 13;
 
+    /** The minimum input for the fast path, so that its eight-byte reads stay within the buffer. */
     private static final int REQUEST_BYTES_MIN = PREFIX_BYTES + 8;
+
     private static final long SET_HEADER = CaseInsensitiveNameTable.packWord("*3\r\n$3\r\n", 0);
     private static final long GET_HEADER = CaseInsensitiveNameTable.packWord("*2\r\n$3\r\n", 0);
-    /** Selects the first five bytes of a long: it converts three letters to upper case and keeps CR and LF. */
+    /**
+     * Masks a little-endian word down to a three-letter name and CR LF. Each 0xdf clears the ASCII lower-case bit of
+     * one letter.
+     */
     private static final long NAME_MASK = 0xff_ff_df_df_dfL;
 
     private static final long SET = CaseInsensitiveNameTable.packWord("SET\r\n", 0);
@@ -57,10 +64,16 @@ final class FastPath {
     private static final long XADD_HEADER = CaseInsensitiveNameTable.packWord("*0\r\n$4\r\n", 0);
 
     private static final long COUNT_MASK = ~0xff00L;
+
+    /** Like {@link #NAME_MASK}, for a four-letter name. */
     private static final long XADD_NAME_MASK = 0xff_ff_df_df_df_dfL;
+
     private static final long XADD = CaseInsensitiveNameTable.packWord("XADD\r\n", 0);
     private static final int XADD_PREFIX_BYTES = 14;
+
+    /** The encoded argument {@code *}, which asks XADD to generate the entry ID. */
     private static final long AUTOMATIC_ID = CaseInsensitiveNameTable.packWord("$1\r\n*\r\n", 0);
+
     private static final long AUTOMATIC_ID_MASK = 0xff_ff_ff_ff_ff_ff_ffL;
     private static final int AUTOMATIC_ID_BYTES = 7;
 
@@ -70,7 +83,10 @@ final class FastPath {
      */
     private static final int PREFETCH_ARGUMENTS_MAX = 16;
 
-    /** The number of requests after which prefetching stops if it is not useful. */
+    /**
+     * After this many requests, the scan for keys stops if prefetching would not help, as when all of them use the same
+     * key.
+     */
     private static final int SAME_KEY_REQUESTS = 4;
 
     private static final int XADD_INDEX = CommandCatalogue.indexOf("XADD");
@@ -95,7 +111,10 @@ final class FastPath {
     private boolean canReadAllKeys;
     private boolean canWriteAllKeys;
     private boolean canAppendToAllRooms;
+
+    /** The start address of the input range whose keys were last prefetched. */
     private long prefetchStart;
+
     private long prefetchEnd;
     /** The number that {@link #parseHeader} parsed last. */
     private int parsedLength;
@@ -122,8 +141,8 @@ final class FastPath {
     }
 
     /**
-     * Prefetches the keys of the next requests, a few at a time, when execution has reached the end of the last
-     * prefetch. This never changes the result of a request.
+     * Loads the data of the next few requests' keys into the CPU cache, once execution has passed the previously
+     * prefetched range. This never changes the result of a request.
      */
     void prefetch(long start, long end) {
         if (start < prefetchStart || start >= prefetchEnd) {
@@ -199,20 +218,23 @@ final class FastPath {
      */
     private long addPrefetchKey(long start, long end) {
         if (isGet(start)) {
-            return addPrefetchKey(start + PREFIX_BYTES, end, 1, 0, -1);
+            return addPrefetchKey(
+                    start + PREFIX_BYTES, end, /* arguments= */ 1, /* keyIndex= */ 0, /* memberIndex= */ -1);
         }
         if (isSet(start)) {
-            return addPrefetchKey(start + PREFIX_BYTES, end, 2, 0, -1);
+            return addPrefetchKey(
+                    start + PREFIX_BYTES, end, /* arguments= */ 2, /* keyIndex= */ 0, /* memberIndex= */ -1);
         }
         long head = isXadd(start) ? 0 : parseHeader('*', start, end);
         int count = parsedLength;
         long name = head == 0 || count > PREFETCH_ARGUMENTS_MAX ? 0 : parseBulkLength(head, end);
-        long arguments = name + parsedLength + 2;
+        long arguments = name + parsedLength + CRLF_BYTES;
         RespCommandEntry command = name == 0 || arguments > end ? null : commands.find(name, parsedLength);
         if (command == null || command.spec().domain() != PermissionDomain.KV) {
             return 0;
         }
         KeySpec keys = command.spec().keys();
+        // In a command with a numkeys argument and no fixed key position, the first key follows numkeys.
         int key = keys.first() == 0 && keys.countAt() > 0 ? keys.countAt() + 1 : keys.first();
         return key == 0 || key >= count
                 ? 0
@@ -220,14 +242,15 @@ final class FastPath {
     }
 
     /**
-     * Scans the arguments at {@code start}, and adds the key and the collection member to the prefetcher. Returns the
-     * address after the last argument, or 0 if the arguments are incomplete.
+     * Scans the arguments at {@code start}, and adds the key and the collection member to the prefetcher. The indexes
+     * count from the first argument after the command name; {@code memberIndex} is -1 if there is no member. Returns
+     * the address after the last argument, or 0 if the arguments are incomplete.
      */
     private long addPrefetchKey(long start, long end, int arguments, int keyIndex, int memberIndex) {
         long position = start;
         for (int i = 0; i < arguments; i++) {
             long argument = parseBulkLength(position, end);
-            position = argument + parsedLength + 2;
+            position = argument + parsedLength + CRLF_BYTES;
             if (argument == 0 || position > end) {
                 return 0;
             }
@@ -270,6 +293,8 @@ final class FastPath {
             return set(start + PREFIX_BYTES, end);
         }
         if (isXadd(start)) {
+            // The second byte is the argument count as an ASCII digit. After XADD, the room and "*", each field takes
+            // two arguments.
             return xadd(start + XADD_PREFIX_BYTES, end, (RawMemory.getByte(start + 1) - '3') / 2);
         }
         return NOT_FAST;
@@ -284,32 +309,33 @@ final class FastPath {
     }
 
     private long get(long position, long end) {
-        long key = parseBulkLength(position, end);
+        long keyAddress = parseBulkLength(position, end);
         int keyLength = parsedLength;
-        long next = key + keyLength + 2;
-        if (key == 0 || keyLength > EncodedOperation.KEY_BYTES_MAX || next > end) {
+        long next = keyAddress + keyLength + CRLF_BYTES;
+        if (keyAddress == 0 || keyLength > EncodedOperation.KEY_BYTES_MAX || next > end) {
             return NOT_FAST;
         }
-        if (!canReadAllKeys && !permissions.allows(PermissionDomain.KV, Permission.READ, key, keyLength)) {
+        if (!canReadAllKeys && !permissions.allows(PermissionDomain.KV, Permission.READ, keyAddress, keyLength)) {
             return NOT_FAST;
         }
         if (!isAllowed(GET_INDEX)) {
             return NOT_FAST;
         }
-        long entry = access.openEntry(key, keyLength);
+        long entryAddress = access.openEntry(keyAddress, keyLength);
         try {
-            if (entry == 0) {
-                if (access.rooms().find(access.openShard(), key, keyLength) != null) {
+            if (entryAddress == 0) {
+                // The name belongs to a room (a stream), so the general path decides the reply.
+                if (access.rooms().find(access.openShard(), keyAddress, keyLength) != null) {
                     return NOT_FAST;
                 }
-                access.notifyKeyMiss(key, keyLength);
+                access.notifyKeyMiss(keyAddress, keyLength);
                 reply.nullBulk();
                 metrics.recordMiss(GET_INDEX);
                 counters.calls[GET_INDEX]++;
-            } else if (!KeyValueEntry.isSmallString(entry)) {
+            } else if (!KeyValueEntry.isSmallString(entryAddress)) {
                 return NOT_FAST;
             } else {
-                reply.smallValue(entry);
+                reply.smallValue(entryAddress);
                 metrics.recordSuccess(GET_INDEX);
                 counters.calls[GET_INDEX]++;
             }
@@ -321,18 +347,18 @@ final class FastPath {
     }
 
     private long set(long position, long end) {
-        long key = parseBulkLength(position, end);
+        long keyAddress = parseBulkLength(position, end);
         int keyLength = parsedLength;
-        if (key == 0 || keyLength > EncodedOperation.KEY_BYTES_MAX || key + keyLength > end) {
+        if (keyAddress == 0 || keyLength > EncodedOperation.KEY_BYTES_MAX || keyAddress + keyLength > end) {
             return NOT_FAST;
         }
-        if (!canWriteAllKeys && !permissions.allows(PermissionDomain.KV, Permission.WRITE, key, keyLength)) {
+        if (!canWriteAllKeys && !permissions.allows(PermissionDomain.KV, Permission.WRITE, keyAddress, keyLength)) {
             return NOT_FAST;
         }
-        long value = parseBulkLength(key + keyLength + 2, end);
+        long valueAddress = parseBulkLength(keyAddress + keyLength + CRLF_BYTES, end);
         int valueLength = parsedLength;
-        long next = value + valueLength + 2;
-        if (value == 0 || valueLength > valueBytesMax || next > end) {
+        long next = valueAddress + valueLength + CRLF_BYTES;
+        if (valueAddress == 0 || valueLength > valueBytesMax || next > end) {
             return NOT_FAST;
         }
         long bytes = EncodedOperation.HEADER_BYTES + keyLength + (long) valueLength;
@@ -342,12 +368,19 @@ final class FastPath {
         if (!isAllowed(SET_INDEX)) {
             return NOT_FAST;
         }
-        long operation = access.scratch(bytes);
-        long body = EncodedOperation.putPrefix(operation, OperationType.SET, 0, keyLength, valueLength, 0, 0);
-        RawMemory.copy(key, body, keyLength);
-        RawMemory.copy(value, body + keyLength, valueLength);
+        long operationAddress = access.scratch(bytes);
+        long bodyAddress = EncodedOperation.putPrefix(
+                operationAddress,
+                OperationType.SET,
+                /* flags= */ 0,
+                keyLength,
+                valueLength,
+                /* deadline= */ 0,
+                /* argument= */ 0);
+        RawMemory.copy(keyAddress, bodyAddress, keyLength);
+        RawMemory.copy(valueAddress, bodyAddress + keyLength, valueLength);
         access.beginCommand();
-        OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
+        OperationOutcome outcome = access.write(operationAddress, ShardAccessor.noSink());
         ErrorCode error = outcome.rejection();
         if (error == null) {
             reply.ok();
@@ -363,25 +396,25 @@ final class FastPath {
         return next;
     }
 
-    private long xadd(long start, long end, int fields) {
-        long room = parseBulkLength(start, end);
+    private long xadd(long start, long end, int fieldCount) {
+        long roomAddress = parseBulkLength(start, end);
         int roomLength = parsedLength;
-        long position = room + roomLength + 2;
-        if (room == 0
+        long position = roomAddress + roomLength + CRLF_BYTES;
+        if (roomAddress == 0
                 || roomLength > EncodedOperation.KEY_BYTES_MAX
                 || end - position < Long.BYTES
                 || (RawMemory.getLong(position) & AUTOMATIC_ID_MASK) != AUTOMATIC_ID) {
             return NOT_FAST;
         }
-        if (access.isReservedRoom(room, roomLength)
+        if (access.isReservedRoom(roomAddress, roomLength)
                 || (!canAppendToAllRooms
-                        && !permissions.allows(PermissionDomain.STREAM, Permission.WRITE, room, roomLength))) {
+                        && !permissions.allows(PermissionDomain.STREAM, Permission.WRITE, roomAddress, roomLength))) {
             return NOT_FAST;
         }
         access.beginCommand();
-        streamService.beginAppend(room, roomLength, false).beginEvent();
+        streamService.beginAppend(roomAddress, roomLength, /* create= */ false).beginEvent();
         position += AUTOMATIC_ID_BYTES;
-        for (int i = 0; i < fields; i++) {
+        for (int i = 0; i < fieldCount; i++) {
             position = readField(position, end);
             if (position == 0) {
                 return NOT_FAST;
@@ -396,7 +429,7 @@ final class FastPath {
         }
         reply.advanceTo(
                 StreamIdCodec.putBulk(reply.reserve(StreamIdCodec.BULK_BYTES_MAX), appendedIdMillis, appendedIdNumber));
-        metrics.setResourceName(room, roomLength);
+        metrics.setResourceName(roomAddress, roomLength);
         metrics.recordSuccess(XADD_INDEX);
         counters.calls[XADD_INDEX]++;
         recordExecuted("xadd");
@@ -407,9 +440,9 @@ final class FastPath {
     private long readField(long position, long end) {
         long name = parseBulkLength(position, end);
         int nameLength = parsedLength;
-        long value = name == 0 ? 0 : parseBulkLength(name + nameLength + 2, end);
+        long value = name == 0 ? 0 : parseBulkLength(name + nameLength + CRLF_BYTES, end);
         int valueLength = parsedLength;
-        long next = value + valueLength + 2;
+        long next = value + valueLength + CRLF_BYTES;
         if (value == 0 || nameLength > valueBytesMax || valueLength > valueBytesMax || next > end) {
             return 0;
         }
@@ -439,7 +472,7 @@ final class FastPath {
             return 0;
         }
         long position = from + 2;
-        // Eight digits never overflow; the parser reads longer numbers.
+        // Eight digits cannot overflow an int. Longer numbers are left to the general parser.
         long stop = Math.min(end - 1, from + 9);
         while (position < stop) {
             int digit = RawMemory.getByte(position) - '0';
@@ -453,6 +486,6 @@ final class FastPath {
             return 0;
         }
         parsedLength = number;
-        return position + 2;
+        return position + CRLF_BYTES;
     }
 }

@@ -30,7 +30,10 @@ final class InProcessRespCall implements RespCaller {
     private final ShardAccessor access;
     private final RespClientState client;
     private final List<byte[]> arguments;
+
+    /** Reserves the calling transport's memory for an encoded reply, and throws if that reply cannot be delivered. */
     private final Consumer<byte[]> replyReservation;
+
     private final CompletableFuture<byte[]> result = new CompletableFuture<>();
     private @Nullable SlicedCommandProgress progress;
     private @Nullable SuspendedCommand suspension;
@@ -40,7 +43,9 @@ final class InProcessRespCall implements RespCaller {
      */
     private boolean hasScriptEffects;
 
-    private boolean awaitsLog;
+    /** Whether the command waits for free space in the write-ahead log. */
+    private boolean awaitsLogSpace;
+
     private boolean firstSliceDone;
     /** The bytes reserved in the {@link RequestHeapBudget} for a reply that is still being built. */
     private final HeapReservation heap = new HeapReservation();
@@ -79,15 +84,15 @@ final class InProcessRespCall implements RespCaller {
         RespCommandContext call = loop.call();
         long changesBefore = access.changes();
         RespReplyEncoder reply = beginReply();
-        awaitsLog = command.writes() && !access.hasLogSpace(RespCommandEntry.logBytes(parsed));
+        awaitsLogSpace = command.writes() && !access.hasLogSpace(RespCommandEntry.logBytes(parsed));
         try (var _ = loop.scope().enter(client)) {
             call.begin(this, parsed, command);
-            if (!awaitsLog) {
+            if (!awaitsLogSpace) {
                 call.handle(command);
             }
             hasScriptEffects =
                     command.spec().isScriptThatMayWrite() && (suspension != null || access.changes() != changesBefore);
-            if (!awaitsLog && !call.isPostponed() && suspension == null) {
+            if (!awaitsLogSpace && !call.isPostponed() && suspension == null) {
                 complete(reply);
             }
         } finally {
@@ -123,16 +128,20 @@ final class InProcessRespCall implements RespCaller {
         return reply;
     }
 
+    /**
+     * Schedules the next slice. If the write-ahead log is full before the command has started, it throws instead, so
+     * that the caller retries the whole request.
+     */
     private void postpone() {
         SlicedCommandProgress currentProgress = progress;
-        if (awaitsLog && currentProgress == null && !firstSliceDone) {
+        if (awaitsLogSpace && currentProgress == null && !firstSliceDone) {
             throw new WalFullException();
         }
         if (currentProgress != null) {
             currentProgress.endSlice();
             setPartialReplyBytes(currentProgress.partialReplyBytes());
         }
-        if (awaitsLog) {
+        if (awaitsLogSpace) {
             access.whenLogSpace(() -> loop.eventLoop().execute(() -> runDeferred(this::executeSlice)));
         } else {
             EventLoopTimeSlices.scheduleNext(loop.eventLoop(), () -> runDeferred(this::executeSlice));
@@ -158,7 +167,10 @@ final class InProcessRespCall implements RespCaller {
         }
     }
 
-    /** See {@link RespCommandContext#reserveReply}. */
+    /**
+     * Checks that a large reply can be delivered, before the command deletes the returned data; see
+     * {@link RespCommandContext#reserveReply}.
+     */
     void reserve(RespReplyEncoder reply) {
         if (reply.bytes() > RedisCommandBridge.UNCOUNTED_BYTES) {
             replyReservation.accept(toArray(reply));
@@ -167,6 +179,7 @@ final class InProcessRespCall implements RespCaller {
 
     private void complete(RespReplyEncoder reply) {
         byte[] encoded = toArray(reply);
+        // A RESP reply that starts with '-' is an error.
         result.complete(hasScriptEffects && encoded[0] == '-' ? toNonRetryableError(encoded) : encoded);
     }
 
@@ -181,6 +194,7 @@ final class InProcessRespCall implements RespCaller {
     }
 
     private byte[] toArray(RespReplyEncoder reply) {
+        // One reply may use at most a quarter of the process-wide heap budget for requests.
         if (reply.bytes() > Math.min(executor.replyBytesMax(), RequestHeapBudget.GLOBAL.bytesMax() / 4)) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
@@ -201,9 +215,11 @@ final class InProcessRespCall implements RespCaller {
         setPartialReplyBytes(0);
     }
 
+    /** Replaces an error that would wrongly imply that the command has changed nothing. */
     private RuntimeException translateError(RuntimeException cause) {
         if (cause instanceof ShardNotServedException && firstSliceDone) {
-            // The earlier slices may have changed something.
+            // The command cannot be forwarded to the shard's next owner, because its earlier slices may have changed
+            // data.
             return new SynapException(ErrorCode.SHARD_MOVING);
         }
         return (hasChangedData || client.lastWritePosition() != 0)
@@ -230,12 +246,12 @@ final class InProcessRespCall implements RespCaller {
 
     @Override
     public void awaitLogSpace() {
-        awaitsLog = true;
+        awaitsLogSpace = true;
     }
 
     @Override
     public void awaitTimeSlice() {
-        awaitsLog = false;
+        awaitsLogSpace = false;
     }
 
     @Override
@@ -255,7 +271,7 @@ final class InProcessRespCall implements RespCaller {
                 .execute(() -> runDeferred(() -> {
                     RespReplyEncoder reply = beginReply();
                     try {
-                        var _ = attempt.tryReply(reply, true);
+                        var _ = attempt.tryReply(reply, /* timedOut= */ true);
                         complete(reply);
                     } finally {
                         reply.discard();

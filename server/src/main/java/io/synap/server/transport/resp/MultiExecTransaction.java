@@ -23,7 +23,13 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that MULTI queues and EXEC executes. Confined to one event loop; {@link #release} must be called. */
+/**
+ * The commands that MULTI queues and EXEC executes. Confined to one event loop; {@link #release} must be called.
+ *
+ * <p>{@link #add} copies each command off-heap, and accumulates the shards and the write-ahead log space that it needs.
+ * {@link #execute} locks those shards, checks the watched keys, and runs the commands. If a later command could be
+ * refused after an earlier one has taken effect, a dry run checks all commands first.
+ */
 public final class MultiExecTransaction {
     /** Commands that a transaction refuses, because they wait for other threads that would need its locked shards. */
     private static final Set<String> FORBIDDEN_COMMANDS = Set.of("SAVE", "SHUTDOWN", "REPLICAOF", "SLAVEOF");
@@ -41,7 +47,10 @@ public final class MultiExecTransaction {
     private static final int CHUNK_BYTES_MIN = 512;
     private static final int CHUNK_BYTES_MAX = 1024 * 1024;
 
-    /** Each command is an i32 count, and for each argument an i32 length and the bytes. */
+    /**
+     * The queued commands. Each is encoded as a 32-bit argument count, followed by a 32-bit length and the bytes of
+     * each argument.
+     */
     private final List<ByteBuf> chunks = new ArrayList<>();
 
     private final TransactionAdmission admission = new TransactionAdmission();
@@ -49,13 +58,20 @@ public final class MultiExecTransaction {
     private int count;
     private long bytes;
     private long capacity;
+
+    /** The write-ahead log space that the queued writes need; 0 if no command writes. */
     private long logBytes;
+
+    /** The shards of the declared keys; bit i is shard i. */
     private long shardMask;
+
+    /** The hash slot of the first key, for a MOVED redirect; -1 if no command has a key. */
     private int firstSlot = -1;
+
     private int slot = CrossSlotCheck.NONE;
     private boolean usesAllShards;
     private boolean publishes;
-    private boolean hasOtherEffects;
+    private boolean hasEffectsOutsideShards;
     private boolean failed;
 
     /** Whether a command can be refused after another one has changed something. */
@@ -103,12 +119,14 @@ public final class MultiExecTransaction {
         CommandSpec spec = command.spec();
         RespArguments arguments = call.arguments();
         if (command.handler() instanceof SubcommandDispatcher subcommands) {
+            // Throws for an unknown subcommand or a wrong number of arguments.
             var _ = subcommands.find(call);
         }
         if (FORBIDDEN_COMMANDS.contains(spec.redisName()) || command.isAclUserCommand(arguments)) {
             throw RespCommandEntry.notAllowedInTransaction();
         }
         if (!call.accessFilter().allowsAllNames()) {
+            // Throws if the client may not access one of the keys.
             RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::key);
         }
         if (command.publishes()) {
@@ -125,11 +143,11 @@ public final class MultiExecTransaction {
         copy(arguments, Math.toIntExact(size), call.reply().allocator);
         admission.add(spec, size, RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (keys, _, _) -> keys + 1));
         needsDryRun = needsDryRun
-                || ((writesOrPublishes() || hasOtherEffects)
+                || ((writesOrPublishes() || hasEffectsOutsideShards)
                         && (TransactionDryRun.needsCheck(call.access(), spec, size)
                                 || TransactionDryRun.needsCheckOnRoom(
                                         spec, call.caller().client().identity().permissions())));
-        hasOtherEffects |= AtomicCommandExecutor.hasOtherEffects(spec);
+        hasEffectsOutsideShards |= AtomicCommandExecutor.hasEffectsOutsideShards(spec);
         boolean hasUndeclaredKeys = COMMANDS_WITH_UNDECLARED_KEYS.contains(spec.redisName());
         logBytes += command.writes() || (hasUndeclaredKeys && !spec.has(RedisCommandFlag.READONLY))
                 ? RespCommandEntry.logBytes(arguments)
@@ -192,7 +210,8 @@ public final class MultiExecTransaction {
                 executeAll(call);
             }
         } catch (HistoryMissException e) {
-            // EXEC is retried from its first command.
+            // A command needs stream history that is not in memory. EXEC is retried from its first command once that is
+            // loaded, so the connection state is restored.
             call.caller().client().select(database);
             call.reply().limit(replyLimit);
             throw e;
@@ -275,6 +294,10 @@ public final class MultiExecTransaction {
         }
     }
 
+    /**
+     * Decodes the queued command at a native address into {@code arguments}, and returns the address of the next
+     * command.
+     */
     private static long readCommand(long start, RespArguments arguments) {
         arguments.clear();
         arguments.setBaseAddress(start);
@@ -297,6 +320,7 @@ public final class MultiExecTransaction {
     static void abort(RespClientState client, RespReplyEncoder reply, SynapException reason) {
         client.endTransaction();
         ErrorCode code = reason.code();
+        // Cluster and server errors keep their own prefix. All other errors become EXECABORT.
         if (code == ErrorCode.MOVED
                 || code == ErrorCode.CROSS_SLOT
                 || code == ErrorCode.SHARD_MOVING

@@ -9,9 +9,13 @@ import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's side of a connection that a follower relays. Adds a length prefix to all output and inserts
+ * The leader's side of a client connection that a follower relays. Adds a length prefix to all output and inserts
  * {@link RelayCheckpoint}s, which tell the follower which requests have been replied to. Framing starts with the first
  * request after the handshake. Confined to its event loop.
+ *
+ * <p>When the leader steps down, it "releases" the connection: a last checkpoint guarantees that the remaining requests
+ * were not executed, so the follower can send them to the next leader. A connection is "pinned" while it has state that
+ * exists only on this leader, such as an open MULTI or a subscription.
  */
 final class RelayFrameEncoder extends ChannelDuplexHandler {
     private final RespConnection connection;
@@ -27,7 +31,10 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
     private long repliedBytes;
 
     private int flags;
+
+    /** Whether output was written since the last checkpoint. */
     private boolean hasWritten;
+
     private boolean releasing;
 
     RelayFrameEncoder(RespConnection connection, RespClientState.ReplyMode replyMode) {
@@ -69,7 +76,10 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
         var _ = ctx.write(message, promise);
     }
 
-    /** Called when no output is held. Writes a checkpoint if there is something to report, and returns whether it did. */
+    /**
+     * Writes a checkpoint if there is something to report, and returns whether it did. Call it only when no earlier
+     * output is waiting to be sent.
+     */
     boolean writeCheckpoint() {
         ChannelHandlerContext ctx = context;
         RespBlockReasons blockReasons = connection.blockReasons();
@@ -80,6 +90,7 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
             return false;
         }
         int newFlags = currentFlags();
+        // A blocked command was consumed from the input but has no reply, so the offset must not advance.
         long newRepliedBytes = (newFlags & RelayCheckpoint.BLOCKED) != 0
                 ? repliedBytes
                 : receivedBytes - connection.input().length();
@@ -108,6 +119,7 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
         boolean pinned = isListening || client.hasLocalState() || client.replyMode() != RespClientState.ReplyMode.ON;
         boolean released = releasing && connection.blockReasons().suspension() == null;
         boolean skipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
+        // The remaining state fits into flags, so the connection is released without being pinned.
         if (released && !client.isSubscriber() && !client.hasLocalState() && !(isMonitoring && skipsReply)) {
             return RelayCheckpoint.RELEASED
                     | (client.replyMode() == RespClientState.ReplyMode.OFF ? RelayCheckpoint.REPLY_OFF : 0)
@@ -124,6 +136,8 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
     @Override
     public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
         RespEventLoop loop = connection.loop();
+        // A healthy leader is closing the connection on purpose. The CLOSE frame tells the follower to disconnect the
+        // client instead of failing over.
         if (context != null && !releasing && !loop.isStopped() && loop.node().refusal() == null) {
             var _ = ctx.writeAndFlush(ctx.alloc().directBuffer(Integer.BYTES).writeInt(RelayCheckpoint.CLOSE));
         }

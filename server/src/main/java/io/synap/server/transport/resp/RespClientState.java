@@ -12,7 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The state of a RESP client. Written by its connection's event loop; other threads may see earlier values. */
+/**
+ * The state of a RESP client. Written by its connection's event loop; other threads may see stale values.
+ *
+ * <p>A follower ("member") can forward a client's connection to the leader. It then starts with a handshake that
+ * replays the client's AUTH and SELECT on the leader.
+ */
 public final class RespClientState implements AccessControl.Client {
     private final long id;
     private String address;
@@ -300,7 +305,9 @@ public final class RespClientState implements AccessControl.Client {
         handshakeCommands = null;
     }
 
-    /** Marks the connection of a member's heartbeats, which do not count as commands. */
+    /**
+     * Marks this as the connection on which a cluster member sends heartbeats, which the command statistics exclude.
+     */
     public void markHeartbeatConnection() {
         carriesHeartbeats = true;
     }
@@ -314,8 +321,9 @@ public final class RespClientState implements AccessControl.Client {
     }
 
     /**
-     * Handshake commands are not counted. A tunnel does not mark the end of its handshake, so the first other command
-     * ends it.
+     * Returns whether to charge this command to the client's rate limit. It is not charged if the fast path has already
+     * done so, or if it belongs to a forwarding member's handshake. A plain TCP tunnel does not signal the end of its
+     * handshake, so the first other command ends it.
      */
     @Override
     public boolean countsInRateLimit(CommandSpec command) {

@@ -31,18 +31,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A follower executes subscriptions, blocking XREAD and, with {@code cluster.reads: member}, reads locally. They
  * first wait for a read fence (Raft ReadIndex); one fence covers all input that arrived before it. Other requests are
- * relayed to the leader through a {@link RespUpstream}. To keep the replies in order, a request is executed locally
- * only after the upstream has replied to all earlier requests.
+ * relayed through the "upstream" ({@link RespUpstream}), this client's own connection to the leader. The upstream is
+ * "settled" when all relayed requests have their replies. Only then is a request executed locally, which keeps the
+ * replies in order.
  *
  * <p>A command about the node itself is executed locally whether or not there is an upstream. While there is one, the
  * connection state, such as the login and the transaction, lives on the leader. Commands that change that state are
- * therefore forwarded, and the leader reports the session state in its {@link RelayCheckpoint}s.
+ * therefore forwarded, and the leader reports the state in {@link RelayCheckpoint}s between its replies. The upstream
+ * is "pinned" while it has state that cannot move to another node, such as MULTI, WATCH or CLIENT REPLY OFF.
  *
  * <p>When the upstream ends, the requests that can safely be retried are put back in front of the input and routed
  * again. If they cannot be retried, or have been retried too often, the connection is closed.
  *
- * <p>On the leader, this class also holds the {@link RelayFrameEncoder} of a relayed connection, and returns the
- * unexecuted requests to the follower when the leader steps down.
+ * <p>On the leader, this class also holds the {@link RelayFrameEncoder} of a relayed connection, and "releases" it when
+ * the leader steps down: the unexecuted requests are returned to the follower.
  */
 public final class RespClusterRoute implements RespUpstream.Downstream {
     /** The outcome for a request. */
@@ -59,7 +61,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         /** A command that needs neither data nor a leader. */
         UNFENCED,
         RESET,
-        /** See {@link RespCommandEntry#isNodeLocal}. */
+        /** A command about this node, such as INFO or CLIENT LIST; see {@link RespCommandEntry#isNodeLocal}. */
         NODE,
         /** A read of a Redis Cluster client, which gets a redirect or stale data. */
         CLUSTER_READ,
@@ -70,7 +72,10 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         OTHER
     }
 
-    /** A read that loses this many upstreams in a row closes the connection, because it may be the cause. */
+    /**
+     * The maximum number of consecutive retries after a lost upstream. The connection then closes, because its request
+     * may be causing the losses.
+     */
     private static final int RETRIES_MAX = 5;
 
     private static final long NOT_FENCED = Long.MIN_VALUE;
@@ -90,22 +95,25 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     /** Whether the last forwarded request was CLIENT REPLY SKIP, so that the leader drops its next reply. */
     private boolean leaderSkipsReply;
 
+    /** Whether the current request has timed out waiting for a leader. */
     private boolean leaderMissing;
+
     private int retries;
 
     /** Whether this follower has tried the current read locally and found that it needs to write. */
     private boolean refusedLocally;
 
     /** The input up to this offset had arrived before the last fence, and nothing was forwarded since. */
-    private long fencedBytes = NOT_FENCED;
+    private long fencedInputOffset = NOT_FENCED;
 
+    /** The leader's time at the last fence. Local reads are executed at this time. */
     private long fenceMillis;
 
     /**
      * The input up to this offset has timed out waiting for a leader. Its requests fail together, not after one timeout
      * each.
      */
-    private long timedOutBytes = Long.MIN_VALUE;
+    private long timedOutInputOffset = Long.MIN_VALUE;
 
     /** The time at which the next buffered request began to block on a former leader; empty if it did not block. */
     private OptionalLong blockedSinceNanos = OptionalLong.empty();
@@ -173,7 +181,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             }
             return frameEncoder.isReleasing() ? awaitUpstream() : Decision.DISPATCH;
         }
-        leaderMissing = client.bytesIn() - (inputEnd - end) <= timedOutBytes;
+        // All received bytes minus those after this request give the request's end offset in the client's input stream.
+        leaderMissing = client.bytesIn() - (inputEnd - end) <= timedOutInputOffset;
         if (upstream == null && !(node.isNonLeaderMember() && links.isEnabled())) {
             leaderMissing &= node.isNonLeaderMember();
             refusedLocally = false;
@@ -181,6 +190,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         }
         RespCommandEntry command = connection.loop().commands().find(request.arguments());
         Kind kind = refusedLocally ? Kind.OTHER : classify(command, request.arguments());
+        // The output is paused until the leader has registered a subscription change. Only further subscriber commands
+        // may run meanwhile.
         if (connection.output().isPaused() && kind != Kind.SUBSCRIBE && kind != Kind.UNFENCED) {
             return awaitUpstream();
         }
@@ -192,12 +203,14 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             if (!currentUpstream.isSettled() || !currentUpstream.hasCapacity()) {
                 return awaitUpstream();
             }
+            // These requests run without an upstream: RESET discards its state, a Redis Cluster client gets a redirect,
+            // and a RESP2 subscriber sends only commands that run here.
             if (kind == Kind.RESET
                     || kind == Kind.CLUSTER_OTHER
                     || (kind == Kind.SUBSCRIBE
                             && !client.isResp3()
                             && !currentUpstream.hasFlag(RelayCheckpoint.PINNED))) {
-                close();
+                closeUpstream();
             }
         }
         return switch (kind) {
@@ -225,10 +238,11 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             client.setLastCommand(command.lowerName());
             connection.loop().shared().monitors().publish(connection, command, request.arguments());
         }
-        fencedBytes = NOT_FENCED;
+        fencedInputOffset = NOT_FENCED;
         refusedLocally = false;
         if (hasSkippedReplyLocally()) {
-            // The leader drops this reply instead of the next one that the client expects.
+            // A local command has consumed CLIENT REPLY SKIP, but the leader still has it pending. This PING consumes
+            // it there, so that the leader does not drop a reply that the client expects.
             currentUpstream.send(RespRequestEncoder.encode(List.of("PING")));
         }
         if (command != null && blockedSinceNanos.isPresent()) {
@@ -238,7 +252,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             currentUpstream.send(request, start, end, command != null && command.isRetryable());
         }
         endRequest();
-        // The commands that are executed here need the reply mode too.
+        // Applies CLIENT REPLY on this node too, because it also affects locally executed commands.
         if (command != null
                 && request.arguments().count() == 3
                 && command.isClientSubcommand("REPLY", request.arguments())) {
@@ -302,7 +316,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return switch (kind) {
             case OTHER -> true;
             case RESET -> false;
-            // The leader queues or refuses it in a transaction, and refuses it to a subscriber that uses RESP2.
+            // The leader must see even a node-local command during MULTI, where it queues or refuses it, and in RESP2
+            // subscriber mode, where it refuses it.
             case NODE ->
                 currentUpstream.isSettled()
                         && (currentUpstream.hasFlag(RelayCheckpoint.IN_TRANSACTION)
@@ -319,14 +334,14 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     private Decision serveLocally(Kind kind, long requestEnd, MemberLinks memberLinks) {
         if (kind != Kind.UNFENCED && kind != Kind.RESET && client.identity().isValid()) {
-            if (requestEnd > fencedBytes || node.role() == ReplicationRole.LOADING) {
+            if (requestEnd > fencedInputOffset || node.role() == ReplicationRole.LOADING) {
                 awaitFence(memberLinks);
                 return Decision.WAIT;
             }
             connection.loop().access().readAt(fenceMillis);
             if (kind == Kind.BLOCKING_READ) {
-                // The time of this fence is too old for the requests that wait behind it.
-                fencedBytes = NOT_FENCED;
+                // The read can block for long, so the requests behind it need a fresh fence.
+                fencedInputOffset = NOT_FENCED;
             }
         }
         client.runsOnMember(true);
@@ -341,7 +356,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
                 .whenCompleteAsync(
                         (time, failure) -> {
                             if (failure == null) {
-                                fencedBytes = receivedBytes;
+                                fencedInputOffset = receivedBytes;
                                 fenceMillis = time;
                             }
                             if (failure != null && upstream != null) {
@@ -413,7 +428,10 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     // The upstream
 
-    /** See {@link RespLeaderForwarder#open}. */
+    /**
+     * Blocks the connection while a leader is found; see {@link RespLeaderForwarder#open}. A former leader returns a
+     * relayed request to its follower instead.
+     */
     void findLeader(boolean waitOnly) {
         if (frameEncoder != null) {
             frameEncoder.release();
@@ -432,7 +450,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     /** Ends the wait for the leader, and routes the waiting request again. */
     void resumeRouting(boolean leaderTimedOut) {
-        timedOutBytes = leaderTimedOut ? client.bytesIn() : Long.MIN_VALUE;
+        timedOutInputOffset = leaderTimedOut ? client.bytesIn() : Long.MIN_VALUE;
         connection.blockReasons().resumeAfter(RespBlockReasons.AWAITING_LEADER);
     }
 
@@ -445,7 +463,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     }
 
     void attach(RespUpstream opened) {
-        close();
+        closeUpstream();
         upstream = opened;
         leaderSkipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
         resumeRouting(false);
@@ -453,7 +471,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     void readReplies(boolean enabled) {
         if (upstream != null) {
-            // The reply of a command that is suspended here must not interrupt a push of the leader.
+            // Reading also pauses while a local command is suspended, so that its reply cannot land inside a partly
+            // relayed push message.
             upstream.setReading(enabled
                     && !(hasUpstreamFlag(RelayCheckpoint.PINNED)
                             && connection.blockReasons().has(RespBlockReasons.SUSPENDED)));
@@ -501,7 +520,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             }
         }
         if (!isForwarding() && !hasUpstreamFlag(RelayCheckpoint.PINNED | RelayCheckpoint.RELEASED)) {
-            // Any other mode pins the connection. The leader can have refused or discarded a CLIENT REPLY.
+            // The leader's reply mode must be ON, because any other mode would pin the upstream. This undoes a CLIENT
+            // REPLY that the leader has refused or discarded.
             client.replyMode(RespClientState.ReplyMode.ON);
             leaderSkipsReply = false;
         }
@@ -512,7 +532,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             connection
                     .output()
                     .error(pendingProtocolError.code().respPrefix() + " " + pendingProtocolError.getMessage());
-            close();
+            closeUpstream();
             connection.discardInputAndClose();
         }
     }
@@ -565,7 +585,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     }
 
     /** Closes the upstream. */
-    void close() {
+    void closeUpstream() {
         if (upstream != null) {
             upstream.close();
             upstream = null;
@@ -599,7 +619,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             connection.blockReasons().endSuspension();
             connection.input().prepend(List.of(Unpooled.wrappedBuffer(blocked.request)));
         } else if (blocked != null && frameEncoder != null && blocked.awaitsOtherClients()) {
-            // The log position of a WAIT means nothing to the next leader, so it ends as at its timeout.
+            // A WAIT cannot move to the next leader, because its log position is local to this node. It replies as if
+            // it had timed out.
             var _ = blocked.unblock(false);
         }
         connection.resume();

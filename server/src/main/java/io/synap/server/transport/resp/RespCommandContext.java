@@ -27,6 +27,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The command that is being executed, with its arguments, connection and reply. Confined to one event loop, which
  * reuses it; a handler must not keep it or its arguments after it returns.
+ *
+ * <p>Arguments are ranges of native memory, and index 0 is the command name. A long command runs in time slices: it is
+ * "postponed", its handler returns so that other clients can run, and it is later called again with its
+ * {@link #progress}. A room is a stream.
  */
 public final class RespCommandContext {
     /**
@@ -196,6 +200,7 @@ public final class RespCommandContext {
 
     /** An argument that is the name of a key, queue or room. */
     public NativeRange nameAt(int index) {
+        // Checks the name's length and the client's permission.
         var _ = key(index);
         return argument(index);
     }
@@ -374,6 +379,7 @@ public final class RespCommandContext {
         boolean continues = false;
         try {
             while (!continues && !resumableCommand.step(this)) {
+                // For the time slice, four items count as about one microsecond of work.
                 continues = postponed || (!atomic && isSliceOver(ResumableCommand.ITEMS_PER_STEP / 4));
             }
         } finally {

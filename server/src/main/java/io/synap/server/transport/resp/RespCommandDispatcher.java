@@ -56,7 +56,10 @@ final class RespCommandDispatcher {
     private final ClientPauseGate pauseGate;
     private final SlowCommandTimer slowTimer;
     private final ShardRedirectCheck redirectCheck;
-    /** The log position on which earlier slices of the last command depend. */
+    /**
+     * The write-ahead log position that must be synced before the last command's reply is sent, accumulated over its
+     * earlier time slices.
+     */
     private long syncPosition;
 
     RespCommandDispatcher(RespEventLoop loop, RespCommandTable commands, RespCommandContext call) {
@@ -94,6 +97,7 @@ final class RespCommandDispatcher {
                 return false;
             }
             if (mustRestartAtNextLeader(connection, command)) {
+                // The catch block below treats this code as a leader change, and routes the command again.
                 throw new SynapException(ErrorCode.READ_ONLY);
             }
             checkAllowed(connection, command, arguments);
@@ -108,7 +112,7 @@ final class RespCommandDispatcher {
                 RespClientState client = connection.client();
                 client.identity()
                         .auditRefusal(command.lowerName(), client.authState().host(), e);
-                connection.loop().shared().aclLog().recordRefusal(connection, call.name(), false, e);
+                connection.loop().shared().aclLog().recordRefusal(connection, call.name(), /* inScript= */ false, e);
             }
             reply.rewind();
             if (command != null && mustRetryAtNextLeader(connection, command, arguments, e.code())) {
@@ -190,6 +194,7 @@ final class RespCommandDispatcher {
 
     private static void forward(RespConnection connection, RespCommandEntry command) {
         boolean redirected = isRedirected(connection, command);
+        // MULTI, WATCH and tracking state cannot move to the leader, so such a connection is closed.
         if (!redirected && connection.client().hasLocalState()) {
             connection.abort();
         } else {
@@ -198,8 +203,9 @@ final class RespCommandDispatcher {
     }
 
     /**
-     * Returns whether a forwarded write in slices must restart because this node has lost its leadership. Its last step
-     * would be refused anyway, and the relaying member does not wait that long to get its requests back.
+     * Returns whether a forwarded write that runs in time slices must restart because this node is no longer the
+     * leader. Its final step would be refused anyway, and the forwarding follower waits only briefly to get its
+     * unexecuted requests back.
      */
     private boolean mustRestartAtNextLeader(RespConnection connection, RespCommandEntry command) {
         SlicedCommandProgress progress = connection.progress();
@@ -247,6 +253,8 @@ final class RespCommandDispatcher {
             call.execute(command);
         } catch (ShardBusyException e) {
             boolean hasSideEffects = command.writes() && call.hasProgress();
+            // The command fails instead of waiting if the shard has been busy for too long and nothing was written yet,
+            // or if a retry from the start would repeat a change.
             if ((e.isOverdue() && !hasSideEffects) || (access.hasChanged() && !call.hasProgress())) {
                 throw e;
             }
@@ -377,7 +385,8 @@ final class RespCommandDispatcher {
         if (client.isSubscriberMode() && command.isRefusedToSubscribers()) {
             call.requireNotSubscribed();
         }
-        // Outside a transaction, such commands come only from members of earlier versions and through tunnels.
+        // Refuses a forwarded command that would act on this leader although the client meant its own node. Outside a
+        // transaction, only followers of earlier versions and plain TCP tunnels forward such commands.
         if (client.isForwarded()
                 && (client.transaction() != null
                         ? command.changesNode(

@@ -60,6 +60,7 @@ public record RespCommandEntry(
                 && !spec.has(RedisCommandFlag.BLOCKING)
                 && !spec.hasSecrets();
         int memberIndex = switch (spec.family()) {
+            // The field or member follows the key. ZADD and ZINCRBY have a score in between.
             case HASH, SET, SORTED_SET -> !isFast ? 0 : name.equals("zadd") || name.equals("zincrby") ? 3 : 2;
             default -> 0;
         };
@@ -143,6 +144,7 @@ public record RespCommandEntry(
                         || isClientSubcommand("UNPAUSE", arguments);
             case "slowlog" -> count == 2 && arguments.is(1, "RESET");
             case "acl" -> count == 3 && arguments.is(1, "LOG") && arguments.is(2, "RESET");
+            // In CONFIG SET, the parameter names are at the indexes 2, 4 and so on.
             case "config" ->
                 (count > 2 && arguments.is(1, "SET"))
                         ? IntStream.range(1, count / 2)

@@ -171,7 +171,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         updateAutoRead();
     }
 
-    /** Does nothing if the connection was closed while it waited for its flush. */
+    /** Flushes the replies to one socket read, unless the connection has closed in the meantime. */
     void flushAfterRead() {
         try {
             if (context.channel().isActive()) {
@@ -223,6 +223,10 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         }
     }
 
+    /**
+     * Turns socket reads on or off. A blocked connection reads a little ahead to detect a disconnect, and a refused one
+     * reads only to discard its input.
+     */
     private void updateAutoRead() {
         releaseUnusedPermits();
         boolean readAhead = !isClosing() && !isOutputFull() && input.shouldReadAhead();
@@ -307,7 +311,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
             beginBatch();
             done = loop.tryReply(this, syncPosition, attempt);
         } catch (ShardBusyException e) {
-            // The blocked command retries the attempt.
+            // The shard is only temporarily busy. The caller retries the attempt, so the connection must not fail.
             throw e;
         } catch (Throwable e) {
             failed(e);
@@ -445,6 +449,10 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         blockReasons.nextSlice(slice);
     }
 
+    /**
+     * Returns the overcommit permits that this connection no longer needs. They let one connection at a time grow its
+     * buffers while memory is low.
+     */
     void releaseUnusedPermits() {
         buffers.releaseUnusedPermits(output.heldBytes(), blockReasons.has(RespBlockReasons.SUSPENDED));
     }
@@ -505,7 +513,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     public void channelInactive(ChannelHandlerContext ctx) {
         blockReasons.add(RespBlockReasons.CLOSING);
         blockReasons.endSuspension();
-        route.close();
+        route.closeUpstream();
         output.release();
         if (pushBuffer != null) {
             pushBuffer.end();

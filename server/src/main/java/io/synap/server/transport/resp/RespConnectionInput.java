@@ -186,6 +186,8 @@ final class RespConnectionInput {
                 || !currentParser.isAtLastArgument()) {
             return pending.take();
         }
+        // An inline command that was already parsed cannot be parsed again from the buffer, so it is re-encoded as a
+        // RESP array.
         int length = (int) (currentParser.parse(start, start + pending.length()) - start);
         ByteBuf first = Unpooled.wrappedBuffer(RespRequestEncoder.encode(currentParser.arguments()));
         return Unpooled.wrappedBuffer(

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RespEventLoop {
     /** After this amount of output a batch ends and the output is sent. */
-    private static final int SLICE_BYTES = 128 * 1024;
+    private static final int OUTPUT_FLUSH_BYTES = 128 * 1024;
 
     private final RespSharedState shared;
     private final RespSettings settings;
@@ -264,6 +264,10 @@ public final class RespEventLoop {
         return connection.client().lastWritePosition();
     }
 
+    /**
+     * Attributes the event loop's latest write to this connection, if it was not attributed yet. WAIT uses that log
+     * position.
+     */
     private void recordWrites(RespConnection connection) {
         long last = access.lastWrite();
         if (last != lastRecordedWritePosition) {
@@ -302,20 +306,21 @@ public final class RespEventLoop {
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
         fastPath.beginBatch(connection.client());
         RespBlockReasons blockReasons = connection.blockReasons();
-        int sliceBytes =
-                shared.buffers().isNearlyFull() ? ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES : SLICE_BYTES;
-        long at = start;
+        int flushThresholdBytes = shared.buffers().isNearlyFull()
+                ? ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES
+                : OUTPUT_FLUSH_BYTES;
+        long requestAddress = start;
         executing = true;
         try (var _ = scope.enter(connection.client())) {
             connection.appendMessages(reply);
-            while (at < end && !blockReasons.isBlocked()) {
-                long next = executeNext(connection, at, end);
+            while (requestAddress < end && !blockReasons.isBlocked()) {
+                long next = executeNext(connection, requestAddress, end);
                 if (next == 0) {
                     break;
                 }
-                at = next;
+                requestAddress = next;
                 connection.appendMessages(reply);
-                if (reply.bytes() >= sliceBytes) {
+                if (reply.bytes() >= flushThresholdBytes) {
                     slowTimer.endRun(connection, System.nanoTime());
                     endBatch(connection);
                     connection.flush();
@@ -324,7 +329,8 @@ public final class RespEventLoop {
                         break;
                     }
                 }
-                if (at < end && slowTimer.lastClockReadNanos() - startNanos > EventLoopTimeSlices.SLICE_NANOS) {
+                if (requestAddress < end
+                        && slowTimer.lastClockReadNanos() - startNanos > EventLoopTimeSlices.SLICE_NANOS) {
                     blockReasons.awaitTimeSlice();
                 }
             }
@@ -332,8 +338,9 @@ public final class RespEventLoop {
             if (lastFastCommand != null) {
                 connection.client().setLastCommand(lastFastCommand);
             }
+            // A closing connection discards its remaining input.
             if (connection.isClosing()) {
-                at = end;
+                requestAddress = end;
             }
             endBatch(connection);
         } catch (Throwable e) {
@@ -346,11 +353,11 @@ public final class RespEventLoop {
         long endNanos = System.nanoTime();
         slowTimer.endRun(connection, endNanos);
         int commands = (int) (commandCount - commandCountBefore);
-        if (span != null && at > start && !connection.client().carriesHeartbeats()) {
+        if (span != null && requestAddress > start && !connection.client().carriesHeartbeats()) {
             endSpan(span, connection, commands);
         }
         metrics.recordBatch(commands, endNanos - startNanos, span);
-        return at;
+        return requestAddress;
     }
 
     /** Ends the span of a batch that was executed. */
@@ -392,7 +399,7 @@ public final class RespEventLoop {
             boolean replied;
             try {
                 reply.beginCommand();
-                replied = attempt.tryReply(reply, false);
+                replied = attempt.tryReply(reply, /* timedOut= */ false);
             } catch (ShardBusyException e) {
                 throw e;
             } catch (SynapException e) {
@@ -442,27 +449,29 @@ public final class RespEventLoop {
     }
 
     /** Executes one request and returns the address after it; 0 if it is incomplete or must wait. */
-    private long executeNext(RespConnection connection, long at, long end) {
+    private long executeNext(RespConnection connection, long requestAddress, long end) {
         RespParser parser = connection.input().parser();
         if (parser == null) {
             if (connection.client().allowsFastPath()
                     && pauseGate.isOpen()
                     && slowTimer.allowsRuns()
                     && connection.route().allowsFastPath()) {
-                long next = tryFastPath(connection, at, end);
+                long next = tryFastPath(connection, requestAddress, end);
                 if (next != FastPath.NOT_FAST) {
                     return next == FastPath.LOG_FULL ? 0 : next;
                 }
             }
             parser = parsers.shared();
         }
-        long next = parse(parser, connection, at, end);
+        long next = parse(parser, connection, requestAddress, end);
         if (next == 0) {
             parsers.assign(parser, connection);
             return 0;
         }
-        slowTimer.beginRequest(parser, at, next);
-        if (!connection.isClosing() && parser.arguments().count() > 0 && !route(connection, parser, at, next, end)) {
+        slowTimer.beginRequest(parser, requestAddress, next);
+        if (!connection.isClosing()
+                && parser.arguments().count() > 0
+                && !route(connection, parser, requestAddress, next, end)) {
             parser.hold();
             parsers.assign(parser, connection);
             return 0;
@@ -471,13 +480,13 @@ public final class RespEventLoop {
         return next;
     }
 
-    private long tryFastPath(RespConnection connection, long at, long end) {
+    private long tryFastPath(RespConnection connection, long requestAddress, long end) {
         try {
-            fastPath.prefetch(at, end);
-            long next = fastPath.execute(at, end);
+            fastPath.prefetch(requestAddress, end);
+            long next = fastPath.execute(requestAddress, end);
             if (next > 0) {
                 commandCount++;
-                slowTimer.recordFastPathCommand(connection, at);
+                slowTimer.recordFastPathCommand(connection, requestAddress);
             } else if (next == FastPath.LOG_FULL) {
                 connection.blockReasons().awaitLogSpace();
             }
@@ -488,9 +497,9 @@ public final class RespEventLoop {
         }
     }
 
-    private long parse(RespParser parser, RespConnection connection, long at, long end) {
+    private long parse(RespParser parser, RespConnection connection, long requestAddress, long end) {
         try {
-            return parser.parse(at, end);
+            return parser.parse(requestAddress, end);
         } catch (SynapException e) {
             parser.reset();
             dispatcher.refuseMalformed(connection, e);
@@ -499,8 +508,8 @@ public final class RespEventLoop {
     }
 
     /** Returns false if the request must wait. */
-    private boolean route(RespConnection connection, RespParser request, long at, long next, long end) {
-        return switch (connection.route().decide(request, at, next, end)) {
+    private boolean route(RespConnection connection, RespParser request, long requestAddress, long next, long end) {
+        return switch (connection.route().decide(request, requestAddress, next, end)) {
             case DISPATCH -> dispatch(connection, request.arguments());
             case FORWARDED -> true;
             case WAIT -> false;

@@ -18,9 +18,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends the heartbeats of member sessions over RESP, if this node or its leader serves no HTTP. The connection stays
- * open between heartbeats, so that the session survives while the leader accepts no further connections. Confined to
- * one event loop.
+ * Sends this cluster member's heartbeats to the leader over RESP, if either of them serves no HTTP. Heartbeats renew
+ * the member's session, without which the leader refuses its forwarded requests; the reply is the session's epoch. The
+ * connection stays open between heartbeats, so that the session survives while the leader accepts no further
+ * connections. Confined to one event loop.
  */
 final class RespHeartbeatSender {
     private static final int REPLY_BYTES_MAX = 512;

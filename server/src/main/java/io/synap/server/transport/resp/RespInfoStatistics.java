@@ -114,6 +114,7 @@ public final class RespInfoStatistics {
     }
 
     public synchronized void reset() {
+        // Building the reports stores each counter's current value in "latest", which then becomes the baseline.
         Map<String, Object> unused = new HashMap<>();
         addTotals(unused);
         addCommandStats(unused);

@@ -23,11 +23,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the clients of a follower to the leader. It uses a {@link RespUpstream}, or a plain TCP tunnel if the
- * cluster's feature level does not allow member links. Confined to one event loop.
+ * Connects the clients of a follower to the leader. It uses a {@link RespUpstream}, which relays individual requests,
+ * or a plain TCP tunnel if the cluster's feature level is too low for that. Confined to one event loop.
  *
  * <p>A connection is forwarded at the first command that the leader must execute. A handshake first sends the client's
- * address, credentials and connection state to the leader; see {@code RespReplicationCommands}.
+ * address, credentials and connection state to the leader; see {@code RespReplicationCommands}. It also carries a
+ * ticket: a fencing token that this node revokes to keep the leader from executing abandoned requests.
  */
 public final class RespLeaderForwarder {
     /** The option of REPLCONF with which a member of the cluster forwards a connection. */
@@ -152,7 +153,8 @@ public final class RespLeaderForwarder {
         }
         String expected = OK.repeat(commands.size());
         Buffer replies = Buffer.buffer();
-        // The replies wait for the leader's read barrier, which takes seconds if the disks are slow.
+        // The handshake gets the full leader timeout, because its replies wait for the leader's read barrier, which
+        // takes seconds on slow disks.
         Runnable abandon = socket::close;
         router.addInFlight(abandon, leader, ticket);
         long timer = vertx.setTimer(LeaderTracker.LEADER_WAIT_MILLIS_MAX, timedOut -> abandon.run());

@@ -100,7 +100,7 @@ final class RespVerticle extends AbstractVerticle {
         }
         channel.config().setRecvByteBufAllocator(RECEIVE_ALLOCATOR);
         channel.config().setWriteBufferWaterMark(WRITE_WATER_MARK);
-        HalfCloseHandler.allow(channel, true);
+        HalfCloseHandler.allow(channel, /* allowed= */ true);
         RespClientState client = new RespClientState(
                 shared.connectionRegistry().nextId(),
                 address(socket.remoteAddress()),

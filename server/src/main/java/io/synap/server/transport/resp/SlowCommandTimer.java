@@ -33,7 +33,9 @@ public final class SlowCommandTimer {
     /** The slow log threshold. 0 logs every command, and a negative value disables the slow log. */
     private long thresholdNanos;
 
+    /** The start time of the current run or command, which is also the last clock reading. */
     private long startNanos;
+
     private boolean allowsRuns;
     private int runLength;
     /** The index of the run's command in the catalogue, or {@link #FAST_PATH}. */

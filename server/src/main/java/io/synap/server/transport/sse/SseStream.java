@@ -23,17 +23,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client's stream of events: a response that stays open. Confined to its event loop.
+ * One client's stream of server-sent events: an HTTP response that stays open. Confined to its event loop.
  *
- * <p>Events are collected until {@link #flush}, which sends them, or keeps them in {@link #held} until the log is
- * synced. All bytes that the client has not read count towards one limit. At the limit the source must wait, so a slow
- * client uses a bounded amount of memory.
+ * <p>The source (the subscription) asks for the {@link #capacity}, and then sends events. They are collected until
+ * {@link #flush}, which writes them, or keeps them in {@link #held} until the write-ahead log is synced. All bytes that
+ * the client has not read count towards one limit. At the limit the source must wait, so a slow client uses a bounded
+ * amount of memory.
  */
 final class SseStream implements SubscriptionSink {
     private static final Logger LOG = LoggerFactory.getLogger(SseStream.class);
     /** The estimated size of an event, used to convert free bytes into a number of events. */
     private static final int EVENT_BYTES = 4096;
-    /** Events that need no credit may exceed the limit by this factor. */
+    /**
+     * Events that bypass flow control (their credit cost is 0) may fill the buffer to this multiple of the limit. Above
+     * it, the stream ends with SLOW_CONSUMER.
+     */
     private static final int EXCESS_FACTOR = 2;
 
     private static final byte[] RETRY = ascii("retry: 2000\n\n");
@@ -71,7 +75,10 @@ final class SseStream implements SubscriptionSink {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Lets the request's hook session last until the stream closes. */
+    /**
+     * Takes over the request's hook session (its state for the callbacks to the application's backend), so that the
+     * session ends with the stream.
+     */
     void keepHookSession() {
         hookSession = exchange.hookSession();
         exchange.hookSession(null);
@@ -156,7 +163,7 @@ final class SseStream implements SubscriptionSink {
         return (int) (1 + freeBytes / EVENT_BYTES);
     }
 
-    /** Updates what this stream contributes to the bytes of all streams. */
+    /** Reports this stream's buffered bytes to the budget that all streams of the event loop share. */
     private void updateBudget() {
         long bytes = closed ? 0 : unsentBytes + heldBytes;
         streams.budget().adjust(bytes - accountedBytes);
@@ -295,8 +302,8 @@ final class SseStream implements SubscriptionSink {
     }
 
     /**
-     * Returns an SSE comment that says why the stream ends when the client should reconnect. Clients could mistake an
-     * event for data.
+     * Encodes the reason for ending a stream whose client should reconnect. It is an SSE comment, because clients could
+     * mistake an event for data.
      */
     private static byte[] comment(ErrorCode code) {
         return ascii(": " + code.name() + "\n\n");

@@ -8,8 +8,8 @@ import io.synap.server.core.value.JsonObjectReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls the connect hook for a connection that was not opened on a subscription path. Commands wait until the hook has
- * responded. Confined to its event loop.
+ * Calls the connect hook, the callback by which the application's backend authorizes a client, for a WebSocket whose
+ * URL opens no subscription. Commands wait until the hook has responded. Confined to its event loop.
  */
 final class ConnectHookCall extends WebSocketCall {
     private @Nullable SynapException refusal;

@@ -24,6 +24,10 @@ import org.jspecify.annotations.Nullable;
  * subscription</em>, which the URL of the handshake has opened. After a failover, transactions are aborted and
  * resumable subscriptions are reopened on the next leader. For other subscriptions the client gets LEADER_LOST, or its
  * connection is closed.
+ *
+ * <p>A <em>forwarding link</em> is the internal WebSocket over which a node forwards one client's requests to a leader.
+ * If this connection is such a link, it has a {@code linkServer()}, and failures are reported to the forwarding node,
+ * which handles them for its client.
  */
 final class ConnectionFailover {
     /** The maximum size of a subscribe request that is retained in order to resume its subscription. */
@@ -39,7 +43,10 @@ final class ConnectionFailover {
     private @Nullable ForwardedPathSubscription pathSubscription;
     private boolean isPathForwarded;
 
-    /** A reusable read fence. It started after all requests read so far had arrived, and after all replies so far. */
+    /**
+     * The cached read fence (Raft ReadIndex), which pipelined reads share; null if there is none. It is discarded when
+     * further input arrives or a forwarded request completes, because it would then be too old.
+     */
     private @Nullable CompletableFuture<Long> fence;
 
     ConnectionFailover(WebSocketConnection connection) {
@@ -108,11 +115,14 @@ final class ConnectionFailover {
         sink.trackCursor();
         if (progress != null) {
             sink.remainingCredit(progress.credit());
+            // The subscription did not reopen at the saved cursor, so the client would miss events.
             if (!progress.equals(SubscriptionProgress.of(sink))) {
                 call.fail(ErrorCode.CURSOR_EXPIRED, ErrorCode.CURSOR_EXPIRED.message());
                 return false;
             }
         }
+        // Queue consumers can resume without a cursor. Other subscriptions need one, and must not use presence. The
+        // request must also be small enough to retain.
         boolean resumable = (command.family() == CommandFamily.QUEUE
                         || (sink.cursor() != null && !call.payload().has("presence")))
                 && call.encoded().length <= RETAINED_REQUEST_BYTES_MAX;
@@ -137,9 +147,9 @@ final class ConnectionFailover {
 
     /** Called when this node stops being the leader. Moves the subscriptions to the next leader, or interrupts them. */
     void leadershipEnded() {
-        // This is also called on a follower that reloads its data, whose transactions can still be open on the
-        // unchanged leader.
-        if (survivesLeaderChange(!connection.pipeline().hasLeaderLink())) {
+        // A follower that reloads its data also gets this call. If it has a link to the unchanged leader, its
+        // transactions may still be open there, so they do not count as discarded.
+        if (tryContinueAfterLeaderChange(!connection.pipeline().hasLeaderLink())) {
             forwardPathSubscription();
             Map.copyOf(leaderSubscriptions).forEach((name, request) -> {
                 ConnectionSubscriptionSink sink =
@@ -153,11 +163,15 @@ final class ConnectionFailover {
     }
 
     /**
-     * Closes the connection and returns false, unless it can continue with another leader.
+     * Aborts the open transactions, and closes the connection if it cannot continue with another leader. Returns
+     * whether it stays open.
      *
-     * @param handedOver whether the leader has settled all requests and discarded its transactions
+     * @param handedOver whether the former leader has answered or returned all requests, and discarded its
+     *     transactions
      */
-    boolean survivesLeaderChange(boolean handedOver) {
+    boolean tryContinueAfterLeaderChange(boolean handedOver) {
+        // After a clean handover, the remaining requests of a transaction can be refused, unless there were too many
+        // transactions to track. Otherwise the state of any open transaction is unknown.
         if (handedOver ? transactions.hasOverflowed() : isInTransaction()) {
             connection.close(CloseCode.of(ErrorCode.LEADER_LOST), "the leader has changed during a transaction");
         } else if (pathSubscription != null && !pathSubscription.survivesFailover()) {
@@ -224,7 +238,7 @@ final class ConnectionFailover {
     }
 
     private static boolean mayHaveEffects(WebSocketCommandCall call) {
-        return call.isNumbered() || call.mayWait() || ForwardedRequest.writes(call);
+        return call.hasSequenceNumber() || call.mayWait() || ForwardedRequest.writes(call);
     }
 
     /** Handles an error that a failover has caused. Returns false if the caller must send the error as the reply. */
@@ -236,11 +250,14 @@ final class ConnectionFailover {
             connection.close(CloseCode.GOING_AWAY, "another member leads the cluster");
             return true;
         }
-        // Refusing a retry would wrongly imply that the first attempt was not executed either.
-        boolean isLost = isInterrupted
+        // If a retry fails before deduplication, its first attempt may still have been executed. The client must then
+        // get LEADER_LOST (outcome unknown) instead of that error.
+        boolean isOutcomeUnknown = isInterrupted
                 || code == ErrorCode.LEADER_LOST
                 || (call.isFailoverRetry() && mayHaveEffects(call) && PendingReply.precedesDeduplication(code));
-        if (!isLost || call.isResubscription() || !connection.endpoint().servesOwnClients()) {
+        if (!isOutcomeUnknown
+                || call.isResubscription()
+                || !connection.endpoint().servesOwnClients()) {
             return false;
         }
         ForwardedRequestHeader forwardingHeader = call.forwardingHeader();

@@ -10,10 +10,11 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Tracks the MULTI and WATCH states that the leader keeps for one WebSocket. Confined to its event loop.
+ * Tracks the MULTI and WATCH states that the leader keeps for one WebSocket. A connection can have several
+ * transactions, which the {@code client_id} argument distinguishes. Confined to its event loop.
  *
- * <p>Each leader change starts an epoch. Requests of a transaction from an earlier epoch are refused, because the next leader would
- * execute its writes one by one.
+ * <p>Each leader change starts an epoch. Requests of a transaction from an earlier epoch are refused: the next leader
+ * has not seen its MULTI, and would execute its writes immediately instead of queueing them.
  */
 final class ConnectionTransactions {
     /** The epoch of a request outside a transaction. */
@@ -51,6 +52,8 @@ final class ConnectionTransactions {
             case "transaction.watch" -> watching.putIfAbsent(client, epoch);
             case "transaction.unwatch" -> watching.remove(client);
             case "transaction.multi" -> {
+                // MULTI inherits the epoch of its WATCH, so that a leader change between the two aborts the
+                // transaction.
                 long watchEpoch = Objects.requireNonNullElse(watching.remove(client), epoch);
                 queueing.put(client, watchEpoch);
                 return watchEpoch;

@@ -39,9 +39,9 @@ final class DeferredCalls {
     }
 
     /**
-     * Returns the heap bytes to count for a small message that arrives while these calls are pending, when many can
-     * accumulate. If only long polls are pending, a typical message counts as 0, so that a consumer can acknowledge
-     * even if the request memory is exhausted.
+     * Returns the heap bytes to charge for a small message that arrives while these calls are pending. Such messages
+     * are charged because many can accumulate. If only long polls are pending, a typical message is free, so that a
+     * consumer can acknowledge even if the request memory is exhausted.
      */
     long countedBytes(long heapBytes) {
         return calls.size() == awaitingData.size() && heapBytes <= UNCOUNTED_HEAP_BYTES_MAX ? 0 : heapBytes;

@@ -62,6 +62,7 @@ final class ForwardedPathSubscription {
         return changed;
     }
 
+    /** Returns whether another leader can open the subscription: its position is known, or it has not started yet. */
     boolean survivesFailover() {
         return localSink != null || progress != null || !confirmed;
     }

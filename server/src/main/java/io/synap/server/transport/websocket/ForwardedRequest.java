@@ -16,8 +16,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that is forwarded to the leader or to another shard group, and has no reply yet. Confined to its event
- * loop.
+ * A WebSocket request that is forwarded to the leader or to another shard group, and has no reply yet. It is either
+ * queued, or in flight on a link (the internal connection to that node). This class also holds the rules for which
+ * requests may overtake each other, and which are safe to retry after a failover. Confined to its event loop.
  */
 final class ForwardedRequest {
     static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
@@ -88,8 +89,8 @@ final class ForwardedRequest {
     }
 
     /**
-     * Returns whether a standalone server would reply to this request before it starts the next one. Extensions reply
-     * from other threads.
+     * Returns whether a standalone server would reply to this request before it starts the next one. That excludes
+     * blocking commands, and log analysis reads, which run on other threads.
      */
     boolean isSequential() {
         CommandSpec command = call.command();
@@ -114,33 +115,34 @@ final class ForwardedRequest {
     }
 
     /**
-     * Returns the requests of a lost link that must not be retried. A retry must not run after a later write to the
-     * same shard, which may have been committed. Among writes with idempotency numbers, the next leader checks that
-     * itself.
+     * Returns the requests of a lost link that must not be retried. A request is retried if it is idempotent or has an
+     * idempotency sequence number, unless a later write to the same shard was in flight: that write may have been
+     * committed, and the retry would then run out of order. If both have sequence numbers, the next leader checks their
+     * order itself. Subscription requests and leased receives are safe regardless of order.
      *
      * @param inFlight the requests in the client's order
      */
     static List<ForwardedRequest> findNonRetryable(List<ForwardedRequest> inFlight) {
-        List<ForwardedRequest> lost = new ArrayList<>();
-        long writtenShards = 0;
-        long shardsWrittenWithoutNumber = 0;
+        List<ForwardedRequest> nonRetryable = new ArrayList<>();
+        long laterWriteShards = 0;
+        long laterUnsequencedWriteShards = 0;
         for (ForwardedRequest request : inFlight.reversed()) {
             long shardMask = request.argumentShards();
-            boolean numbered = request.call.isNumbered();
-            boolean overtaken = (shardMask & (numbered ? shardsWrittenWithoutNumber : writtenShards)) != 0
+            boolean numbered = request.call.hasSequenceNumber();
+            boolean overtaken = (shardMask & (numbered ? laterUnsequencedWriteShards : laterWriteShards)) != 0
                     && !request.call.mayWait();
             boolean safe = request.isAboutSubscription()
                     || request.isLeasedReceive()
                     || ((numbered || request.isIdempotent()) && !overtaken);
             if (!safe || request.call.failoverRetries() >= RETRIES_MAX) {
-                lost.add(request);
+                nonRetryable.add(request);
             }
             if (writes(request.call)) {
-                writtenShards |= shardMask;
-                shardsWrittenWithoutNumber |= numbered ? 0 : shardMask;
+                laterWriteShards |= shardMask;
+                laterUnsequencedWriteShards |= numbered ? 0 : shardMask;
             }
         }
-        return lost.reversed();
+        return nonRetryable.reversed();
     }
 
     private boolean isAboutSubscription() {
@@ -166,7 +168,7 @@ final class ForwardedRequest {
         return command != null && command.retry() == RetrySafety.FREELY;
     }
 
-    /** Returns the mask of the shards that the arguments name, or all shards if they are unknown. */
+    /** Returns the mask of the shards that the arguments name, or -1 (all shards) if they are unknown. */
     private long argumentShards() {
         CommandSpec command = call.command();
         if (command == null) {

@@ -5,7 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The text message that precedes each request on a {@link ForwardingLinkClient}. Immutable.
+ * The text message that precedes each request that one node forwards to another over a {@link ForwardingLinkClient}.
+ * Immutable.
+ *
+ * <p>A receiver that does not serve a request's shard "returns" the request unexecuted. To preserve their order, it
+ * also returns all later requests for that shard until the sender "reopens" it.
  *
  * @param number identifies the request in its {@link ReplyHeader}
  * @param shards the shards that the request is known to use; bit i is shard i
@@ -13,10 +17,11 @@ import org.jspecify.annotations.Nullable;
  *     requests for them again
  * @param waitedMillis how long ago the client sent the request
  * @param subscription the name of the subscription that the request opens; empty if it opens none
- * @param retry whether an earlier attempt was in flight on a leader that was lost; encoded as a plus sign before the
- *     number, which earlier versions accept
+ * @param retry whether an earlier attempt was in flight on a leader that was lost; encoded as a plus sign before
+ *     the number, which earlier versions accept
  * @param progress where the subscription resumes; null for a first request
- * @param subscribedNames the names in the request to which the client is subscribed on its member, in hexadecimal
+ * @param subscribedNames the names in the request to which the client is subscribed on the forwarding node, in
+ *     hexadecimal
  */
 record ForwardedRequestHeader(
         long number,
@@ -28,7 +33,15 @@ record ForwardedRequestHeader(
         @Nullable SubscriptionProgress progress,
         List<String> subscribedNames) {
     /** The header for replaying the client's login on a link. The client already has the reply to that command. */
-    static final ForwardedRequestHeader LOGIN = new ForwardedRequestHeader(0, 0, 0, 0, "", false, null, List.of());
+    static final ForwardedRequestHeader LOGIN = new ForwardedRequestHeader(
+            /* number= */ 0,
+            /* shards= */ 0,
+            /* reopenedShards= */ 0,
+            /* waitedMillis= */ 0,
+            "",
+            /* retry= */ false,
+            /* progress= */ null,
+            List.of());
 
     /**
      * The text messages from the executing node to the forwarding node. The wire format is the first letter of the
@@ -45,7 +58,7 @@ record ForwardedRequestHeader(
         ENDED,
         /** The request was executed, and has no reply. */
         DONE,
-        /** A cancel has ended the wait of the request. Only a member that has forwarded the cancel is sent this. */
+        /** The blocking request was cancelled. This is sent only to a node that has forwarded the cancel command. */
         CANCELLED,
         /** A failover has left the outcome of the request unknown. */
         LOST,
@@ -98,8 +111,9 @@ record ForwardedRequestHeader(
     }
 
     /**
-     * Encodes the header. The progress and the subscribed names precede the other fields, each after a line break.
-     * Neither is sent to earlier versions.
+     * Encodes the header as {@code [+]number shards reopenedShards waitedMillis subscription}. If there is progress or
+     * a subscribed name, three lines precede that: an empty one, the progress, and the names. Those lines are not sent
+     * to earlier versions.
      */
     String text() {
         String prefix = progress == null && subscribedNames.isEmpty()

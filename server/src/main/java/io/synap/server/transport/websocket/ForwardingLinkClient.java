@@ -33,20 +33,29 @@ import org.slf4j.LoggerFactory;
 final class ForwardingLinkClient {
 
     private static final Logger LOG = LoggerFactory.getLogger(ForwardingLinkClient.class);
+
+    /** How long a former leader may take to answer or return the in-flight requests after a leadership transfer. */
     private static final long DRAIN_MILLIS_MAX = 5_000;
+
     private static final long NO_REPLY = -1;
 
     /** The shards of the requests that are in flight; bit i is shard i. */
     long busyShards;
 
-    /** The shards for which the other end returns all requests. */
+    /**
+     * The shards for which the other node has returned a request unexecuted. It returns all later requests for them
+     * too, until a request header reopens them.
+     */
     long closedShards;
 
     private final WebSocketConnection connection;
     private final ShardGroupForwarder forwarder;
     private final LeaderRouter router;
     private final Runnable onLeaderLost = this::onConnectionLost;
+
+    /** The link's fencing token. Revoking it makes the leader drop the link's pending requests and consumers. */
     private Ticket ticket = Ticket.NONE;
+
     private @Nullable WebSocket socket;
 
     /** The last login command that was replayed on this link. */
@@ -61,7 +70,10 @@ final class ForwardingLinkClient {
     /** The PROGRESS header that takes effect when the next binary message arrives. */
     private @Nullable String pendingProgressHeader;
 
-    /** The path subscription whose confirmation has not arrived yet. */
+    /**
+     * The subscription that the handshake's URL opens (the path subscription), until its confirmation arrives;
+     * otherwise null.
+     */
     private @Nullable ForwardedPathSubscription unconfirmedPathSubscription;
 
     private boolean draining;
@@ -103,7 +115,8 @@ final class ForwardingLinkClient {
                         subscription == null ? ShardGroupConnector.Target.COMMANDS : subscription.target(),
                         subscription != null || connection.pipeline().login() == null);
         LeaderRouter.openWithTimeout(opening, opened -> connected(opened, leader), WebSocket::close, () -> {
-            // Revoke the ticket, because the handshake could still arrive late and start the consumer of its path.
+            // Revoke the ticket, because the handshake could still arrive late and open a subscription that nobody
+            // reads.
             ticket.revoke();
             onUnreachable(opening.cause() instanceof UpgradeRejectedException rejection ? rejection.getStatus() : 0);
         });
@@ -238,7 +251,7 @@ final class ForwardingLinkClient {
     private boolean beginMessage() {
         ForwardedPathSubscription opened = unconfirmedPathSubscription;
         unconfirmedPathSubscription = null;
-        boolean isNew =
+        boolean shouldDeliver =
                 opened != null ? opened.confirm() : replyNumber == NO_REPLY || forwarder.onReplyStart(replyNumber);
         if (pendingProgressHeader != null) {
             forwarder
@@ -246,10 +259,10 @@ final class ForwardingLinkClient {
                     .progress(
                             ReplyHeader.number(pendingProgressHeader),
                             SubscriptionProgress.parse(ReplyHeader.argument(pendingProgressHeader)),
-                            isNew);
+                            shouldDeliver);
             pendingProgressHeader = null;
         }
-        return isNew;
+        return shouldDeliver;
     }
 
     private void deliver(WebSocketFrame frame) {

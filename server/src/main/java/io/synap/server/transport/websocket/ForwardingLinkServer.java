@@ -80,12 +80,18 @@ final class ForwardingLinkServer {
         }
     }
 
-    /** Whether the next request must wait, because it belongs to the identity that is being checked. */
+    /**
+     * Returns whether a replayed login is being verified. Later requests must wait, because they run under its
+     * identity.
+     */
     boolean isLoggingIn() {
         return loggingIn;
     }
 
-    /** The header of the next request; null if that request was returned. */
+    /**
+     * Takes the header of the next request. If one of the request's shards is closed, it sends the request back
+     * unexecuted and returns null.
+     */
     @Nullable
     ForwardedRequestHeader admit() {
         ForwardedRequestHeader forwardingHeader = headers.remove();
@@ -126,7 +132,8 @@ final class ForwardingLinkServer {
     void onLoginCompleted(@Nullable ErrorCode refusal) {
         loggingIn = false;
         if (refusal == ErrorCode.OVERLOADED) {
-            // All links log in at once after a failover. The other end gets its requests back, and opens another link.
+            // After a failover, all links log in at once, which can overload this node. Draining returns the requests
+            // to the sender, which retries them on another link.
             startDraining();
         } else if (refusal != null) {
             connection.close(CloseCode.UNAUTHENTICATED, "the client is not authenticated");
@@ -194,7 +201,7 @@ final class ForwardingLinkServer {
 
     private void send(byte[] header) {
         if (!connection.isClosing()) {
-            connection.output().writeRaw(false, header);
+            connection.output().writeRaw(/* isBinary= */ false, header);
             connection.flush(0);
         }
     }

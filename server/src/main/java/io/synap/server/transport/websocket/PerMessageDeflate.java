@@ -9,11 +9,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The compression that a client and the server have negotiated (RFC 7692, permessage-deflate), with the window of the
- * client's messages. Confined to its event loop.
+ * The negotiated permessage-deflate compression of one connection (RFC 7692), with the sliding window that is needed to
+ * decompress the client's messages. Confined to its event loop.
  *
- * <p>When the budget has no memory for a further window of the largest size, a client must use a small one or none. A client that offers
- * neither gets no compression: some fail the handshake if the server answers with a parameter that they have not offered.
+ * <p>If the memory budget cannot hold another 32 KiB window, the client must use a 1 KiB window or no context takeover.
+ * A client that has offered neither gets no compression, because some clients fail the handshake if the response has a
+ * parameter that they did not offer.
  */
 final class PerMessageDeflate {
     static final int WINDOW_BITS_MAX = 15;
@@ -28,7 +29,7 @@ final class PerMessageDeflate {
     private static final byte[] EMPTY = new byte[0];
 
     private final WebSocketCompressor compressor;
-    private final int windowBits;
+    private final int serverWindowBits;
     private final boolean clientContextTakeover;
     private byte[] window = EMPTY;
     /** The size of the client's window in bits if the server limits it; otherwise 0. */
@@ -36,9 +37,9 @@ final class PerMessageDeflate {
     /** The budget in which a full-size window is reserved; null if none is. */
     private @Nullable ConnectionBufferBudget reservedBudget;
 
-    private PerMessageDeflate(WebSocketCompressor compressor, int windowBits, boolean clientContextTakeover) {
+    private PerMessageDeflate(WebSocketCompressor compressor, int serverWindowBits, boolean clientContextTakeover) {
         this.compressor = compressor;
-        this.windowBits = windowBits;
+        this.serverWindowBits = serverWindowBits;
         this.clientContextTakeover = clientContextTakeover;
     }
 
@@ -69,7 +70,7 @@ final class PerMessageDeflate {
         Set<String> seen = new HashSet<>();
         int bits = WINDOW_BITS_MAX;
         int clientBits = 0;
-        boolean context = true;
+        boolean contextTakeover = true;
         for (int i = 1; i < parts.length; i++) {
             int equals = parts[i].indexOf('=');
             String name = (equals < 0 ? parts[i] : parts[i].substring(0, equals)).strip();
@@ -89,10 +90,10 @@ final class PerMessageDeflate {
             } else if (name.equals(CLIENT_WINDOW)) {
                 clientBits = equals < 0 ? WINDOW_BITS_MAX : Integer.parseInt(value);
             }
-            context &= !name.equals(CLIENT_NO_CONTEXT);
+            contextTakeover &= !name.equals(CLIENT_NO_CONTEXT);
         }
-        PerMessageDeflate accepted = new PerMessageDeflate(compressor, bits, context);
-        return !context || accepted.chooseWindow(budget, clientBits) ? accepted : null;
+        PerMessageDeflate accepted = new PerMessageDeflate(compressor, bits, contextTakeover);
+        return !contextTakeover || accepted.chooseWindow(budget, clientBits) ? accepted : null;
     }
 
     /**
@@ -139,8 +140,8 @@ final class PerMessageDeflate {
     /** The value of {@code Sec-WebSocket-Extensions} in the response. */
     String responseHeader() {
         StringBuilder responseHeader = new StringBuilder(NAME + "; " + SERVER_NO_CONTEXT);
-        if (windowBits < WINDOW_BITS_MAX) {
-            responseHeader.append("; " + SERVER_WINDOW + "=").append(windowBits);
+        if (serverWindowBits < WINDOW_BITS_MAX) {
+            responseHeader.append("; " + SERVER_WINDOW + "=").append(serverWindowBits);
         }
         if (clientWindowBits != 0) {
             responseHeader.append("; " + CLIENT_WINDOW + "=").append(clientWindowBits);
@@ -166,10 +167,12 @@ final class PerMessageDeflate {
     }
 
     void deflate(byte[] message, int from, int length, ByteBuf target) {
-        compressor.deflate(message, from, length, windowBits, target);
+        compressor.deflate(message, from, length, serverWindowBits, target);
     }
 
-    /** The last 32 KiB of a window and the text that follows it. */
+    /**
+     * Appends the first {@code length} bytes of {@code next} to a window, and returns the last 32 KiB of the result.
+     */
     static byte[] slide(byte[] window, byte[] next, int length) {
         return slide(window, next, length, WINDOW_BYTES);
     }
@@ -181,10 +184,10 @@ final class PerMessageDeflate {
         if (length >= bytesMax) {
             return Arrays.copyOfRange(next, length - bytesMax, length);
         }
-        int kept = Math.min(window.length, bytesMax - length);
-        byte[] newWindow = new byte[kept + length];
-        System.arraycopy(window, window.length - kept, newWindow, 0, kept);
-        System.arraycopy(next, 0, newWindow, kept, length);
+        int retainedBytes = Math.min(window.length, bytesMax - length);
+        byte[] newWindow = new byte[retainedBytes + length];
+        System.arraycopy(window, window.length - retainedBytes, newWindow, 0, retainedBytes);
+        System.arraycopy(next, 0, newWindow, retainedBytes, length);
         return newWindow;
     }
 }

@@ -13,8 +13,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscriptions of one connection that other nodes serve, including those whose subscribe request is still in
- * flight. Confined to its event loop.
+ * The subscriptions of one WebSocket that other nodes serve, including those whose subscribe request is still in
+ * flight. Their events arrive over forwarding links, the internal connections to those nodes. Their progress (cursor
+ * and flow control credit) is tracked here, so that they can resume after a failover. Confined to its event loop.
  */
 final class RemoteSubscriptions {
     /**
@@ -48,6 +49,8 @@ final class RemoteSubscriptions {
         @Override
         public void ensureLocal() {
             referencedName = name;
+            // This exception makes the current command be forwarded. The forwarder reads referencedName to choose the
+            // subscription's link.
             throw ShardNotServedException.moving(shard);
         }
 
@@ -149,7 +152,8 @@ final class RemoteSubscriptions {
         ConnectionFailover failover = connection.pipeline().failover();
         ForwardedPathSubscription path = number == ForwardedPathSubscription.NUMBER ? failover.forwardedPath() : null;
         if (path != null && path.advance(progress) && !messageFollows) {
-            // The next leader does not have the events after the cursor any more.
+            // The subscription of the handshake's URL has resumed at another position than requested, because the next
+            // leader no longer has the events after its cursor.
             failover.closeWithLeaderLost();
         }
         Placeholder subscription = placeholders.get(number);

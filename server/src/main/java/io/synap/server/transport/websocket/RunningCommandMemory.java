@@ -12,7 +12,7 @@ final class RunningCommandMemory {
     private final WebSocketConnection connection;
     private final IdentityHashMap<WebSocketCall, WebSocketHeapReservation> reservations = new IdentityHashMap<>();
 
-    /** The number of incomplete stages that refer to a counted command. */
+    /** The number of pending asynchronous operations that still reference a command with a reservation. */
     private int pendingStages;
 
     RunningCommandMemory(WebSocketConnection connection) {

@@ -50,7 +50,13 @@ final class ShardGroupForwarder {
         /** The shards of the earlier requests that are still queued here. */
         long queuedShards;
 
+        /** Whether an earlier request goes to this group's leader. */
         boolean anyForLeader;
+
+        /**
+         * Whether an earlier request must get its reply before a later one starts; see
+         * {@link ForwardedRequest#isSequential}.
+         */
         boolean anySequential;
 
         /** Whether a request to this group's leader would overtake one of the earlier requests. */
@@ -135,9 +141,10 @@ final class ShardGroupForwarder {
     }
 
     /**
-     * Cancels a request that no node has executed. A retry is left to the leader, which may remember its result.
+     * Cancels a request that is still queued here, and returns whether it did. A retry is not cancelled, because its
+     * first attempt may have been executed and the leader may hold its result.
      *
-     * @throws LeaderRequiredException if another node has the request, so that the cancel is forwarded there
+     * @throws LeaderRequiredException if the request is in flight, so that the cancel is forwarded to the same node
      */
     boolean cancel(WebSocketCommandCall target, WebSocketCommandCall cancel) {
         ForwardedRequest request = requests.get(target.number());
@@ -168,7 +175,7 @@ final class ShardGroupForwarder {
         Predecessors predecessors = new Predecessors();
         for (ForwardedRequest pending : List.copyOf(requests.values())) {
             if (pending.link == null && !connection.isClosing()) {
-                advance(pending, predecessors, now);
+                routeQueuedRequest(pending, predecessors, now);
             }
             // A request that was executed locally may have been queued again.
             ForwardedRequest stillPending = requests.get(pending.call.number());
@@ -179,7 +186,10 @@ final class ShardGroupForwarder {
         List.copyOf(links.values()).forEach(ForwardingLinkClient::flush);
     }
 
-    /** Closes the links that former leaders have drained, and opens the link for a path subscription. */
+    /**
+     * Closes the links whose former leaders have answered or returned all requests. Opens the leader link if the
+     * subscription of the handshake's URL needs it.
+     */
     private void updateLinks() {
         for (ForwardingLinkClient link : List.copyOf(links.values())) {
             if (link.isDraining() && !hasRequestBefore(Long.MAX_VALUE, pending -> pending.link == link)) {
@@ -208,7 +218,8 @@ final class ShardGroupForwarder {
         }
     }
 
-    private void advance(ForwardedRequest request, Predecessors predecessors, long now) {
+    /** Decides the next step of a queued request: drop it, fail it, execute it locally, send it, or leave it queued. */
+    private void routeQueuedRequest(ForwardedRequest request, Predecessors predecessors, long now) {
         if (connection.endpoint().isFollower()) {
             request.shard = ShardGroupTopology.LEADER;
             request.shards = 0;
@@ -228,9 +239,9 @@ final class ShardGroupForwarder {
         } else if (now - request.deadlineNanos > 0) {
             failAtDeadline(request);
         } else if (request.isForLeader()) {
-            startOnLeader(request, predecessors, now);
+            routeToLeader(request, predecessors, now);
         } else if ((request.shards & predecessors.queuedShards) == 0 && now - request.sentNanos >= 0) {
-            start(request, now);
+            routeBySubscriptionOrShard(request, now);
         }
     }
 
@@ -239,33 +250,35 @@ final class ShardGroupForwarder {
         if (target == null || target.link == null) {
             executeLocally(cancel);
         } else {
-            send(cancel, target.link, now);
+            trySend(cancel, target.link, now);
         }
     }
 
-    private void startOnLeader(ForwardedRequest request, Predecessors predecessors, long now) {
+    private void routeToLeader(ForwardedRequest request, Predecessors predecessors, long now) {
         boolean isRemote = connection.pipeline().linkServer() == null
                 && (connection.endpoint().isFollower() || request.call.isForPathSubscription());
         if (isRemote && !request.call.isInAbortedTransaction()) {
+            // During the retry delay, an existing link is used but none is opened.
             ForwardingLinkClient link = now - request.sentNanos < 0 ? links.get(OWN_GROUP) : getOrOpenLink(OWN_GROUP);
             if (link != null && link.isOpen() && !predecessors.blocksLeaderLink) {
-                send(request, link, now);
+                trySend(request, link, now);
             }
         } else if (!predecessors.anyForLeader) {
             executeLocally(request);
         }
     }
 
-    private void start(ForwardedRequest request, long now) {
+    private void routeBySubscriptionOrShard(ForwardedRequest request, long now) {
         if (request.targetSubscription != null) {
             if (!(connection.subscriptionRegistry().peek(request.targetSubscription)
                     instanceof RemoteSubscriptions.Placeholder placeholder)) {
                 executeLocally(request);
             } else if (placeholder.link != null && placeholder.link.isOpen()) {
-                send(request, placeholder.link, now);
+                trySend(request, placeholder.link, now);
             }
             return;
         }
+        // Group 0 means that no group is known to serve the shard, so the request stays queued.
         int group = topology.servingGroup(request.shard);
         if (group == topology.ownGroup()) {
             executeLocally(request);
@@ -273,7 +286,7 @@ final class ShardGroupForwarder {
             ForwardingLinkClient link = getOrOpenLink(group);
             if (link != null && link.isOpen()) {
                 leaderlessGroups.remove(group);
-                send(request, link, now);
+                trySend(request, link, now);
             } else if (link == null && leaderlessGroups.contains(group)) {
                 fail(request.call.number(), ErrorCode.NO_LEADER);
             } else {
@@ -303,7 +316,7 @@ final class ShardGroupForwarder {
     }
 
     /** Whether requests for these shards are in flight on another link than this one. */
-    private boolean areBusy(long shards, @Nullable ForwardingLinkClient except) {
+    private boolean areInFlightElsewhere(long shards, @Nullable ForwardingLinkClient except) {
         for (ForwardingLinkClient link : links.values()) {
             if (link != except && (link.busyShards & shards) != 0) {
                 return true;
@@ -312,9 +325,11 @@ final class ShardGroupForwarder {
         return false;
     }
 
-    private void send(ForwardedRequest request, ForwardingLinkClient link, long now) {
+    private void trySend(ForwardedRequest request, ForwardingLinkClient link, long now) {
+        // After returning a request, the other node "closes" its shards and returns all later requests for them. They
+        // may be reopened only when none of those is in flight any more.
         long reopened = link.closedShards & request.shards;
-        if (areBusy(request.shards, link) || (link.busyShards & reopened) != 0) {
+        if (areInFlightElsewhere(request.shards, link) || (link.busyShards & reopened) != 0) {
             return;
         }
         link.closedShards &= ~reopened;
@@ -328,7 +343,8 @@ final class ShardGroupForwarder {
     }
 
     private void executeLocally(ForwardedRequest request) {
-        if (!areBusy(request.shards, null) && !connection.pipeline().isHeld()) {
+        if (!areInFlightElsewhere(request.shards, null)
+                && !connection.pipeline().isHeld()) {
             subscriptions.ended(request.call.number());
             request.saveRemainingTimeout();
             connection.pipeline().retryLocally(remove(request.call.number()).call);
@@ -416,7 +432,7 @@ final class ShardGroupForwarder {
             request.shard = shard;
             request.shards |= 1L << shard;
         }
-        // This node needs a moment to learn where the shard is.
+        // Delays the retry, so that this node can learn the shard's current owner.
         request.scheduleRetry(LEADER_POLL_NANOS);
     }
 
@@ -455,7 +471,10 @@ final class ShardGroupForwarder {
                 || (link == links.get(OWN_GROUP) && failover().dependsOnLeader());
     }
 
-    /** A link has ended. If the other node has closed it because of the client, the client gets the same close code. */
+    /**
+     * Handles a closed link. If the other node has closed it because of the client, the client gets the same close
+     * code. After a node failure, requests and subscriptions are retried where that is safe.
+     */
     void onLinkLost(ForwardingLinkClient link, int code, String reason) {
         boolean isLeaderLink = link == links.get(OWN_GROUP);
         boolean isUsed = isUsed(link);
@@ -468,7 +487,7 @@ final class ShardGroupForwarder {
             connection.close(code, reason);
         } else if (isUsed && (link.hasTruncatedReply() || !connection.endpoint().servesOwnClients())) {
             failover().closeWithLeaderLost();
-        } else if (!isLeaderLink || failover().survivesLeaderChange(link.isDraining() && inFlight.isEmpty())) {
+        } else if (!isLeaderLink || failover().tryContinueAfterLeaderChange(link.isDraining() && inFlight.isEmpty())) {
             retryInFlight(inFlight);
             subscriptions.onLinkLost(link);
             connection.scheduleIteration();
@@ -490,7 +509,9 @@ final class ShardGroupForwarder {
         }
     }
 
-    /** Closes the link to the own leader if it is idle, so that a subscriber costs the leader no socket. */
+    /**
+     * Closes an idle link to this group's leader, so that a client with only local subscriptions holds no socket there.
+     */
     void sweep(long now) {
         ForwardingLinkClient link = links.get(OWN_GROUP);
         if (link != null

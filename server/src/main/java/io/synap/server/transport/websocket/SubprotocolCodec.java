@@ -112,10 +112,10 @@ public interface SubprotocolCodec {
 
     BufferedResultEncoder newOutput(int initialBytes);
 
-    /** Writes what precedes a command's result. */
+    /** Writes the part of the reply envelope that precedes a command's result. */
     void begin(BufferedResultEncoder out, Request request);
 
-    /** Writes what follows a command's result, into the same output. */
+    /** Writes the part of the reply envelope that follows a command's result, into the same output. */
     void end(BufferedResultEncoder out, JsonObjectReader payload);
 
     /**

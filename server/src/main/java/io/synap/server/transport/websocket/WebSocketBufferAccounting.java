@@ -23,6 +23,8 @@ final class WebSocketBufferAccounting {
     private long bytesAtLastCheck;
     private int inputBytes;
     private int inputBytesAtLastCheck;
+
+    /** Whether a large reply is still buffered. The output limits are suspended until it has drained. */
     private boolean hasLargeReply;
 
     WebSocketBufferAccounting(WebSocketSettings settings, ConnectionBufferBudget budget) {
@@ -70,9 +72,11 @@ final class WebSocketBufferAccounting {
         if (hasMoreInput && budget.inputBytes() > inputBytesMax()) {
             return "websocket.buffers_bytes_max or the heap for incomplete messages";
         }
+        // Only growth that comes from events or from a large incomplete message can exceed the remaining limits.
         if (!(hasEvents || inputBytes > EXEMPT_BYTES) || hasLargeReply || heldBytes <= previousBytes) {
             return null;
         }
+        // A single burst is tolerated: the buffers must already have been over half the limit at the previous check.
         if (heldBytes > settings.outputBytesMax() && previousBytes > settings.outputBytesMax() / 2) {
             return "websocket.output_bytes_max";
         }

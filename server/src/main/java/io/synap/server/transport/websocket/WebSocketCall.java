@@ -77,8 +77,8 @@ abstract class WebSocketCall extends ConnectionCommandCall {
 
     @Override
     public BooleanSupplier revocationCheck() {
-        // Only forwarding links are checked. A tunnel also has a ticket, but it closes with its client, whose last
-        // writes must still be executed.
+        // Only the requests of a forwarding link (another node's internal connection) can be revoked. A plain TCP
+        // tunnel closes together with its client, whose last writes must still be executed.
         return connection.pipeline().linkServer() == null ? super.revocationCheck() : connection::isRevoked;
     }
 
@@ -129,12 +129,12 @@ abstract class WebSocketCall extends ConnectionCommandCall {
 
     @Override
     protected void setAwaitingLogCapacity(boolean waiting) {
-        connection.pipeline().awaitsLogCapacity(this, waiting);
+        connection.pipeline().setAwaitingLogCapacity(this, waiting);
     }
 
     @Override
     protected void setAwaitingHook(boolean waiting) {
-        connection.pipeline().awaitsHook(this, waiting);
+        connection.pipeline().setAwaitingHook(this, waiting);
     }
 
     @Override

@@ -38,6 +38,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * One attempt to execute a command that arrived in a WebSocket message. It executes the command locally or passes it to
  * the {@link ShardGroupForwarder}, and sends the reply. Confined to its event loop.
+ *
+ * <p>The connection is either a client's own, or a <em>forwarding link</em> that another node has opened for one of its
+ * clients. On a link, {@code linkServer()} is not null, each request has a forwarding header, and a request that cannot
+ * run here may be returned to the sender.
+ *
+ * <p>The <em>path subscription</em> is the subscription that the WebSocket's URL has opened; it can have commands of
+ * its own. A <em>resubscription</em> is an internal repeat of a subscribe request after a failover.
  */
 final class WebSocketCommandCall extends WebSocketCall {
     /** The limit of forwarding attempts for a request. Each retry follows a shard migration. */
@@ -71,8 +78,10 @@ final class WebSocketCommandCall extends WebSocketCall {
     private long transactionEpoch = -1;
 
     private boolean resubscription;
-    /** Whether the request has a number in an idempotency session. */
-    private boolean numbered;
+    /**
+     * Whether the request has a sequence number in an idempotency session, by which the leader deduplicates retries.
+     */
+    private boolean hasSequenceNumber;
 
     private boolean awaitsEarlierRequests;
 
@@ -154,8 +163,8 @@ final class WebSocketCommandCall extends WebSocketCall {
         return resubscription;
     }
 
-    boolean isNumbered() {
-        return numbered;
+    boolean hasSequenceNumber() {
+        return hasSequenceNumber;
     }
 
     boolean isForPathSubscription() {
@@ -167,7 +176,10 @@ final class WebSocketCommandCall extends WebSocketCall {
         return awaitsEarlierRequests;
     }
 
-    /** Credit and cancels neither wait for other commands nor delay them. */
+    /**
+     * Returns whether the command grants subscription credit or cancels a request. Such commands neither wait for
+     * others nor delay them.
+     */
     boolean isFlowControl() {
         return commandName().equals("subscription.credit") || RequestCancellation.CANCEL.equals(command());
     }
@@ -226,6 +238,7 @@ final class WebSocketCommandCall extends WebSocketCall {
                 subscriptionName(connection.subscriptionRegistry().chooseName(payload, subscriptionName()));
             }
         }
+        // A local command that must wait is queued in the forwarder too, which executes it here when its turn comes.
         return awaitsEarlierRequests ? RequestRoute.FORWARDED : route;
     }
 
@@ -250,7 +263,7 @@ final class WebSocketCommandCall extends WebSocketCall {
     @Override
     public boolean cancel(String id) {
         boolean cancelled = hasCancelled || connection.pipeline().cancel(id, this);
-        // The reply of the other request may have used the shared output.
+        // Starts this reply again, because the cancelled request's reply may have overwritten the shared output buffer.
         reset();
         connection.codec().begin(out(), request);
         return cancelled;
@@ -264,6 +277,7 @@ final class WebSocketCommandCall extends WebSocketCall {
     @Override
     protected void handle() {
         ShardAccessor access = executor().access();
+        // Blocks local access to the shards of earlier forwarded requests, so that this command cannot overtake them.
         access.fenceShards(connection.pipeline().shardsBefore(number));
         try {
             execute();
@@ -280,6 +294,8 @@ final class WebSocketCommandCall extends WebSocketCall {
         }
         closeLargeBody();
         ForwardingLinkServer link = connection.pipeline().linkServer();
+        // Only an active leader forwards another node's request further, and only for a member of its own group.
+        // Otherwise the sender gets the request back.
         if (link != null
                 && forwardingHeader != null
                 && cancelTarget == 0
@@ -337,7 +353,8 @@ final class WebSocketCommandCall extends WebSocketCall {
         isShortCommand = forPathSubscription && connection.dialect() == ApiDialect.SHORT;
         payload = pathCommand == null ? request.payload() : request.all();
         payload = progress == null ? payload : progress.applyTo(payload);
-        numbered = sequencer != null;
+        hasSequenceNumber = sequencer != null;
+        // The leader serves the path subscription, so its commands must go there too.
         if (forPathSubscription && pathSubscription == null) {
             throw new LeaderRequiredException();
         }
@@ -431,6 +448,10 @@ final class WebSocketCommandCall extends WebSocketCall {
         connection.codec().fail(out(), request, code, detail);
     }
 
+    /**
+     * Completes the call, and sends its reply once the write-ahead log is synced to this position. Short commands,
+     * replayed logins and resubscriptions get no reply.
+     */
     @Override
     protected void send(long position) {
         boolean resumable = !hasFailed()
@@ -451,6 +472,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (ConnectionCommandDescriptors.isLogin(commandName())
                 && !hasFailed()
                 && connection.endpoint().isMember()) {
+            // Saves the login, so that it can be replayed on forwarding links.
             connection.pipeline().loggedIn(encoded());
             connection.upgrade().renewToken(payload.textOrNull("token"));
         }

@@ -18,13 +18,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The command pipeline of one WebSocket, from message to replies. It reserves heap for each message, decodes it, and
- * starts its commands in order. Commands are queued while the connection {@linkplain #isBlocked is blocked}. It also
- * owns the connection's state for forwarding and failover. Confined to its event loop.
+ * starts its commands in order. Commands are queued while the connection {@linkplain #isBlocked is blocked}. Confined
+ * to its event loop.
+ *
+ * <p>It also owns the connection's state for forwarding and failover. A forwarding link is an internal WebSocket that
+ * carries one client's requests to another node. A hook is an authorization callback to the application's backend. The
+ * path subscription is the one that the WebSocket's URL has opened.
  */
 final class WebSocketCommandPipeline {
     private static final RequestHeapBudget HEAP_BUDGET = RequestHeapBudget.GLOBAL;
 
-    /** The memory of smaller messages is counted only behind a deferred call, see {@link DeferredCalls#countedBytes}. */
+    /**
+     * Messages up to this size are charged to the heap budget only while earlier calls are pending; see
+     * {@link DeferredCalls#countedBytes}.
+     */
     private static final int UNCOUNTED_BYTES_MAX = 1024;
 
     /** Larger messages are decoded on a worker thread, because that takes milliseconds. */
@@ -37,7 +44,7 @@ final class WebSocketCommandPipeline {
     /** The heap reservations of running commands; null until a command with a reservation runs. */
     private @Nullable RunningCommandMemory memory;
 
-    /** The session that the client named last. */
+    /** The idempotency session that the client named last. */
     private IdempotencySessionId session = IdempotencySessionId.NONE;
 
     /**
@@ -62,7 +69,13 @@ final class WebSocketCommandPipeline {
 
     private long lastRequestNumber;
     private boolean parsing;
+
+    /**
+     * Whether a command waits for space in the write-ahead log. {@link #onOpeningCallStarted} sets it too, to hold back
+     * commands in the same way.
+     */
     private boolean awaitingLogCapacity;
+
     private int callsAwaitingHook;
     private int inFlight;
 
@@ -233,7 +246,9 @@ final class WebSocketCommandPipeline {
         }
     }
 
-    /** Executes a request that was meant for another group, because its shard is served here by now. */
+    /**
+     * Executes a request from the forwarder's queue on this node, as another attempt that keeps its heap reservation.
+     */
     void retryLocally(WebSocketCommandCall call) {
         WebSocketHeapReservation reservation = memory == null ? null : memory.remove(call);
         call.abandon();
@@ -342,8 +357,8 @@ final class WebSocketCommandPipeline {
     }
 
     /**
-     * Returns whether a disconnected client has remaining commands that can be forwarded. They must not outlast a
-     * failover, because the client may have written elsewhere since.
+     * Returns whether a disconnected client has remaining commands that can still be forwarded. They are dropped if no
+     * leader is ready: after a failover, they could overwrite the client's later writes on another connection.
      */
     boolean canForwardRemaining(boolean hasInput) {
         boolean hasRemaining = hasForwardedBefore(Long.MAX_VALUE, ForwardedRequest::isSequential)
@@ -444,12 +459,12 @@ final class WebSocketCommandPipeline {
         }
     }
 
-    void awaitsLogCapacity(WebSocketCall call, boolean waits) {
+    void setAwaitingLogCapacity(WebSocketCall call, boolean waits) {
         awaitingLogCapacity = waits;
         holdChanged(call, waits);
     }
 
-    void awaitsHook(WebSocketCall call, boolean waits) {
+    void setAwaitingHook(WebSocketCall call, boolean waits) {
         callsAwaitingHook += waits ? 1 : -1;
         holdChanged(call, waits);
     }

@@ -18,8 +18,8 @@ final class WebSocketCompressor implements AutoCloseable {
     private static final int STEP_BYTES = 16 * 1024;
     private static final int RETAINED_SCRATCH_BYTES_MAX = 256 * 1024;
     /**
-     * The limit of final blocks in one message. A final block costs the client two bytes, but the server must load
-     * the whole window again.
+     * The maximum number of DEFLATE blocks with the BFINAL bit in one message. It prevents CPU exhaustion: such a block
+     * costs the client two bytes, but makes the server reload the whole window.
      */
     private static final int FINAL_BLOCKS_MAX = 64;
 

@@ -164,7 +164,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         return disconnected || closingHandshake.isClientClosed();
     }
 
-    /** Returns whether the ticket of the forwarding member has been revoked. Thread-safe. */
+    /** Returns whether another node has forwarded this connection and has since abandoned its requests. Thread-safe. */
     boolean isRevoked() {
         return ForwardedChannel.isRevoked(context.channel());
     }
@@ -189,7 +189,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (!(message instanceof ByteBuf in) || isClosed()) {
-            // The end of the HTTP request, or what a client sends after its close frame.
+            // Discards the last part of the HTTP upgrade request, and any data after the client's close frame.
             ReferenceCountUtil.release(message);
             return;
         }
@@ -246,6 +246,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         replyToCloseFrame();
     }
 
+    /** Answers the client's close frame once its earlier forwarded commands, except blocking ones, have completed. */
     private void replyToCloseFrame() {
         if (closingHandshake.isClientClosed()
                 && !pipeline.hasForwardedBefore(Long.MAX_VALUE, ForwardedRequest::isSequential)) {

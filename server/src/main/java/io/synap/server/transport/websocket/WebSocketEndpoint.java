@@ -39,7 +39,11 @@ import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The WebSockets of one event loop, and what they share. Confined to that event loop. */
+/**
+ * Accepts the WebSockets of one event loop, and holds their shared codecs, buffers and compressor. It runs their
+ * iterations (one round of executing commands and flushing output) and timeout checks, and notifies them of leader
+ * changes. Confined to that event loop.
+ */
 public final class WebSocketEndpoint implements SubscriptionTransport {
     private static final long SWEEP_MILLIS = 1_000;
     /** The timeout of the closing handshake at shutdown. */
@@ -104,14 +108,14 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
                 new HttpRoute(
                         "server.connect",
                         CommandRoute.get("/ws").about("Commands and subscriptions."),
-                        exchange -> upgrade(exchange, null, FieldSchema.NONE, false)));
+                        exchange -> upgrade(exchange, null, FieldSchema.NONE, /* echo= */ false)));
         if (settings.echo()) {
             add(
                     routes,
                     new HttpRoute(
                             "server.connect",
                             CommandRoute.get("/ws/echo").about("Sends back each message."),
-                            exchange -> upgrade(exchange, null, FieldSchema.NONE, true)));
+                            exchange -> upgrade(exchange, null, FieldSchema.NONE, /* echo= */ true)));
         }
         for (SubscriptionRoute subscriptionRoute : subscriptionRoutes) {
             if (subscriptionRoute.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
@@ -122,7 +126,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
                         new HttpRoute(
                                         subscriptionRoute.command(),
                                         subscriptionRoute.route(),
-                                        exchange -> upgrade(exchange, subscriptionRoute, query, false))
+                                        exchange -> upgrade(exchange, subscriptionRoute, query, /* echo= */ false))
                                 .withGate(exchange -> upgradeEarlyForHook(exchange, subscriptionRoute, query)));
             }
         }
@@ -139,7 +143,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         if (!SubscriptionPrechecks.needsHook(exchange)) {
             return true;
         }
-        upgrade(exchange, subscriptionRoute, query, false);
+        upgrade(exchange, subscriptionRoute, query, /* echo= */ false);
         return false;
     }
 
@@ -336,7 +340,8 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
      */
     void readComplete(WebSocketConnection connection) {
         if (connection.isClosing() || connection.isClosed()) {
-            // A reset can follow at once, and would close the channel before the close frame is sent.
+            // Flushes at once, because a TCP reset from the client could close the channel before a batched flush sends
+            // the close frame.
             connection.endIteration();
         } else {
             flushQueue.add(connection, System.nanoTime());

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * invalid UTF-8, are detected at the first bad byte. Confined to its event loop. Between messages it holds no buffer.
  */
 final class WebSocketFrameReader {
+    /** The reserved bits of the first header byte that no supported extension uses. */
+    private static final int RSV2_RSV3_BITS = 0x30;
+
     /** Receives messages and control frames. */
     interface Receiver {
         /** A complete message. Text is valid UTF-8. */
@@ -38,6 +41,7 @@ final class WebSocketFrameReader {
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final byte[] EMPTY = new byte[0];
     private static final int HEADER_BYTES_MAX = 14;
+
     /** The bytes of an announced message that are allocated in advance. */
     private static final int PREALLOCATED_BYTES = 16 * 1024;
 
@@ -117,12 +121,16 @@ final class WebSocketFrameReader {
             }
             header[headerBytes++] = in.readByte();
             if (headerBytes == 2) {
-                checkStart();
+                validateFirstTwoBytes();
             }
         }
         return true;
     }
 
+    /**
+     * Returns the header's length: 2 bytes, an extended length of 2 bytes (marker 126) or 8 bytes (marker 127), and the
+     * 4-byte masking key.
+     */
     private int headerNeeded() {
         return switch (header[1] & 0x7f) {
             case 126 -> 8;
@@ -131,14 +139,15 @@ final class WebSocketFrameReader {
         };
     }
 
-    private void checkStart() {
+    private void validateFirstTwoBytes() {
         int start = header[0];
         int frameOpcode = start & 0x0f;
         boolean startsMessage = frameOpcode == WebSocketFrameHeader.TEXT || frameOpcode == WebSocketFrameHeader.BINARY;
         boolean mayCompress = startsMessage && compression != null;
-        if ((start & 0x30) != 0 || ((start & WebSocketFrameHeader.RSV1) != 0 && !mayCompress)) {
+        if ((start & RSV2_RSV3_BITS) != 0 || ((start & WebSocketFrameHeader.RSV1) != 0 && !mayCompress)) {
             throw violation("a reserved bit is set");
         }
+        // The MASK flag is the sign bit of the second byte.
         if (header[1] >= 0) {
             throw violation("the frame is not masked");
         }
@@ -171,6 +180,7 @@ final class WebSocketFrameReader {
 
     private void beginFrame(ByteBuf in, Receiver receiver) {
         long length = length();
+        // The last four header bytes are the masking key. It is stored little-endian, as unmask reads the payload.
         int offset = headerBytes - 4;
         mask = (header[offset] & 0xff)
                 | (header[offset + 1] & 0xff) << 8
@@ -266,6 +276,10 @@ final class WebSocketFrameReader {
         }
     }
 
+    /**
+     * XORs a range with the masking key, eight bytes at a time. The key is rotated to continue where the previous chunk
+     * ended, and the multiplication copies it into both halves of a long.
+     */
     private void unmask(byte[] bytes, int from, int to) {
         int rotated = Integer.rotateRight(mask, 8 * (maskedBytes & 3));
         long mask64 = (rotated & 0xffff_ffffL) * 0x1_0000_0001L;

@@ -13,9 +13,13 @@ import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The output of one connection. It is collected during an iteration (see {@link WebSocketConnection}), and then queued
- * in order until the log is synced and the socket is writable. Confined to its event loop. While there is no output it
- * holds no buffer.
+ * Encodes and sends the frames of one WebSocket. Confined to its event loop. While there is no output it holds no
+ * buffer.
+ *
+ * <p>Replies and events are collected in a batch buffer during an iteration, that is, one round of the connection's
+ * work on the event loop. {@link #endIteration} sends the batch, or queues it as a {@link Part} until the write-ahead
+ * log is synced and earlier parts are sent. If a payload's length is not known in advance, space for the longest frame
+ * header is left before it, and the header is filled in afterwards.
  */
 final class WebSocketOutput {
     /** Above this size a new buffer is started, because a growing buffer is copied. */
@@ -67,7 +71,7 @@ final class WebSocketOutput {
     private final ChannelHandlerContext context;
     private final SubprotocolCodec codec;
     private final @Nullable PerMessageDeflate compression;
-    private final Runnable drain;
+    private final Runnable scheduleIteration;
     /** Whether several replies and events share one WebSocket message. */
     private final boolean batchesMessages;
 
@@ -79,15 +83,15 @@ final class WebSocketOutput {
     private long written;
     private long syncPosition;
     private boolean unflushed;
-    /** Whether the current message will be compressed. */
+    /** Whether the current message is written to the shared staging buffer, to be compressed from there. */
     private boolean staged;
 
     /**
      * Creates the output of a connection.
      *
-     * @param isForwardingLink whether the peer is a {@link ForwardingLinkClient}, for which each reply or event is one
-     *     binary message
-     * @param drain schedules another iteration, to continue sending
+     * @param isForwardingLink whether the peer is a {@link ForwardingLinkClient}, for which each reply or event is
+     *     one binary message
+     * @param scheduleIteration schedules another iteration, to continue sending
      */
     WebSocketOutput(
             WebSocketEndpoint endpoint,
@@ -95,14 +99,14 @@ final class WebSocketOutput {
             SubprotocolCodec codec,
             @Nullable PerMessageDeflate compression,
             boolean isForwardingLink,
-            Runnable drain) {
+            Runnable scheduleIteration) {
         this.batchesMessages = codec.supportsBatching() && !isForwardingLink;
         this.binary = codec.isBinary() || isForwardingLink;
         this.endpoint = endpoint;
         this.context = context;
         this.codec = codec;
         this.compression = compression;
-        this.drain = drain;
+        this.scheduleIteration = scheduleIteration;
         context.channel().config().setWriteBufferWaterMark(WebSocketFlowControl.WRITE_WATER_MARK);
     }
 
@@ -275,7 +279,9 @@ final class WebSocketOutput {
 
     private ByteBuf closeFrame(int code, String reason) {
         byte[] text = reason.getBytes(StandardCharsets.UTF_8);
+        // The close code takes two bytes of the payload.
         int length = Math.min(text.length, WebSocketFrameHeader.CONTROL_BYTES_MAX - 2);
+        // Backs up over UTF-8 continuation bytes, so that truncation does not split a character.
         while (length < text.length && length > 0 && (text[length] & 0xc0) == 0x80) {
             length--;
         }
@@ -353,7 +359,7 @@ final class WebSocketOutput {
             assigned = true;
         }
         if (assigned && position > endpoint.syncedPosition()) {
-            endpoint.commands().syncBarrier().await(position, drain);
+            endpoint.commands().syncBarrier().await(position, scheduleIteration);
         }
     }
 
@@ -430,7 +436,7 @@ final class WebSocketOutput {
                 return true;
             }
         }
-        EventLoopTimeSlices.scheduleNext(context.executor(), drain);
+        EventLoopTimeSlices.scheduleNext(context.executor(), scheduleIteration);
         return false;
     }
 

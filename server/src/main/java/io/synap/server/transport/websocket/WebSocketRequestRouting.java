@@ -15,7 +15,11 @@ import java.util.List;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Decides where a member executes the requests of a WebSocket. Stateless. */
+/**
+ * Decides where a cluster member executes a WebSocket request. Stateless. The routes are UNROUTED (normal execution, as
+ * on a leader), LOCAL (on this node at once), FENCED (on this follower after a read fence, as with Raft's ReadIndex)
+ * and FORWARDED (handed to the forwarding logic).
+ */
 final class WebSocketRequestRouting {
     private static final int NAMES_MAX = 16;
     private static final int NAME_CHARS_MAX = 1024;
@@ -29,10 +33,13 @@ final class WebSocketRequestRouting {
         if (command.equals(RequestCancellation.CANCEL)) {
             return RequestRoute.LOCAL;
         }
+        // Another node has forwarded this request, but this node no longer executes its requests. The request is sent
+        // back.
         if (link != null && (link.isDraining() || endpoint.isFollower())) {
             return RequestRoute.FORWARDED;
         }
         if (!endpoint.isFollower()) {
+            // A node that was just elected queues the request behind those still pending for the former leader.
             return pipeline.hasForwardedBefore(call.number(), ForwardedRequest::isForLeader)
                     ? RequestRoute.FORWARDED
                     : RequestRoute.UNROUTED;

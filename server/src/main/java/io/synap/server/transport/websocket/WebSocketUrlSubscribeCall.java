@@ -67,7 +67,10 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
     private final String requestId;
     private final String uri;
 
-    /** Whether the handshake has left the check of permissions to this call. */
+    /**
+     * Whether this call must check the permissions. The handshake skips that if the connect hook (a callback to the
+     * application's backend) decides them.
+     */
     private final boolean needsPermissionCheck;
 
     private @Nullable ConnectionSubscriptionSink sink;
@@ -128,6 +131,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         authState().noteSubscriptionOrWait();
         newSink.opened(subscription);
         sink = newSink;
+        // Only a queue consumer, or a subscription whose URL accepts a cursor, can resume on another leader.
         if (leaderSubscription != null
                 && (command.family() == CommandFamily.QUEUE
                         || (subscription.cursor() != null && querySchema.accepts("cursor")))) {

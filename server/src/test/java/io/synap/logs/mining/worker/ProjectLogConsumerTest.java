@@ -103,7 +103,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void consumersThatFailAndCompeteCountEachLineOnce() {
+    void eachLogLineIsProcessedExactlyOnceDespiteCompetingConsumersAndRandomFailures() {
         Random random = new Random(TestSeed.get());
         LogProjectRooms faulty = new LogProjectRooms(
                 SynapClient.over(new FailingTransport(server.transport(), random), new ClientOptions()), "shop");
@@ -143,7 +143,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void evictedPatternsAreRemovedFromStateRoom() {
+    void patternsEvictedFromMemoryAreAlsoDeletedFromPersistedState() {
         Random random = new Random(1);
         for (int i = 0; i < 12; i++) {
             send(
@@ -255,7 +255,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void readerFindsTheCheckpointAlsoIfItIsNotTheLastEvent() {
+    void checkpointIsFoundEvenIfOtherEventsFollowItInTheStateStream() {
         send("app", List.of("a line"));
         finish(consumer(MEMORY));
         rooms.state().publish(NewEvent.of("{}".getBytes(UTF_8)).type(LogProjectRooms.PATTERN));
@@ -277,7 +277,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void projectWhoseSourcesExceedItsShareOfTheHeapKeepsItsPatterns() {
+    void logPatternsAreNotEvictedWhenPerSourceStateAloneExceedsTheMemoryLimit() {
         IntStream.range(0, 300).forEach(source -> send("source" + source, List.of("cache is full")));
         ProjectLogConsumer consumer = consumer(MEMORY);
         finish(consumer);

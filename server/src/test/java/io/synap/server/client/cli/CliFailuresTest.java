@@ -54,7 +54,7 @@ class CliFailuresTest {
 
     /** A file in /sys reports a larger size than it has. */
     @Test
-    void logsSendKeepsLastLinesWhenInputOverstatesItsSize() {
+    void logsSendSendsAllLinesWhenStdinReportsMoreAvailableBytesThanItHas() {
         InputStream input = new ByteArrayInputStream("one\ntwo\n".getBytes(StandardCharsets.UTF_8)) {
             @Override
             public synchronized int available() {

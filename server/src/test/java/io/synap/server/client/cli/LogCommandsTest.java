@@ -67,7 +67,7 @@ class LogCommandsTest {
     }
 
     @Test
-    void unknownFormatIsReportedPreviewedAndAdded() {
+    void uploadWarnsAboutUnrecognizedLogFormatUntilACustomFormatIsAdded() {
         String line = "till ~ 01_03_2026 10h00 ~ E7 ~ no paper";
         String format =
                 " --pattern 'till ~ %{time} ~ %{level} ~ %{message}' --time-layout '%d_%m_%Y %Hh%M' --level E7=error";
@@ -99,7 +99,7 @@ class LogCommandsTest {
     }
 
     @Test
-    void fileIsUploadedAndItsPatternsAreEdited(@TempDir Path folder) throws IOException {
+    void logPatternsOfUploadedFileCanBeListedNamedAndIgnored(@TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("a b.log"), "user 1 left\nuser 2 left\nthe disk is full\n");
 
         assertThat(run("upload PROJECT '" + file + "'")).contains("completed, 3 lines");

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PerformanceCommandsTest {
     @Test
-    void recordedValuesAreComparedWithABaselineThatWasSet(@TempDir Path folder) throws IOException {
+    void metricsSlowerThanAManuallySetBaselineAreReportedAsRegression(@TempDir Path folder) throws IOException {
         try (TestServer server = TestServer.persistent(folder);
                 CliTranscriptRunner shell = new CliTranscriptRunner(server.httpPort())) {
             shell.run("performance baselines set custom.job_seconds 187.5", "");

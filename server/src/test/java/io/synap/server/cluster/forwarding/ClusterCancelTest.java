@@ -197,7 +197,7 @@ class ClusterCancelTest {
     }
 
     @Test
-    void retryOfAnExecutedPopIsNotCancelledByAFollower() throws Exception {
+    void cancellingRetryOfAlreadyExecutedBlpopViaFollowerStillReturnsThePoppedItem() throws Exception {
         String pop = "{'command':'list.blpop','request_id':1,'session':'" + "3".repeat(32)
                 + "','number':1,'payload':{'keys':['{near}retried'],'wait_ms':80000},'attempt':";
         push("{near}retried");

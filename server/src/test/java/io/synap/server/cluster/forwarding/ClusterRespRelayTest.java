@@ -175,7 +175,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void aKeyspaceNotificationArrivesOnce() throws IOException {
+    void subscriberOnNonLeaderReceivesEachKeyspaceNotificationOnce() throws IOException {
         for (int member : List.of(follower(), SPARE)) {
             RespClient subscriber =
                     connect(member, "CONFIG SET notify-keyspace-events KA", "SUBSCRIBE __keyspace@0__:watched");
@@ -211,7 +211,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void leadershipTransferKeepsBlockedCommandsButClosesPinnedConnections() throws IOException {
+    void leadershipTransferKeepsBlockedClientsButClosesConnectionsWithStateSuchAsMulti() throws IOException {
         List<RespClient> blocked = new ArrayList<>();
         List<RespClient> pinned = new ArrayList<>();
         for (int member = 0; member < SPARE; member++) {
@@ -234,7 +234,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void blockedCommandsContinueWithTheRemainderOfTheirTimeout() throws IOException {
+    void blockedCommandsResumeWithRemainingTimeoutAfterLeadershipTransfer() throws IOException {
         connect(leader, "QCREATE timed-queue", "XGROUP CREATE timed-room BLOCK 0 MKSTREAM");
         List<String> commands = List.of(
                 "BLPOP timed 1000",
@@ -303,7 +303,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void nodeLocalCommandsStayLocalAfterForwardedCommands() throws IOException {
+    void followerAnswersConfigGetAndClientIdItselfEvenAfterForwardingCommandsToLeader() throws IOException {
         String[] probes = {"CONFIG GET port", "CLIENT ID", "HELLO", "CLUSTER MYID", "SLOWLOG GET 0"};
         for (int member : List.of(follower(), READER, SPARE)) {
             RespClient client = connect(member);
@@ -322,7 +322,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void forwardedTransactionCanReadButNotChangeNodeLocalStateOfLeader() throws IOException {
+    void multiOnFollowerCanReadButNotChangePerNodeConfigAndStatsOfLeader() throws IOException {
         RespClient client = connect(follower());
         for (String command : List.of(
                 "CONFIG SET timeout 0 MAXCLIENTS 99",
@@ -376,7 +376,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void theReplyModeCoversLocalAndForwardedCommands() throws IOException {
+    void clientReplyOffAndSkipSuppressRepliesOfLocalAndForwardedCommands() throws IOException {
         assertThat(exchange("GET a\r\nCLIENT REPLY SKIP\r\nROLE\r\nSLOWLOG GET 0\r\nGET a\r\n"))
                 .isEqualTo("$-1|*0|$-1|");
         assertThat(exchange("CLIENT REPLY SKIP\r\nGET a\r\nSLOWLOG GET 0\r\nGET a\r\n"))
@@ -386,7 +386,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void waitAndRedirectsDoNotDependOnEarlierCommands() throws IOException {
+    void followerAcceptsWaitAsFirstCommandAndRepliesMovedOnceClientSentClusterSlots() throws IOException {
         assertThat(call(connect(follower()), "WAIT 0 0")).containsOnlyDigits();
         RespClient client = connect(follower(), "GET a", "CLUSTER SLOTS");
         assertThat(call(client, "GET a")).contains("MOVED");
@@ -394,7 +394,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void requestsOnOneHttpConnectionAreRoutedIndependently() {
+    void followerAnswersHttpStatusRequestItselfAfterForwardingAReadOnTheSameConnection() {
         TestServer member = members.get(follower());
         member.ask("GET /api/v1/kv/a");
         assertThat(member.ask("GET /api/v1/replication").path("role").asText()).isEqualTo("replica");
@@ -417,7 +417,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void webSocketReceivesPresenceAndGapEventOnLeadershipTransfer() throws Exception {
+    void webSocketsGetPresenceEventsAndAMessageLossWarningOnLeadershipTransfer() throws Exception {
         TestHttpClient http = new TestHttpClient();
         clients.add(http::shutdownNow);
         List<JsonWebSocketClient> pages = new ArrayList<>();

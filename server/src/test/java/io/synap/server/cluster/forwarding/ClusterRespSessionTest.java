@@ -68,7 +68,7 @@ class ClusterRespSessionTest {
     }
 
     @Test
-    void aSubscriberOnAFollowerGetsTheKeyMissesOfTheLeader() throws IOException {
+    void subscriberOnFollowerReceivesKeymissNotificationsForReadsOnLeader() throws IOException {
         String subscribe = "SUBSCRIBE __keyspace@0__:absent";
         RespClient onFollower = connect(cluster.followers().getFirst(), subscribe);
         RespClient onLeader = connect(cluster.leader(), subscribe);
@@ -80,7 +80,7 @@ class ClusterRespSessionTest {
     }
 
     @Test
-    void requestBufferedForFailoverCountsTowardsBlockedCommandMemoryLimit() throws IOException {
+    void largeBlockingRequestsRetainedForFailoverRetryAreRejectedAboveMemoryLimit() throws IOException {
         RespClient observer = connect(cluster.leader(), "XGROUP CREATE padded g $ MKSTREAM");
         String read = "XREADGROUP GROUP " + "x".repeat(12 << 20) + " c GROUP g c BLOCK %d STREAMS padded >";
         for (int waiting = 1; waiting <= 2; waiting++) {
@@ -148,7 +148,7 @@ class ClusterRespSessionTest {
     }
 
     @Test
-    void readwriteModeSurvivesLeadershipTransfer() throws IOException {
+    void followerStillRepliesMovedToReadwriteConnectionAfterLeadershipTransfer() throws IOException {
         List<String> followers = cluster.followers();
         RespClient client = connect(followers.getFirst(), "READONLY", "PUBLISH news hello", "READWRITE");
         cluster.transferTo(followers.getLast());

@@ -148,7 +148,7 @@ class ForwardingLinkTest {
     }
 
     @Test
-    void forwardedReadPrecedesALaterLogin() throws Exception {
+    void readsPipelinedBeforeALoginOnFollowerRunWithThePreviousCredentials() throws Exception {
         String login = loginWith(createKey("narrow"));
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = cluster.socket(follower, "/ws");
@@ -165,7 +165,7 @@ class ForwardingLinkTest {
     }
 
     @Test
-    void memberReadSeesAnEarlierBlockingPopThatDidNotBlock() throws Exception {
+    void localFollowerReadSeesEffectOfBlpopPipelinedBeforeIt() throws Exception {
         cluster.call(leader, "list.rpush", "{'key':'popped','values':['only']}");
         cluster.proxyOf(follower).delay(20);
         JsonWebSocketClient socket = cluster.socket(follower, "/ws");
@@ -178,7 +178,7 @@ class ForwardingLinkTest {
     }
 
     @Test
-    void followerListsAConsumerAsTheLeaderDoes() throws Exception {
+    void subscriptionListShowsQueueConsumerIdenticallyOnFollowerAndLeader() throws Exception {
         cluster.call(leader, "queue.create", "{'queue':'listed'}");
         List<JsonNode> lists = new ArrayList<>();
         for (String member : List.of(leader, follower)) {
@@ -234,7 +234,7 @@ class ForwardingLinkTest {
 
     @Test
     @Tag("nightly")
-    void concurrentLinkLoginsQueueForPasswordVerification() throws Exception {
+    void concurrentFirstWritesOfManyPasswordAuthenticatedClientsOnFollowerAllSucceed() throws Exception {
         cluster.call(leader, "user.create", "{'username':'pool','password':'a long password'," + GRANTS + "}");
         List<JsonWebSocketClient> pool = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
@@ -251,7 +251,7 @@ class ForwardingLinkTest {
     }
 
     @Test
-    void urlSubscribedConsumerResumesWithLatestCredentials() throws Exception {
+    void followerReconnectsQueueConsumerToLeaderWithItsMostRecentCredentials() throws Exception {
         cluster.call(leader, "queue.create", "{'queue':'renewed'}");
         JsonNode first = createKey("first");
         FaultProxy proxy = cluster.proxyOf(follower);
@@ -298,7 +298,7 @@ class ForwardingLinkTest {
 
     @Test
     @Tag("nightly")
-    void subscribersOutlastALongScriptOnTheLeader() throws Exception {
+    void subscriptionOnFollowerSurvivesLongScriptThatBlocksTheLeader() throws Exception {
         JsonWebSocketClient socket = cluster.socketAfter(follower, "/ws", "kv.watch", "{'keys':['scripted']}");
         String script = "for i=1,1000 do redis.call([[GET]],i) end while true do end";
 

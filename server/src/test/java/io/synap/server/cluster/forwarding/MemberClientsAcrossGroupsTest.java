@@ -55,7 +55,7 @@ class MemberClientsAcrossGroupsTest {
     }
 
     @Test
-    void noOpWithLostReplyIsNotReexecutedAfterLaterWrite() throws Exception {
+    void writeThatChangedNothingAndLostItsReplyIsNotRetriedAfterALaterWrite() throws Exception {
         String follower = cluster.followers().getFirst();
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket =
@@ -76,7 +76,7 @@ class MemberClientsAcrossGroupsTest {
     }
 
     @Test
-    void newLeaderDeduplicatesLateAttemptOfNoOpDelete() throws Exception {
+    void delayedDuplicateOfDeleteOfMissingKeyDoesNotDeleteKeySetAfterLeaderChange() throws Exception {
         String delete = "{'command':'kv.del','session':'" + "2".repeat(32)
                 + "','number':1,'payload':{'key':'{near}late'},'attempt':";
         String follower = cluster.followers().getFirst();

@@ -144,7 +144,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void subscribersThatCreateTheirRoomsOpenNoSocketToTheLeader() throws Exception {
+    void followerServesSubscribersOfAutoCreatedRoomsWithoutExtraConnectionsToLeader() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient named =
                 cluster.socketAfter(follower, "/ws", "stream.subscribe", "{'room':'a','create':true}");
@@ -166,7 +166,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void laggingFollowerCatchesUpBeforeServingResumeReadOrLogin() throws Exception {
+    void laggingFollowerCatchesUpBeforeServingReadsLoginsOrResumedSubscriptions() throws Exception {
         JsonWebSocketClient resuming = cluster.socket(follower, "/ws");
         JsonWebSocketClient reading = cluster.socket(follower, "/ws");
         JsonWebSocketClient guest = cluster.socket(follower, "/ws", null);
@@ -250,7 +250,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void newLeaderCompletesItsForwardedWritesBeforeLaterWrites() throws Exception {
+    void followerTurnedLeaderCompletesWritesItHadForwardedBeforeTheClientsNextWrite() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = linked("/ws");
         proxy.stall(FaultProxy.From.CLIENT);
@@ -325,7 +325,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void httpWriteWithSessionNumberRunsOnceDespiteLostReply() throws Exception {
+    void forwardedHttpWriteWithIdempotencySequenceRunsOnceDespiteLostReply() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         String incr = "{'command':'kv.incr','payload':{'key':'posted'}%s}";
         proxy.stall(FaultProxy.From.SERVER);
@@ -439,7 +439,7 @@ class MemberClientsTest {
     @Test
     @Tag("nightly")
     @Order(Order.DEFAULT + 2)
-    void subscriptionsOnSpareSurviveLossOfReplicationSource() throws Exception {
+    void subscriptionsOnNonVotingMemberSurviveLossOfItsReplicationSource() throws Exception {
         cluster.addAddress("spare");
         cluster.start("spare");
         Eventually.until(() -> cluster.tracker("spare").hasLeaderContact());

@@ -76,7 +76,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void urlSubscribedConsumerKeepsRemainingCreditAcrossLeaderChange() throws Exception {
+    void queueConsumerKeepsRemainingFlowControlCreditAcrossLeaderChange() throws Exception {
         List<JsonWebSocketClient> consumers = new ArrayList<>();
         for (String member : ThreeVoterCluster.VOTERS) {
             cluster.call(leader, "queue.create", "{'queue':'" + member + "'}");
@@ -100,7 +100,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void rejectedRetryOfForwardedHttpWriteReturnsLeaderLost() throws Exception {
+    void forwardedWriteWithLostReplyReturnsLeaderLostIfItsRetryFailsAuthentication() throws Exception {
         JsonNode key = cluster.call(
                 leader,
                 "apikey.create",
@@ -198,7 +198,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void delayedLeadershipTransferDoesNotReloadFormerLeader() throws Exception {
+    void slowLeadershipTransferNeitherRestartsFormerLeaderNorDropsItsSubscribers() throws Exception {
         SynapServer before = cluster.member(leader).instance();
         cluster.call(leader, "stream.create", "{'room':'late'}");
         JsonWebSocketClient subscriber = cluster.socketAfter(leader, "/ws", "stream.subscribe", "{'room':'late'}");
@@ -218,7 +218,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void transferToLaggingFollowerIsRejectedAndKeepsTermAndWaiters() throws Exception {
+    void leadershipTransferToLaggingFollowerIsRejectedAndKeepsTermAndBlockedClients() throws Exception {
         ReplicatedLog log = cluster.member(leader).replicatedLog();
         var popped = cluster.request(leader, "POST", "/command", pop("refused"));
         awaitWaiters("refused", 1);
@@ -263,7 +263,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void longPollIsRetriedEvenAfterLeaderDiscoveryTimeout() throws Exception {
+    void forwardedLongPollIsRetriedOnConnectionLossEvenIfOlderThanLeaderWaitTimeout() throws Exception {
         cluster.call(leader, "stream.create", "{'room':'patient'}");
         FaultProxy proxy = cluster.proxyOf(follower);
         String read = "{'command':'stream.read','payload':{'room':'patient','wait_ms':80000}}";
@@ -294,7 +294,8 @@ class MemberFailoverTest {
         "ws,false,true",
         "resp,false,true"
     })
-    void multiStepWriteCompletesOnNewLeader(String transport, boolean onLeader, boolean stores) throws Exception {
+    void copyOfLargeSetInterruptedByLeadershipTransferCompletesOnNewLeader(
+            String transport, boolean onLeader, boolean stores) throws Exception {
         String member = onLeader ? leader : follower;
         String successor = cluster.followers().getLast();
         String target = "{" + transport + onLeader + stores + "}copy";

@@ -154,7 +154,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void lateHandshakeStartsNoConsumer() throws Exception {
+    void leaderRejectsDelayedConsumerHandshakeThatFollowerHasAlreadyRetried() throws Exception {
         call("queue.create", "{'queue':'work'}");
         http.delayNext(LINK);
         JsonWebSocketClient consumer = cluster.byPath(follower, "/ws/queues/work?credit=1&no_ack=true&consumer=me");
@@ -205,7 +205,7 @@ class MemberSessionClusterTest {
     /** This test runs after those that count waiters, because the extensions add waiters of their own. */
     @Test
     @Order(Order.DEFAULT + 1)
-    void queuedExtensionCommandOfLostConnectionIsNotExecuted() throws Exception {
+    void leaderDropsQueuedCreateProjectCommandWhenItsForwardingConnectionIsLost() throws Exception {
         JsonWebSocketClient socket = cluster.socket(follower, "/ws?leader_lost=reply");
         String create = "{'command':'logs.create_project','payload':{'id':'late-http','name':'HTTP'}}";
         // The first commands need this lock to start the extensions.
@@ -238,7 +238,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void createRoomRequestOnSupersededMemberLinkIsIgnored() throws IOException {
+    void leaderIgnoresCreateRoomRequestOnOldConnectionOfReconnectedFollower() throws IOException {
         MemberLinks.Side side = cluster.tracker(leader.name()).links().asLeader();
         Supplier<List<MemberLink>> links = () -> side.links().stream()
                 .filter(each -> each.peer().equals(follower))
@@ -255,7 +255,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void heartbeatDoesNotCountAsACommand() throws Exception {
+    void memberHeartbeatIsNotCountedInCommandstats() throws Exception {
         String heartbeat = new SessionHeartbeat("other", ShardGroupTopology.OWN, 2, true, 0, List.of()).text();
         try (RespClient admin = redis(leader.name());
                 RespClient member = new RespClient(leader.ports().resp(), 20_000)) {
@@ -288,7 +288,7 @@ class MemberSessionClusterTest {
 
     @Test
     @Tag("nightly")
-    void respRelayOfPartitionedMemberIsClosedOnBothSides() throws Exception {
+    void partitionOfFollowerCancelsForwardedBlockingPopOnLeaderAndDisconnectsClient() throws Exception {
         cluster.tracker(follower).add(at(leader, 0, resp.port()));
         Eventually.until(() -> resp.has("SYNAP-HEARTBEAT"));
         try (RespClient worker = blockedOn("relayed")) {
@@ -304,7 +304,7 @@ class MemberSessionClusterTest {
     @Test
     @Tag("nightly")
     @Order(Order.DEFAULT + 2)
-    void requestToAnotherShardGroupIsNeitherExecutedLateNorRefusedWhileInFlight() throws Exception {
+    void requestToOtherShardGroupNeverRunsAfterItsRetryAndGetsLeaderLostOnDisconnect() throws Exception {
         ShardGroupTopology groups = cluster.node(leader.name()).groups();
         try (TestServer other = cluster.addGroupWith("far");
                 LateDeliveryProxy proxy = new LateDeliveryProxy(other.httpPort())) {

@@ -66,7 +66,7 @@ final class ReadFenceTest {
     }
 
     @Test
-    void leaderReturnsSequenceOfExecutedWriteOnlyAfterCommit() {
+    void leaderAnswersReadIndexRequestOnlyAfterItsPendingWritesCommit() {
         ShardAccessor access = node.newAccess();
         Operation operation = new KvOperation.Append(Bytes.utf8("key"), Bytes.utf8("v"));
         long address = access.scratch(OperationCodec.encodedLengthMax(operation));
@@ -83,7 +83,7 @@ final class ReadFenceTest {
     }
 
     @Test
-    void formerLeaderSendsNoFenceResponseAfterLeadershipTransfer() {
+    void formerLeaderDoesNotAnswerPendingReadIndexRequestAfterSteppingDown() {
         log.barrier = ++log.appended;
         askLeader();
         node.become(ReplicationRole.REPLICA);
@@ -96,7 +96,7 @@ final class ReadFenceTest {
     }
 
     @Test
-    void concurrentCallersShareOneFenceRequestAndSurviveReconnect() {
+    void concurrentFollowerReadsShareOneReadIndexRequestThatIsResentOnReconnect() {
         node.become(ReplicationRole.REPLICA);
         ReadFence fence = new ReadFence(node, loop.eventLoop());
         fence.onOpen(link);
@@ -116,7 +116,7 @@ final class ReadFenceTest {
     }
 
     @Test
-    void fenceCompletesOnlyAfterFollowerAppliesLeaderSequences() {
+    void followerReadWaitsUntilFollowerHasAppliedUpToTheLeadersReadIndex() {
         node.become(ReplicationRole.REPLICA);
         ReadFence fence = new ReadFence(node, loop.eventLoop());
         fence.onOpen(link);

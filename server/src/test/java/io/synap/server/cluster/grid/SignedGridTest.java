@@ -79,7 +79,7 @@ class SignedGridTest {
     }
 
     @Test
-    void aReplayedMessageIsRejectedAlsoAfterASplit() {
+    void replayedMessageIsRejectedEvenAfterNetworkPartitionHeals() {
         Supplier<List<byte[]>> captured = network.capture();
         publish(sender, "hint", "1");
 

@@ -84,7 +84,7 @@ class ClusterHistoryRepairTest {
 
     @Test
     @Tag("nightly")
-    void appendsAreRejectedWhileMajorityIsBelowDiskReserve() throws IOException {
+    void streamAppendsAreRejectedWhileMajorityOfVotersIsLowOnDiskSpace() throws IOException {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             SealedRoom.Redis leader = redis(cluster, cluster.leader(), false);
             String follower = cluster.followers().getFirst();

@@ -36,7 +36,7 @@ class SealingFailoverTest {
     }
 
     @Test
-    void promotedReplicaSealsPendingEventsIntoHistoryFiles() throws IOException {
+    void promotedReplicaMovesStreamEventsToDiskThatOldPrimaryLeftInMemory() throws IOException {
         try (var primary = TestServer.restarting(folder.resolve("one"));
                 var replica = TestServer.restarting(folder.resolve("two"), "replication.follow=" + primary.address())) {
             replica.awaitCopyOf(primary);
@@ -57,7 +57,7 @@ class SealingFailoverTest {
 
     @Test
     @Tag("nightly")
-    void newLeaderSealsPendingEventsOnAllMembers() throws Exception {
+    void streamEventsLeftInMemoryByOldLeaderAreMovedToDiskOnAllMembers() throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String first = cluster.leader();
             Eventually.until(() -> cluster.node(first).featureLevel().allows(FeatureLevel.HISTORY));

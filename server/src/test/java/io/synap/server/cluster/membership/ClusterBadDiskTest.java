@@ -156,7 +156,7 @@ class ClusterBadDiskTest {
 
     @Test
     @Tag("nightly")
-    void leaderBelowDiskReserveTransfersLeadershipAndIsSkippedByDrains() throws Exception {
+    void leaderLowOnDiskSpaceTransfersLeadershipAndIsNotChosenAsSuccessorAgain() throws Exception {
         Objects.requireNonNull(cluster.node(leader).history().store())
                 .setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2));
         Eventually.until(() -> !cluster.node(leader).history().hasDiskSpace());

@@ -144,7 +144,7 @@ final class ForeignSpareTest {
     }
 
     @Test
-    void fullSyncSpanningQuorumRecoveryEndsAtIndexOfRecoveredCluster() throws IOException {
+    void nodeSyncingDuringForcedQuorumRecoveryAdoptsRaftIndexOfRecoveredCluster() throws IOException {
         try (TestServer former = start("b", false, leader)) {
             for (int i = 0; i < 300; i++) {
                 write(former, 1, "former");
@@ -175,7 +175,7 @@ final class ForeignSpareTest {
     }
 
     @Test
-    void voterKeepsAppliedIndexIfOnlyPeerHasLowerIndex() throws IOException {
+    void resyncFromLaggingPeerDoesNotLowerAppliedRaftIndexOfVoter() throws IOException {
         try (TestServer first = start("b", false, leader)) {
             write(first, 1, "early");
         }
@@ -202,7 +202,7 @@ final class ForeignSpareTest {
     }
 
     @Test
-    void aDivergedVoterWaitsIfItsRaftLogBeginsAfterTheIndexOfItsSource() throws IOException {
+    void divergedVoterDoesNotFinishResyncFromPeerThatIsBehindStartOfVotersRaftLog() throws IOException {
         try (TestServer first = start("b", false, leader)) {
             write(first, 1, "early");
         }

@@ -51,7 +51,8 @@ final class LeaderlessFullSyncTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aVoterEndsItsFullSyncAtTheIndexOfItsLaggingSource(boolean isFirstMemberAhead) throws IOException {
+    void voterFinishesFullSyncFromLaggingPeerAndRestoresQuorumWithoutLosingWrites(boolean isFirstMemberAhead)
+            throws IOException {
         List<String> others = isFirstMemberAhead ? List.of(AHEAD, SOURCE, LOST) : List.of(SOURCE, LOST);
         bootstrap(Stream.concat(others.stream(), Stream.of(VOTER)).toList());
         Path source = folder.resolve(SOURCE);

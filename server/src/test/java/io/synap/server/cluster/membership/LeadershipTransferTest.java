@@ -124,7 +124,7 @@ class LeadershipTransferTest {
 
     @Test
     @Order(1)
-    void firstLeaderAcceptsEveryCommandAtOnce() throws IOException {
+    void newClusterEnablesAllVersionGatedCommandsRightAfterFirstElection() throws IOException {
         // A client needs longer to connect than the level takes to commit.
         node(awaitLeader()).featureLevel().use(FeatureLevel.MAX, true);
         assertThat(call(awaitLeader(), "HSET hash field value")).isEqualTo("1");
@@ -211,7 +211,7 @@ class LeadershipTransferTest {
 
     @Test
     @Order(6)
-    void replicaNeedsASecretAndASpareDoesNot() throws Exception {
+    void externalReplicaNeedsReplicationSecretButNonVotingMemberDoesNot() throws Exception {
         String leader = awaitLeader();
         try (TestServer replica = TestServer.restarting(
                 folder.resolve("replica"), "replication.follow=127.0.0.1:" + call(leader, "REPLCONF SYNAP-PORT"))) {
@@ -227,7 +227,7 @@ class LeadershipTransferTest {
 
     @Test
     @Order(7)
-    void evictionResumesWhenTheLargerMemberIsRemoved() throws Exception {
+    void leaderResumesEvictionOnceFormerLeaderWithLargerMaxmemoryIsRemoved() throws Exception {
         String large = followersOf(awaitLeader()).getLast();
         for (String name : VOTERS) {
             call(name, "CONFIG SET maxmemory " + (name.equals(large) ? "64mb" : "16mb"));

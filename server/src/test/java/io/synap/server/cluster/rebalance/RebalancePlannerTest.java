@@ -86,7 +86,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void dominantShardIsNotMovedAndPlanCountsAsBalanced() {
+    void shardHoldingNearlyAllDataStaysAndOtherShardsAreSpreadEvenly() {
         RebalancePlan plan = plan(groups(3), shards(_ -> 1, index -> index == 0 ? 1000 * MB : 10));
         assertThat(plan.moves()).noneMatch(move -> move.shard() == 0);
         assertThat(plan.shares()).extracting(GroupShare::plannedShards).containsExactly(22, 21, 21);
@@ -132,7 +132,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void historyBytesWeighOneSixteenthAndRequireTargetDiskSpace() {
+    void onDiskBytesCountOneSixteenthOfMemoryBytesAndMustFitOnTargetDisk() {
         List<Shard> shards = shards(index -> new Shard(index, 1 + index / 32, MB, false, index < 32 ? 32 * MB : 0));
         Group source = new Group(1, LEVEL, 0, 0, 0);
         RebalancePlan plan = plan(List.of(source, new Group(2, LEVEL, 0, 0, 1024 * MB)), shards);
@@ -145,7 +145,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void groupWithLowerFeatureLevelCanBeSourceButNotTarget() {
+    void shardsMoveFromButNeverToGroupRunningOlderVersion() {
         List<Group> groups = List.of(new Group(1, LEVEL, 0, 0, 0), new Group(2, 3, 0, 0, 0));
         assertThat(plan(groups, shards(_ -> 2, _ -> MB)).moves()).hasSize(32);
         RebalancePlan plan = plan(groups, shards(_ -> 1, _ -> MB));

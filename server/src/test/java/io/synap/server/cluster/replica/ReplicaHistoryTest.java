@@ -125,7 +125,7 @@ class ReplicaHistoryTest {
     }
 
     @Test
-    void replicaFetchesResealedFileIfSourceFileIsMissing() throws IOException {
+    void replicaDownloadsCompactedHistoryFileIfItLacksTheCompactionInput() throws IOException {
         try (var replica = replicaOf(primary, replicaData)) {
             List<String> sources = awaitSameFiles(3, primaryData, replicaData);
             for (String file : sources) {
@@ -141,7 +141,7 @@ class ReplicaHistoryTest {
     }
 
     @Test
-    void aReplicaWhosePositionHasExpiredGetsTheRemainingHistory() throws IOException {
+    void replicaThatMissedAlreadyDeletedHistoryGetsRetainedEventsByFullSync() throws IOException {
         replicaOf(primary, replicaData).close();
         long kept = room.next() + 2;
         room.append(primary::redis, 4);

@@ -134,7 +134,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void damagedReplicaSyncsAgainOnlyFromAPrimaryThatHasItsHistory() throws IOException {
+    void replicaWithCorruptSnapshotResyncsOnlyFromPrimaryWithSameReplicationHistory() throws IOException {
         assertThat(one.redis("SAVE")).isEqualTo("OK");
         followWithRedis();
         assertThat(two.redis("SAVE")).isEqualTo("OK");

@@ -152,7 +152,7 @@ class ClusterWideCommandsTest {
 
     @Test
     @Order(0)
-    void commandsOnAllKeysReachBothGroups() {
+    void keyspaceWideCommandsSuchAsDbsizeAndFlushallCoverBothShardGroups() {
         List<String> keys = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
             keys.add(i % 2 == 0 ? "{far}" + i : "key" + i);
@@ -197,7 +197,7 @@ class ClusterWideCommandsTest {
 
     /** An RPC that has timed out can arrive after its retry was answered. */
     @Test
-    void staleFlushAttemptDoesNotDeleteNewerWrites() throws Exception {
+    void delayedOriginalOfRetriedFlushallDoesNotDeleteNewerWrites() throws Exception {
         var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
         IntFunction<byte[]> attempt =
                 number -> ByteBuffer.allocate(12).putLong(42).putInt(number).array();
@@ -213,7 +213,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void staleConfigSetAttemptDoesNotOverwriteNewerValue() throws Exception {
+    void delayedOriginalOfRetriedConfigSetDoesNotOverwriteNewerValue() throws Exception {
         sendTimeoutSetting("700", 2);
         assertThat(groups.call(1, "CONFIG", "GET", "timeout")).isEqualTo(List.of("timeout", "700"));
         assertThat(groups.call(2, "CONFIG", "SET", "timeout", "0")).isEqualTo("OK");
@@ -224,7 +224,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void aLateAttemptToCreateATopicDoesNotUndoItsDeletion() throws Exception {
+    void delayedOriginalOfRetriedTopicCreationDoesNotRecreateDeletedTopic() throws Exception {
         Eventually.until(() -> groups.node(1).groups().othersAllow(FeatureLevel.SHARED_TOPICS));
         sendTopicCreation(2);
         command(1, "topic.delete", "{'topic':'late'}");
@@ -326,7 +326,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void traceIsMarkedIncompleteIfOtherGroupHasRoomsOrQueues() {
+    void correlationIdTraceIsMarkedIncompleteIfOtherShardGroupHoldsStreamsOrQueues() {
         List<String> near = List.of("a", "b", "c", "d", "e", "f");
         for (String room : near) {
             groups.call(1, "XADD", "trace-" + room, "*", "event", "e", "correlation_id", "tx", "headers", "no object");
@@ -349,7 +349,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void messagesReachTheOtherGroupOnceAndInOrder() throws IOException {
+    void pubSubMessagesReachSubscriberInOtherShardGroupOnceAndInOrder() throws IOException {
         try (RespClient subscriber = groups.connect(2);
                 RespClient publisher = groups.connect(1)) {
             subscriber.call("SUBSCRIBE", "news");
@@ -396,7 +396,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void presenceIsKeptInTheGroupOfTheRoom() throws InterruptedException {
+    void roomPresenceIsVisibleFromBothShardGroupsAndResetWhenItsShardMigrates() throws InterruptedException {
         String lobby = "/presence/%7Blobby%7D";
         try (TestHttpClient http = new TestHttpClient();
                 JsonWebSocketClient socket = new JsonWebSocketClient(http, groups.httpPort(2), "/ws", null)) {
@@ -413,7 +413,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void endOfARedriveIsReportedAfterItsShardHasMoved() {
+    void deadLetterRedriveEmitsCompletionEventEvenAfterItsShardMigrated() {
         groups.call(1, "QCREATE", "{redrive}");
         for (int i = 0; i < 30; i++) {
             groups.call(1, "QPUBLISH", "{redrive}", "m");

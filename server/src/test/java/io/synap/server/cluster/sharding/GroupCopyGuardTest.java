@@ -107,7 +107,7 @@ class GroupCopyGuardTest {
     }
 
     @Test
-    void restoredCopyOfFirstGroupIsIsolatedAndServesAfterTakeOver() throws Exception {
+    void restoredBackupOfShardGroupCannotWriteToLiveClusterAndServesAloneOnceForced() throws Exception {
         assertThat(restore(1))
                 .allSatisfy(text -> assertThat(text)
                         .contains("only shard group 1, without group 2")
@@ -133,7 +133,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void copyOfAnotherGroupChangesNeitherSettingsNorTopologyAndLeavesTheGrid() throws Exception {
+    void restoredBackupOfSecondShardGroupCannotChangeLiveConfigOrTopologyAndLeavesDiscovery() throws Exception {
         restore(2);
         startCopy();
         awaitPollOf(1);
@@ -157,7 +157,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void copyStaysIsolatedAfterTakeOverWhenOtherGroupReturns() throws Exception {
+    void restoredBackupForcedActiveWhilePeerGroupWasDownCannotWriteToItOnceItReturns() throws Exception {
         restore(1);
         groups.stop(2);
         startCopy();
@@ -176,7 +176,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void operatorAddsACopyInPlaceOfItsLostOriginal() throws IOException {
+    void operatorCanReplaceLostShardGroupWithItsRestoredBackup() throws IOException {
         restore(2);
         groups.stop(2);
         startCopy();
@@ -190,7 +190,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void originalStaysRecognizedIfAnotherGroupHasOnlyItsFormerAddresses() throws Exception {
+    void shardGroupIsNotMistakenForRestoredBackupWhenPeerHasItsOutdatedAddress() throws Exception {
         awaitRecord(2);
         groups.stop(2);
         ClusterTopology known = ClusterTopology.of(groups.node(1).groups().topologyRecord());
@@ -205,7 +205,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void standaloneCopyServesOwnShardsAndRejectsKeysOfOtherGroups() throws Exception {
+    void backupStartedStandaloneServesOwnShardsAndRejectsKeysOfOtherShardGroups() throws Exception {
         groups.stop(2);
         BackupReport report =
                 BackupCreator.create(folder.resolve("group2"), new DiskFileStore(), folder.resolve("group" + COPY));
@@ -262,7 +262,7 @@ class GroupCopyGuardTest {
     @Test
     @Tag("nightly")
     @EnabledOnOs(OS.LINUX)
-    void copyWithTheSettingsOfItsRunningOriginalDoesNotStart() throws IOException {
+    void restoredBackupRefusesToStartWithMemberAddressOfARunningServer() throws IOException {
         restore(1);
 
         assertThatThrownBy(() -> groups.start(

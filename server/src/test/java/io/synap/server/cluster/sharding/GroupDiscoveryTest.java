@@ -109,7 +109,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void aSpareJoinsAndRestartsWithoutTheGrid() {
+    void nonVoterJoinsViaDiscoveryAndCanRestartWhileDiscoveryIsDown() {
         TestServer first = bootstrap("n1");
         assertThat(first.redis("SET", "key", "before")).isEqualTo("OK");
 
@@ -144,7 +144,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void partitionedGridFormsOnlyOneGroupPerName() {
+    void networkPartitionDuringDiscoveryDoesNotCreateTwoShardGroupsWithSameName() {
         bootstrap("n1");
         List<GroupDiscovery> left =
                 Stream.of("a1", "a2", "a3").map(name -> candidate(name, "east")).toList();
@@ -165,7 +165,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void bootstrappedGroupRejectsClientsUntilAddedAndRemovalFreesItsName() throws IOException {
+    void newShardGroupRejectsClientsUntilAddedToClusterAndRemovalFreesItsName() throws IOException {
         TestServer first = bootstrap("n1");
         grid.stop();
         store("m1", new DiscoveredMembers("east", true, List.of(new ClusterMember("m1", address("m1")))));
@@ -199,7 +199,7 @@ class GroupDiscoveryTest {
 
     @Test
     @Tag("nightly")
-    void emptyBootstrapNodesJoinExistingClusterOfUnlistedNode() {
+    void emptyNodesJoinDiscoveredClusterInsteadOfBootstrappingFromTheirMemberList() {
         TestServer survivor = bootstrap("s1");
 
         awaitWrite(startFounders("f1", "f2").getFirst(), "through a founder");
@@ -211,7 +211,7 @@ class GroupDiscoveryTest {
 
     @Test
     @Tag("nightly")
-    void staticallyListedNodesBootstrapWhileGridIsDown() {
+    void staticallyListedNodesBootstrapWhileDiscoveryIsDown() {
         grid.stop();
 
         awaitWrite(startFounders("f1", "f2", "f3").getFirst(), "value");
@@ -219,7 +219,7 @@ class GroupDiscoveryTest {
 
     @Test
     @Tag("nightly")
-    void staticallyConfiguredNamedGroupRejectsClientsUntilAdded() {
+    void staticallyConfiguredShardGroupRejectsClientsUntilAddedToCluster() {
         bootstrap("n1");
         grid.stop();
         TestServer founder = bootstrap("m1", "grid.group=east");
@@ -236,7 +236,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void existingClusterKeepsServingUnderAnyGridGroupName() throws IOException {
+    void existingClusterKeepsServingWhenDiscoveryIsEnabledWithNonDefaultGroupName() throws IOException {
         TestServer withoutGrid = bootstrap("m1", "grid.enabled=false");
         assertThat(withoutGrid.redis("SET", "key", "before")).isEqualTo("OK");
         assertThat(withoutGrid.redis("DEL", "key")).isEqualTo(1L);
@@ -253,7 +253,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void aGroupThatIsNotAddedRefusesAnEmbeddedClient() throws IOException {
+    void shardGroupNotYetAddedToClusterRejectsWritesOfEmbeddedClient() throws IOException {
         store("m1", new DiscoveredMembers("east", true, List.of(new ClusterMember("m1", address("m1")))));
         TestServer founder = start("m1", "grid.group=east");
         Eventually.until(() -> founder.node().featureLevel().allows(FeatureLevel.MAX));
@@ -319,7 +319,7 @@ class GroupDiscoveryTest {
 
     @Test
     @Tag("nightly")
-    void staleGridEntryIsIgnoredAndDuplicateClusterNameIsRejected() {
+    void discoveryIgnoresDeadNodeAndRefusesToChooseBetweenTwoClustersWithSameName() {
         var _ = grid.join(new GridNode("ghost", "main", address("ghost")));
         bootstrap("n1");
         GroupDiscovery node = candidate("n2", "main");

@@ -89,7 +89,7 @@ class HintsAcrossGroupsTest {
     }
 
     @Test
-    void gridHintsReplacePollingButKeyRevocationWorksWithoutHints() {
+    void changeBroadcastsReplacePollingAndApiKeyRevocationPropagatesEvenIfTheyAreLost() {
         String grant = "{'name':'app','permissions':[{'resource':'queue:jobs','actions':['read']}]}";
         JsonObject key = new JsonObject(command("apikey.create", grant))
                 .getJsonObject("payload")

@@ -128,7 +128,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void interruptedMoveResumesAfterSnapshotsAndRestartsOfTheTarget() throws IOException {
+    void interruptedShardMigrationReusesCopiedFilesAfterTargetSnapshotsAndRestarts() throws IOException {
         createWithFiles(ROOM, 3);
         once(probe(2)::beforePiece, () -> {
             throw MigrationProbe.refusal();
@@ -152,7 +152,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void abortedMoveLeavesNoFiles() {
+    void abortedShardMigrationLeavesNoHistoryFilesOnTarget() {
         createWithFiles(ROOM, 3);
         probe(2).beforeFileChunk(() -> {
             if (probe(2).stored().size() == 1
@@ -174,7 +174,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void targetWithoutDiskSpaceOrFeatureLevelIsRefusedBeforeAnythingChanges() {
+    void migrationToGroupWithFullDiskOrOlderVersionIsRejectedWithoutSideEffects() {
         createWithFiles(ROOM, 1);
         ShardPlacement before = placement(2);
         probe(2).store().setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2));

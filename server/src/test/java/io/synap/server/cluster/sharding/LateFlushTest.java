@@ -31,7 +31,8 @@ class LateFlushTest {
     }
 
     @Test
-    void groupThatGetsItsFirstShardDuringAFlushKeepsLaterWrites(@TempDir Path folder) throws IOException {
+    void delayedFlushallDoesNotDeleteLaterWritesInGroupThatGotItsFirstShardMeanwhile(@TempDir Path folder)
+            throws IOException {
         try (ShardGroupCluster groups = new ShardGroupCluster(folder, 3, null)) {
             groups.startFirst(3);
             groups.add(2);

@@ -35,7 +35,7 @@ class RemovedGroupReadinessTest {
 
     @Test
     @Tag("nightly")
-    void spareOfAGroupWithoutShardsIsReadyUntilTheGroupIsRemoved(@TempDir Path folder) throws IOException {
+    void nonVoterOfGroupWithoutShardsIsReadyUntilTheGroupIsRemoved(@TempDir Path folder) throws IOException {
         try (ShardGroupCluster groups = new ShardGroupCluster(folder, 3, null)) {
             groups.startFirst(2);
             groups.add(2);
@@ -56,7 +56,7 @@ class RemovedGroupReadinessTest {
 
     @Test
     @Tag("nightly")
-    void readinessOfRestoredGroupWithoutShardsReportsCopyState(@TempDir Path folder) throws IOException {
+    void restoredBackupOfRunningShardlessGroupFailsReadinessCheckAsADuplicate(@TempDir Path folder) throws IOException {
         try (ShardGroupCluster groups = new ShardGroupCluster(folder, 3, null)) {
             restoreAsThirdNode(groups, folder, 2);
             groups.start(3, "cluster.keep_data=true");
@@ -69,7 +69,8 @@ class RemovedGroupReadinessTest {
 
     @Test
     @Tag("nightly")
-    void membersOfRestoredCopyAreUnreadyUntilTakeOver(@TempDir Path folder) throws IOException {
+    void membersRestoredFromBackupOfRunningGroupAreUnreadyUntilOperatorForcesTakeover(@TempDir Path folder)
+            throws IOException {
         try (ShardGroupCluster groups = new ShardGroupCluster(folder, 4, null)) {
             restoreAsThirdNode(groups, folder, 1);
             try (var _ = startSecondMember(groups, folder, 4, false)) {

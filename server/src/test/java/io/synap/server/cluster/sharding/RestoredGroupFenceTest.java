@@ -100,7 +100,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void noShardIsServedUntilTheOtherGroupHasAnswered() throws IOException {
+    void restoredGroupServesNoShardUntilOtherGroupConfirmsShardOwnership() throws IOException {
         restore(2, 2);
         assertThat(groups.call(1, "SET", "{left}key", "lost")).asString().contains("TRYAGAIN", "restored");
         startRestored(false);
@@ -112,7 +112,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void takeOverPermanentlyFencesLostGroup() throws IOException {
+    void groupDeclaredLostRejectsWritesToItsReassignedShardWhenItReturns() throws IOException {
         restore(2, 2);
         assertThat(takeOver("\"lost\":[2]")).isEqualTo("200 {\"shards\":0}");
         assertThat(groups.call(1, "GETSET", "{left}key", "again")).isEqualTo("old");
@@ -125,7 +125,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void takeOverWaitsUntilAnotherGroupHasDroppedItsOlderCopyOfAShard() throws Exception {
+    void forcedShardTakeoverIsRefusedUntilAnotherGroupHasDroppedItsOlderCopy() throws Exception {
         addThirdGroup();
         groups.move("{left}", 2);
         groups.stop(2);
@@ -159,7 +159,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void groupRestoredFromBeforeTakeOverRejectsStaleShardUntilDiscarded() throws IOException {
+    void groupRestoredFromOldBackupRejectsWritesToReassignedShardUntilOperatorDiscardsIt() throws IOException {
         restoreFolder("backup", "again");
         restore(3, 3);
         Eventually.untilAskingRarely(() -> takeOver("\"lost\":[3]").startsWith("200"));
@@ -192,7 +192,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void lostGroupKeepsDataOfMigratingShardThatTargetTookOver() throws Exception {
+    void migrationSourceDeclaredLostKeepsShardDataAfterTargetForciblyTookOwnership() throws Exception {
         int shard = TestCluster.shardOf("left");
         groups.move("{left}", 2);
         groups.stop(1);
@@ -220,7 +220,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void lostGroupKeepsDataOfShardMigratingToAnotherLostGroup() throws Exception {
+    void migrationSourceKeepsShardDataWhenBothSourceAndTargetWereDeclaredLost() throws Exception {
         int shard = TestCluster.shardOf("left");
         addThirdGroup();
         groups.move("{left}", 2);
@@ -247,19 +247,19 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void restoredMidCutoverBackupKeepsShardThatLaterMigratedBack() throws Exception {
+    void groupRestoredFromMidMigrationBackupKeepsShardThatLaterMigratedBackToIt() throws Exception {
         assertKeptForATakeOver(restoreCutover(1));
     }
 
     @Test
-    void restoredMidCutoverBackupKeepsShardThatMigratedBackViaThirdGroup() throws Exception {
+    void groupRestoredFromMidMigrationBackupKeepsShardThatMigratedBackViaThirdGroup() throws Exception {
         addThirdGroup();
 
         assertKeptForATakeOver(restoreCutover(3, 1));
     }
 
     @Test
-    void restoredMidCutoverBackupDropsShardOwnedByThirdGroup() throws Exception {
+    void groupRestoredFromMidMigrationBackupDropsShardNowOwnedByThirdGroup() throws Exception {
         addThirdGroup();
 
         Shard copy = restoreCutover(3);
@@ -270,7 +270,7 @@ class RestoredGroupFenceTest {
 
     /** As below feature level 7, the source cannot end the cutover itself. */
     @Test
-    void topologyPollEndsCutoverOfShardOwnedByThirdGroup() throws Exception {
+    void restoredGroupAbandonsMigrationToDownTargetOnLearningThatThirdGroupOwnsTheShard() throws Exception {
         addThirdGroup();
         backUpCutover(3);
         groups.stop(2);
@@ -332,7 +332,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void takeOverLeavesShardsWithGroupDeclaredDown() throws IOException {
+    void forcedTakeoverDoesNotClaimShardsOfGroupDeclaredTemporarilyDown() throws IOException {
         groups.move("{other}", 2);
         groups.call(2, "SET", "{other}key", "kept");
         restore(2, 2);
@@ -349,7 +349,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void restoredGroupWaitsForGroupAddedAfterBackup() throws IOException {
+    void restoredGroupRejectsWritesUntilGroupAddedAfterTheBackupIsReachable() throws IOException {
         restore(3, 3);
 
         Eventually.until(() -> groups.node(1).groups().others().contains(3)

@@ -61,31 +61,31 @@ class ShardGroupHintsTest {
     }
 
     @Test
-    void fullPollRateResumesAfterThreeSecondsWithoutHints() {
+    void fullPollRateResumesAfterThreeSecondsWithoutRevisionBroadcasts() {
         assertThat(pollsInAMinute(() -> {})).isEqualTo(ROUNDS_PER_MINUTE - 4);
         assertThat(pollsInAMinute(() -> hints.onHint(GROUP, revision))).isEqualTo(6);
     }
 
     @Test
-    void hintsWithMismatchedRevisionDoNotReducePolling() {
+    void pollingStaysAtFullRateWhileBroadcastRevisionDiffersFromPolledRevision() {
         assertThat(pollsInAMinute(() -> hints.onHint(GROUP, 9))).isEqualTo(ROUNDS_PER_MINUTE);
     }
 
     @Test
-    void groupWithoutARevisionIsAlwaysPolled() {
+    void groupThatReportsNoMetadataRevisionIsPolledAtFullRate() {
         revision = ShardGroupHints.NO_REVISION;
         hints.onPoll(GROUP, revision);
         assertThat(pollsInAMinute(() -> hints.onHint(GROUP, revision))).isEqualTo(ROUNDS_PER_MINUTE);
     }
 
     @Test
-    void staleHintsDelayChangeDetectionByAtMostTenSeconds() {
+    void outdatedRevisionBroadcastsDelayChangeDetectionByAtMostTenSeconds() {
         revision = 9;
         assertThat(pollsInAMinute(() -> hints.onHint(GROUP, 7))).isGreaterThanOrEqualTo(ROUNDS_PER_MINUTE - 20);
     }
 
     @Test
-    void staleHintDoesNotCancelPendingPoll() {
+    void outdatedRevisionBroadcastDoesNotCancelPendingPoll() {
         hints.onHint(GROUP, 9);
         hints.onHint(GROUP, 7);
         assertThat(round()).isTrue();
@@ -97,7 +97,7 @@ class ShardGroupHintsTest {
     }
 
     @Test
-    void pollStaysDueUntilCompletedWithoutConcurrentInvalidation() {
+    void pollIsRepeatedIfItDidNotCompleteOrAChangeWasSignalledWhileItRan() {
         PollSchedule accounts = hints.schedule(GROUP);
         assertThat(accounts.tryBegin()).isTrue();
         assertThat(accounts.tryBegin()).isTrue();
@@ -122,7 +122,7 @@ class ShardGroupHintsTest {
     }
 
     @Test
-    void hintWithNewRevisionWakesWaitingPoller() throws Exception {
+    void broadcastOfNewMetadataRevisionWakesWaitingPoller() throws Exception {
         FutureTask<Boolean> begun = new FutureTask<>(() -> {
             poller.begin();
             return true;

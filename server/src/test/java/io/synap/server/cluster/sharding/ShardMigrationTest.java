@@ -348,7 +348,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void consumerGroupOnRoomInOtherShardPinsBothShardsButTopicDoesNot() {
+    void shardCannotMigrateIfItsStreamHasConsumerGroupInOtherShardButTopicCanMigrate() {
         String create = "{\"command\":\"topic.create\",\"payload\":{\"topic\":\"%s\",\"partitions\":2}}";
         groups.call(1, "XADD", "spread/1", "*", "n", "1");
         assertThat(groups.post(1, "/consumer-groups/spread", "{\"room\":\"spread/1\"}"))
@@ -423,7 +423,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void movedRedirectFindsKeysOfSubcommandsAndXreadgroup() {
+    void objectEncodingAndXreadgroupOnMigratedKeysReplyMovedWithTheKeysSlot() {
         groups.move("{l1}", 2);
         assertThat(groups.call(1, "OBJECT", "ENCODING", "{l1}key")).isEqualTo(moved("{l1}key", 2));
         assertThat(groups.call(1, "XREADGROUP", "GROUP", "streams", "c", "STREAMS", "{l1}room", ">"))

@@ -377,7 +377,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void embeddedClientErrorNamesOwningGroup() {
+    void embeddedClientReadOfRemoteShardFailsWithErrorNamingTheOwningGroup() {
         groups.move("{h}", 2);
         try (SynapClient embedded = SynapClient.over(groups.member(1).transport(), new ClientOptions())) {
             assertThatThrownBy(() -> embedded.kv().blocking().get("{h}key"))

@@ -147,7 +147,7 @@ class ThreeGroupsOverTlsTest {
     }
 
     @Test
-    void eachMessageReachesEachGroupOnce() throws InterruptedException {
+    void pubSubMessageReachesSubscribersOfEachShardGroupOnce() throws InterruptedException {
         try (JsonWebSocketClient first = groups.socket(1, KEY);
                 JsonWebSocketClient second = groups.socket(2, KEY);
                 JsonWebSocketClient third = groups.socket(3, KEY)) {
@@ -208,7 +208,7 @@ class ThreeGroupsOverTlsTest {
     }
 
     @Test
-    void groupsReportFeatureLevelAndLegacyStatusDecodesAsUnreported() throws IOException {
+    void groupsReportTheirFeatureVersionAndStatusFromOlderReleaseDecodesAsUnknownVersion() throws IOException {
         assertThat(groups.json(3, "GET", "/cluster/groups", "").findValues("feature_level"))
                 .extracting(JsonNode::asInt)
                 .containsExactly(FeatureLevel.MAX, FeatureLevel.MAX, FeatureLevel.MAX);
@@ -268,7 +268,7 @@ class ThreeGroupsOverTlsTest {
 
     @Test
     @Order(LAST)
-    void newPermissionRequiresFeatureLevelInAllGroupsButDisablingUserDoesNot() {
+    void grantingNewPermissionTypeRequiresAllGroupsUpgradedButDisablingAUserDoesNot() {
         groups.move("synap-audit", 1);
         String user =
                 "{'username':'%s','password':'password1','permissions':[{'resource':'queue:*','actions':['inspect']}]}";

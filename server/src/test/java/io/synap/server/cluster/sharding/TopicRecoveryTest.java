@@ -97,7 +97,7 @@ class TopicRecoveryTest {
     }
 
     @Test
-    void shardThatWasLeavingForALostGroupKeepsItsData() throws Exception {
+    void shardKeepsItsDataOnSourceWhenMigrationTargetIsDeclaredLost() throws Exception {
         groups.move("{lost}", 2);
         groups.call(1, "SET", "{leaving}key", "value");
         stopUntilNoticed(2);
@@ -230,7 +230,7 @@ class TopicRecoveryTest {
     }
 
     @Test
-    void topicWithinOneGroupNeedsNoOtherGroupUntilAMigration() throws IOException {
+    void topicConfinedToOneShardGroupIsCreatedAndDeletedWhileOtherGroupIsDown() throws IOException {
         for (String name : List.of("solo", "solo/0")) {
             groups.move(name, 2);
         }

@@ -107,7 +107,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void historySettingAppliesToPartitionsInAllGroupsAndSealedBytesAreReported() {
+    void topicMemoryLimitSpillsRemotePartitionToDiskAndStatsReportOnDiskBytes() {
         cluster.spread("long");
         cluster.ok(2, "POST", "/topics/long", "{'num_partitions':4,'retention':{'memory_bytes':1000}}");
         for (int i = 0; i < 4; i++) {
@@ -123,7 +123,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void creationIsRefusedIfARoomOfAnotherGroupHasAPartitionsName() {
+    void topicCreationFailsIfPartitionNameCollidesWithStreamInAnotherShardGroup() {
         cluster.spread("taken");
         groups.call(2, "XADD", "taken/3", "*", "n", "1");
 
@@ -167,7 +167,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void exclusiveGroupCommitsAndResetsOffsetsOfBothGroups() {
+    void consumerGroupCommitsAndResetsOffsetsOfPartitionsInBothShardGroups() {
         cluster.createSpread("trades");
         cluster.ok(1, "POST", "/consumer-groups/ledger", "{'topic':'trades'}");
         for (int partition : List.of(0, 2, 2, 3)) {
@@ -204,7 +204,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void embeddedClientCreatesAndDescribesATopicAndPublishesWithoutAKeyInItsGroup() {
+    void embeddedClientManagesCrossGroupTopicAndSendsKeylessEventsToLocalPartitions() {
         cluster.spread("inner");
         try (SynapClient embedded = SynapClient.over(groups.member(2).transport(), new ClientOptions())) {
             join(embedded.topics().create("inner", 4));
@@ -266,7 +266,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void subscriptionKeepsItsCreditAndCursorsAndEndsWithTheTopic() throws InterruptedException {
+    void topicSubscriptionHonorsFlowControlAndStartCursorsAndEndsOnTopicDeletion() throws InterruptedException {
         cluster.createSpread("live");
         String large = "x".repeat(100_000);
         cluster.publish(1, "live", 2, "skipped");

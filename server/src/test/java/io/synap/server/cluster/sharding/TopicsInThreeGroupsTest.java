@@ -102,7 +102,7 @@ class TopicsInThreeGroupsTest {
 
     @Test
     @Order(2)
-    void groupThatIsDownPreventsDeletionButNotPublishing() {
+    void unavailableShardGroupBlocksTopicDeletionButNotPublishingToOtherPartitions() {
         groups.stop(3);
         Eventually.until(() -> groups.node(1).groups().leader(3) == null);
 
@@ -119,7 +119,7 @@ class TopicsInThreeGroupsTest {
     /** Group 3 is down, so it does not report its level again. */
     @Test
     @Order(3)
-    void topicPinsItsShardsWhileAGroupIsBelowTheFeatureLevel() throws IOException, InterruptedException {
+    void shardsOfMultiShardTopicCannotMigrateWhileAnyGroupRunsOlderVersion() throws IOException, InterruptedException {
         ShardGroupTopology topology = groups.node(1).groups();
         topology.setFeatureLevel(3, ShardGroupTopology.UNREPORTED_LEVEL);
         String local = IntStream.range(0, 1000)

@@ -203,7 +203,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void aKeyHasAtMostTheRightsOfItsOwner() {
+    void apiKeyHasAtMostThePermissionsOfItsOwner() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("ann", "writer");
             ClientIdentity whole = lab.accounts.bearer(key(lab, "ann").secret(), HOME);

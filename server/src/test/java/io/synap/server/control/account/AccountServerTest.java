@@ -104,7 +104,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void anAdministratorThatIsDisabledDuringItsOwnChangeStaysDisabled() throws Exception {
+    void inFlightAclSetuserOnOwnAccountDoesNotReenableConcurrentlyDisabledAdmin() throws Exception {
         try (RawRespConnection admin = new RawRespConnection(server.respPort());
                 RawRespConnection eve = new RawRespConnection(server.respPort())) {
             admin.call("AUTH", ADMIN_KEY);
@@ -124,7 +124,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void aRoleThatWasGivenTwiceIsRevoked() throws Exception {
+    void revokingARoleAlsoRemovesItsDuplicateAssignment() throws Exception {
         ask("POST", "/auth/users", ADMIN, "{'username':'ann','roles':['writer','writer']}");
         ask("DELETE", "/auth/users/ann/roles/writer", ADMIN, "");
 
@@ -145,7 +145,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void onlyAdministratorsCreateKeysAboveTheHeapLimit() throws Exception {
+    void onlyAdministratorsCanCreateApiKeysWhileHeapLimitIsExceeded() throws Exception {
         ask("POST", "/auth/users", ADMIN, "{'username':'ann','password':'correct horse'}");
         try (FakeHeap heap = new FakeHeap()) {
             heap.collected(62, 0);
@@ -226,7 +226,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void redriveReportRequiresWritePermissionOnRequestRoom() throws Exception {
+    void redriveProgressIsPublishedOnlyIfCallerMayWriteToTheProgressStream() throws Exception {
         ask("POST", "/auth/users", ADMIN, """
             {'username':'ann','password':'correct horse','permissions':[
              {'resource':'queue','actions':['write','configure']},{'resource':'stream:request_a*','actions':['write']}]}\

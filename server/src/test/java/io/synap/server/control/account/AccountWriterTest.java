@@ -21,7 +21,7 @@ final class AccountWriterTest {
     private static final List<String> ADMIN = List.of(UserRole.ADMIN);
 
     @Test
-    void aDemotedAdministratorChangesOnlyItsOwnKeys() {
+    void demotedAdministratorCanManageOnlyOwnApiKeys() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("eve", UserRole.ADMIN);
             Author eve = Author.of(lab.login("eve"), HOME);

@@ -68,7 +68,7 @@ final class JwtCodecTest {
     }
 
     @Test
-    void tokenMayWriteAsItsSubjectOnlyIfSubjectIsIssuer() {
+    void tokenIssuedByNonAdminCanPublishUnderIssuersNameButNotImpersonateOthers() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             PermissionGrant read = grant("stream", "read");
             lab.user("anna", read);

@@ -24,6 +24,6 @@ final class PasswordHashTest {
         String hash = PasswordHash.of("päss", random);
         assertThat(hash).startsWith("$argon2id$v=19$m=7168,t=5,p=1$").isNotEqualTo(PasswordHash.of("päss", random));
         assertThat(PasswordHash.matches(hash, "päss")).isTrue();
-        assertThat(PasswordHash.matches(PasswordHash.unknown(), "")).isFalse();
+        assertThat(PasswordHash.matches(PasswordHash.dummyHash(), "")).isFalse();
     }
 }

@@ -25,7 +25,7 @@ class ClusterHooksTest {
     private static final String ADMIN = "Bearer " + FakeHookBackend.ADMIN_KEY;
 
     @Test
-    void followerAndLeaderCallEachHookOnce(@TempDir Path folder) throws Exception {
+    void eachWebhookIsCalledOnceClusterWideForClientsConnectedToAFollower(@TempDir Path folder) throws Exception {
         try (FakeHookBackend backend = new FakeHookBackend()) {
             List<LogServerFixture> members = LogServerFixture.cluster(folder, 3, backend.settings(folder));
             try {
@@ -66,7 +66,7 @@ class ClusterHooksTest {
     }
 
     @Test
-    void forwardedPublishAwaitingHookIsDroppedWhenLinkCloses(@TempDir Path folder) throws Exception {
+    void publishWaitingForWebhookIsDroppedWhenItsForwardingConnectionCloses(@TempDir Path folder) throws Exception {
         try (FakeHookBackend backend = new FakeHookBackend();
                 TwoGroupCluster groups = new TwoGroupCluster(folder, backend.settings(folder))) {
             groups.authorize(ADMIN);

@@ -127,7 +127,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void hookInfoOverridesClientPresenceInfo() throws Exception {
+    void presenceMetadataFromConnectHookOverridesClientSuppliedMetadata() throws Exception {
         try (JsonWebSocketClient socket = socket(user)) {
             var _ = socket.ask("presence.join", "{'room':'" + user + "','member':'" + user + "','info':{'is':'boss'}}");
 
@@ -168,7 +168,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void allowedGuestHasNoPermissions() throws Exception {
+    void clientAcceptedByHookWithoutAUserStaysUnauthenticatedAndCannotSubscribe() throws Exception {
         BACKEND.on("connect", user, 204, "");
         try (JsonWebSocketClient socket = socket(SERVER.port(), "/ws/pubsub?channels=a", user)) {
             assertThat(socket.next().path("closed").asInt()).isEqualTo(4401);

@@ -36,7 +36,7 @@ class NamespaceRulesTest {
     private final String inChat = "{'room':'" + chat + "'}";
 
     @Test
-    void refusedSubscriberReadsNothingByAnyCommand() throws Exception {
+    void userRejectedBySubscribeHookCannotReadTheRoomWithAnyCommand() throws Exception {
         BACKEND.on("subscribe", user, 403, "{'reason':'not a member'}");
         var _ = admin("POST", "/stream/" + chat + "/publish", "{'data':'secret','correlation_id':'" + user + "'}");
         try (JsonWebSocketClient socket = socket(user)) {
@@ -64,7 +64,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void wildcardSubscriptionsOverlappingGuardedNamespaceAreRejected() throws Exception {
+    void wildcardSubscriptionsOverlappingHookProtectedNamespaceAreRejected() throws Exception {
         try (JsonWebSocketClient socket = socket(user)) {
             for (String pattern : List.of("#", ">", "*.a", "chat.*", "chat.a.>", "chat.open.#")) {
                 assertThat(code(socket.ask("pubsub.subscribe", "{'channels':'" + pattern + "'}")))
@@ -195,7 +195,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void publishesOfAConnectionKeepTheirOrderWhileOthersAreServed() throws Exception {
+    void slowPublishHookPreservesPublishOrderAndDoesNotBlockOtherClients() throws Exception {
         CompletableFuture<Reply> held = BACKEND.hold("publish", user);
         String plain = room("plain." + user);
         try (JsonWebSocketClient socket = socket(user)) {
@@ -219,7 +219,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void allowedEventIsStoredAlsoIfItsClientHasLeft() {
+    void eventApprovedByPublishHookIsStoredEvenIfPublisherHasDisconnected() {
         CompletableFuture<Reply> held = BACKEND.hold("publish", user);
         try (JsonWebSocketClient socket = socket(user)) {
             socket.send("stream.publish", "{'room':'" + chat + "','data':1}");

@@ -39,7 +39,7 @@ class RequestHeapBudgetTest {
     }
 
     @Test
-    void fullGcRunsOnlyWhenItCanAdmitRequest() {
+    void fullGcIsTriggeredOnlyIfFreedGarbageCouldMakeTheRequestFit() {
         RequestHeapBudget heapBudget = new RequestHeapBudget(50 * FakeHeap.MB, 60_000);
         try (FakeHeap heap = new FakeHeap()) {
             heap.collected(20, 35);

@@ -129,7 +129,7 @@ final class RetainedHeapLimitTest {
     }
 
     @Test
-    void aRoomIsNotCopiedOrRestoredIfItsConsumersExceedTheLimit() throws IOException {
+    void copyAndRestoreOfStreamAreRejectedIfItsConsumersWouldExceedHeapLimit() throws IOException {
         try (RawRespConnection redis = new RawRespConnection(server.respPort())) {
             redis.call("XGROUP", "CREATE", "{a}large", "g", "0", "MKSTREAM");
             redis.call("XGROUP", "CREATE", "{a}small", "g", "0", "MKSTREAM");

@@ -357,7 +357,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void sourcesShareAFamilyAndAConflictDoesNotFailTheScrape() {
+    void metricsWithSameNameAreMergedAndDuplicateSeriesOrTypeConflictDoesNotFailScrape() {
         telemetry.add(families -> families.gauge("room_depth", "Depth.", points -> points.add(1, "room", "a")));
         telemetry.add(families -> families.gauge("room_depth", "Depth.", points -> points.add(2, "room", "b")));
         telemetry.add(families -> families.gauge("room_depth", "Depth.", points -> points.add(3, "room", "b")));

@@ -198,7 +198,7 @@ class StreamMetricsTest {
     }
 
     @Test
-    void groupNamedOtherIsMergedIntoTheOverflowSeries() throws Exception {
+    void consumerGroupLiterallyNamedOtherIsMergedWithCardinalityOverflowSeries() throws Exception {
         server.close();
         server = start("metrics.names_max=1");
         redis("XADD other * f v", "XADD r * f v", "XGROUP CREATE other other 0", "XGROUP CREATE r workers 0");

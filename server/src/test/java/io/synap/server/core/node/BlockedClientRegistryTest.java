@@ -29,7 +29,7 @@ final class BlockedClientRegistryTest {
     private int messages;
 
     @Test
-    void aBurstWakesFewWaitersAtOnceAndServesAll() {
+    void messageBurstWakesBlockedClientsInBoundedBatchesUntilAllAreServed() {
         for (int i = 0; i < 1_000; i++) {
             wait("w" + i, JOBS);
         }
@@ -169,7 +169,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void waiterThatIsCancelledByItsAttemptReleasesItsMemoryOnce() {
+    void blockedClientCancelledFromItsOwnWakeUpCallbackReleasesItsMemoryOnce() {
         int fitting = fill();
         List<BlockedClientRegistry.Waiter> own = new ArrayList<>(1);
         own.add(waiters.add(Kind.ROOM, MANY, loop::add, () -> {

@@ -167,7 +167,7 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void failedConditionIsReevaluatedOnRetryIfNoOpsAreNotRecorded() {
+    void retryOfFailedConditionalWriteRunsAgainIfDeduplicationOfNoOpsIsDisabled() {
         write("a");
         IdempotencySequencer first = new IdempotencySequencer(SESSION, 1, 1);
         first.forgetsNoOps(true);

@@ -110,7 +110,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void batchWakesTheIdleExpirySweeper() throws InterruptedException {
+    void commandActivityWakesTheIdleKeyExpiryThread() throws InterruptedException {
         DataNode node = node();
         Thread sleeper = Thread.ofPlatform().daemon().start(() -> {
             node.idleDetector.beginRound();
@@ -122,7 +122,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void batchJustBeforeTheExpirySweeperSleepsIsNotALostWakeUp() throws InterruptedException {
+    void commandActivityJustBeforeKeyExpiryThreadSleepsStillWakesIt() throws InterruptedException {
         DataNode node = node();
         Thread sleeper = Thread.ofPlatform().daemon().start(() -> {
             node.idleDetector.beginRound();

@@ -95,7 +95,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void adoptWritesSucceedsWhileAScriptLocksTheShard() {
+    void recordingWalPositionOfClientsWritesSucceedsWhileAScriptLocksTheShard() {
         Client script = new Client();
         script.access.begin(1L, true);
         ShardTransaction paused = script.access.pause();
@@ -139,7 +139,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void transactionMayOvercommitBoundedMemoryAfterItsFirstWrite() {
+    void transactionMayExceedMaxmemoryByBoundedAmountOnlyAfterItsFirstWrite() {
         budget.change(10_000, EvictionPolicy.NOEVICTION);
         client.access.tick();
         client.access.begin(-1L);

@@ -272,7 +272,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void messagesEvictKeysOnlyUpToTheMessageMemoryShare() {
+    void queueMessagesEvictKeysOnlyUntilTheyReachTheirConfiguredPercentOfMaxmemory() {
         write(new QueueOperation.Configure(QUEUE, QueueOperation.Mode.CREATE, Map.of()));
         fill(EvictionPolicy.ALLKEYS_LRU, 0);
         budget.setMessagingPercentMax(50);

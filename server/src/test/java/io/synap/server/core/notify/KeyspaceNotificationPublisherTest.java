@@ -61,7 +61,7 @@ class KeyspaceNotificationPublisherTest {
     }
 
     @Test
-    void unsyncedNotificationHoldsBackLaterNotifications() {
+    void notificationAwaitingFsyncHoldsBackLaterNotifications() {
         synced = 10;
         notices.offer(notice(KeyspaceEventType.SET, "a", "E$", 10));
         notices.offer(notice(KeyspaceEventType.SET, "b", "E$", 11));

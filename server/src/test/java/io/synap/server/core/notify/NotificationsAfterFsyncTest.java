@@ -111,7 +111,7 @@ class NotificationsAfterFsyncTest {
     }
 
     @Test
-    void transactionPublishesInOrderOnceItIsSynced() throws IOException {
+    void publishInsideTransactionIsDeliveredAfterFsyncAndBeforeLaterPublishes() throws IOException {
         try (RespTestServer server = start();
                 RawRespConnection subscriber = new RawRespConnection(server.port());
                 RawRespConnection client = new RawRespConnection(server.port())) {
@@ -131,7 +131,7 @@ class NotificationsAfterFsyncTest {
     }
 
     @Test
-    void waiterOnATerminatedEventLoopDoesNotFailTheLog() throws IOException {
+    void fsyncCallbackOnTerminatedEventLoopDoesNotBreakLaterWrites() throws IOException {
         try (RespTestServer server = start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             WalSyncBarrier barrier = new WalSyncBarrier(server.node(), _ -> {

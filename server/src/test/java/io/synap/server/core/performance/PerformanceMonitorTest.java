@@ -70,7 +70,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void regressionsHaveThreeSeveritiesAndExpireWithTheWindow() {
+    void latencyRegressionsAreGradedWarningErrorOrCriticalAndClearAfterSamplingWindow() {
         server.run("kv.get", 30, 12);
         server.run("kv.set", 30, 12.1);
         server.run("kv.incr", 30, 12.6);
@@ -132,7 +132,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void theHistoryKeepsAnHour() {
+    void resourceUsageHistoryRetainsOneHourOfSamples() {
         pass(400, 10, 20);
         pass(1, 30, 20);
 

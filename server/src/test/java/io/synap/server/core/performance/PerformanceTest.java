@@ -109,7 +109,7 @@ class PerformanceTest {
     }
 
     @Test
-    void overloadIsAFaultOnEveryProtocol() throws Exception {
+    void overloadRejectionsOverWebSocketAndRespAreCountedAsServerErrors() throws Exception {
         server = TestServer.of(SynapServer.start(config("pubsub.subscriptions_max=1", "persistence.enabled=false")));
         int port = server.httpPort();
         try (TestHttpClient http = new TestHttpClient();
@@ -128,7 +128,7 @@ class PerformanceTest {
     }
 
     @Test
-    void aRuleNotifiesItsChannelAndSentry() throws Exception {
+    void firingPerformanceAlertIsSentToItsNotificationChannelAndToSentry() throws Exception {
         try (FakeSentry sentry = new FakeSentry()) {
             Path dsn = Files.writeString(folder.resolve("dsn"), "https://hidden@");
             assertThatThrownBy(() -> SynapServer.check(config("performance.sentry_dsn_file=" + dsn)))

@@ -20,7 +20,7 @@ class ProfileCallTreeTest {
     }
 
     @Test
-    void truncationMovesSampleWeightToAnOmittedFrame() {
+    void samplesOfFramesBeyondSizeLimitAreAttributedToAPlaceholderFrame() {
         ProfileCallTree tree = new ProfileCallTree(4);
         tree.add("main", List.of("a", "heavy"), 100);
         for (int i = 0; i < 10; i++) {

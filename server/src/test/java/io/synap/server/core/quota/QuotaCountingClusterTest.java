@@ -134,7 +134,7 @@ class QuotaCountingClusterTest {
 
     @ParameterizedTest
     @CsvSource({"leader, here", "follower, here", "leader, elsewhere", "follower, elsewhere"})
-    void httpRequestCountsOnce(String role, String name) throws IOException {
+    void httpRequestIsChargedToRateLimitOnceEvenIfForwarded(String role, String name) throws IOException {
         for (int i = 0; i < REQUESTS; i += 2) {
             String write = "{'command':'kv.set','payload':{'key':'" + name + "','value':'v'}}";
             assertThat(cluster.request(member(role), "POST", "/command", write, key)
@@ -151,7 +151,7 @@ class QuotaCountingClusterTest {
 
     @ParameterizedTest
     @CsvSource({"leader, here", "follower, here", "leader, elsewhere", "follower, elsewhere"})
-    void webSocketRequestCountsOnce(String role, String name) throws Exception {
+    void webSocketRequestIsChargedToRateLimitOnceEvenIfForwarded(String role, String name) throws Exception {
         JsonWebSocketClient socket = cluster.socket(member(role), "/ws", key);
         for (int i = 0; i < REQUESTS; i += 2) {
             ThreeVoterCluster.succeeded(socket.ask("kv.set", "{'key':'" + name + "','value':'v'}"));
@@ -163,7 +163,7 @@ class QuotaCountingClusterTest {
 
     @ParameterizedTest
     @CsvSource({"leader", "follower"})
-    void redisCommandCountsOnce(String role) throws IOException {
+    void redisCommandIsChargedToRateLimitOnceEvenIfForwarded(String role) throws IOException {
         try (RespClient redis = new RespClient(cluster.member(member(role)).respPort())) {
             assertThat(redis.call("AUTH", key)).isEqualTo("OK");
             assertThat(redis.call("SELECT", "1")).isEqualTo("OK");

@@ -59,7 +59,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void loadThatMovesToAnotherNodeKeepsItsRate() {
+    void clientSwitchingBetweenNodesStillGetsItsFullRateLimit() {
         long admitted = 0;
         for (int turn = 0; turn < 30; turn++) {
             double[] offered = new double[3];
@@ -81,7 +81,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void oneNodeAdmitsNoLargerBurstThanWithoutAGrid() {
+    void clusterNodeAdmitsNoLargerBurstThanAStandaloneServer() {
         assertThat(cluster.send(0, 1_000)).isEqualTo(100);
     }
 
@@ -101,7 +101,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void clientThatPollsAllNodesGetsEachTokenOfASlowQuotaOnce() {
+    void clientSendingToAllNodesDoesNotMultiplyItsSlowlyRefillingQuota() {
         cluster = new SimulatedQuotaCluster(3, PUBLIC, SEED);
         var _ = cluster.send(0, 100);
         cluster.idle(200);
@@ -125,7 +125,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void eachNetworkPartitionAllowsTheFullRateWithNoDebtAfterHealing() {
+    void eachSideOfNetworkPartitionAllowsFullRateAndClientIsNotPenalizedAfterHealing() {
         cluster.split(0, 0, 1);
         long[] admitted = cluster.run(SECONDS * 1_000L, 3_000, 3_000, 3_000);
         assertThat((admitted[0] + admitted[1]) / SECONDS).isBetween(950L, 1_100L);
@@ -136,7 +136,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void lostReportsRaiseTheRateAtMostToThatOfSeparateNodes() {
+    void withLostUsageReportsEachNodeStillEnforcesTheRateLimitLocally() {
         cluster.loss = 0.05;
         assertThat(admittedPerSecond(3_000, 3_000, 3_000)).isBetween(950L, 1_200L);
         cluster.loss = 1;
@@ -145,7 +145,7 @@ final class QuotaSimulationTest {
 
     @ParameterizedTest
     @CsvSource({"1, 3000", "5, 50", "5, 3000"})
-    void lateAndRepeatedReportsLeaveEachNodeItsShare(int copies, int delayMillisMax) {
+    void delayedOrDuplicateUsageReportsDoNotThrottleANodeBelowItsFairShareOfTheRate(int copies, int delayMillisMax) {
         cluster.copies = copies;
         cluster.delayMillisMax = delayMillisMax;
 
@@ -157,7 +157,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void inflatedReportsPreserveTheNodeShareAndExpireWithinTwoSeconds() {
+    void overstatedPeerUsageThrottlesNodeOnlyToItsFairShareAndForAtMostTwoSeconds() {
         long admitted = 0;
         for (int i = 0; i < 300; i++) {
             assertThat(cluster.ledger(0).settle(report(Integer.MAX_VALUE))).isTrue();
@@ -170,7 +170,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void loadOnOneNodeDoesNotStarveANodeInDebt() {
+    void nodeWithOverdrawnTokenBucketStillAdmitsItsFairShareWhilePeerIsSaturated() {
         var _ = cluster.run(1_000, 3_000);
         assertThat(cluster.ledger(1).settle(report(Integer.MAX_VALUE))).isTrue();
 
@@ -181,13 +181,13 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void malformedReportChangesNothing() {
+    void truncatedUsageReportFromPeerIsIgnored() {
         assertThat(cluster.ledger(0).settle(Arrays.copyOf(report(5_000), 13))).isFalse();
         assertThat(cluster.ledger(0).size()).isZero();
     }
 
     @Test
-    void idleNodesSendNoReportsAndReportsAreNotRebroadcast() {
+    void idleNodesSendNoUsageReportsAndReceivedReportsAreNotRebroadcast() {
         cluster.idle(1_000);
         assertThat(cluster.reports).isZero();
 
@@ -197,7 +197,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void reportContainsTheCostOfEachRequestClassMinusRefunds() {
+    void usageReportSumsTokenCostsOfRequestsMinusRefundedTokens() {
         ClientRateLimiter limiter = cluster.limiter(0, CLIENT);
         QuotaCharge forwarded = new QuotaCharge(limiter);
         for (RateLimitClass limitClass : RateLimitClass.values()) {
@@ -214,7 +214,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void refundAfterAReportReachesTheOtherNodes() {
+    void tokensRefundedAfterBeingReportedAsUsedBecomeAvailableOnOtherNodes() {
         cluster = new SimulatedQuotaCluster(3, PUBLIC, SEED);
         ClientRateLimiter limiter = cluster.limiter(0, CLIENT);
         QuotaCharge longPoll = new QuotaCharge(limiter);
@@ -229,14 +229,14 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void inflatedRefundCannotExceedTheSingleNodeLimit() {
+    void hugeTokenRefundFromPeerDoesNotRefillLocallyExhaustedBucket() {
         assertThat(cluster.send(0, 200)).isEqualTo(100);
         assertThat(cluster.ledger(0).settle(report(Integer.MIN_VALUE))).isTrue();
         assertThat(cluster.send(0, 1)).isZero();
     }
 
     @Test
-    void manyClientsFitIntoBoundedTablesAndReports() {
+    void trackedClientCountAndUsageReportSizeStayBoundedWithManyClients() {
         for (int i = 0; i < 3 * QuotaLedger.CLIENTS_MAX; i++) {
             assertThat(cluster.limiter(0, "client" + i).tryAcquire(RateLimitClass.GENERAL))
                     .isTrue();

@@ -61,13 +61,15 @@ final class EffectivePermissionsTest {
         "synap-audit-2026, false",
         "synap-audi, true",
     })
-    void currentAndFormerAuditRoomsAreDenied(String room, boolean allowed) {
+    void grantOnAllStreamsExcludesConfiguredAndDefaultAuditLogStreams(String room, boolean allowed) {
         EffectivePermissions permissions =
                 EffectivePermissions.of(List.of(PermissionGrant.of("stream", List.of("read"))), "ann");
         byte[] name = room.getBytes(StandardCharsets.UTF_8);
         assertThat(permissions.allows(PermissionDomain.STREAM, Permission.READ, name))
                 .isTrue();
-        assertThat(permissions.withoutRoom("audit-log").allows(PermissionDomain.STREAM, Permission.READ, name))
+        assertThat(permissions
+                        .withInternalNamesProtected("audit-log")
+                        .allows(PermissionDomain.STREAM, Permission.READ, name))
                 .isEqualTo(allowed);
     }
 
@@ -86,11 +88,11 @@ final class EffectivePermissionsTest {
         "*, stream:{logs}:*, READ, {logs}:catalogue, true",
         "*, stream, READ, {logs}:catalogue, false",
     })
-    void writingLogRoomsOrReadingTheirSecretsNeedsAnExplicitGrant(
+    void wildcardGrantCannotWriteInternalLogStreamsOrReadThoseHoldingSecrets(
             String ofOwner, String ofKey, Permission permission, String room, boolean allowed) {
         EffectivePermissions key = EffectivePermissions.of(List.of(PermissionGrant.of(ofKey, List.of("*"))), "ann")
                 .within(EffectivePermissions.of(List.of(PermissionGrant.of(ofOwner, List.of("*"))), "ann"))
-                .withoutRoom(EffectivePermissions.AUDIT_PREFIX);
+                .withInternalNamesProtected(EffectivePermissions.AUDIT_PREFIX);
         assertThat(key.allows(PermissionDomain.STREAM, permission, room.getBytes(StandardCharsets.UTF_8)))
                 .isEqualTo(allowed);
     }

@@ -90,7 +90,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void grantAddedAndRevokedBetweenChecksIsDetectedForASubscription() {
+    void periodicPermissionCheckDetectsSubscriptionMadeUnderBrieflyHeldPermission() {
         AtomicReference<EffectivePermissions> rights = new AtomicReference<>(EffectivePermissions.NONE);
         ConnectionAuthState connection = new ConnectionAuthState(changing(rights::get), "host");
         connection.noteSubscriptionOrWait();

@@ -32,7 +32,7 @@ class HistoryLimitsTest {
     Path data;
 
     @Test
-    void fullMemorySealsEventsToDiskBeforeEvictingKeysOrRejectingWrites() throws IOException {
+    void fullMemorySpillsStreamEventsToDiskInsteadOfEvictingKeysOrRejectingWrites() throws IOException {
         try (HistoryServer server = new HistoryServer(data, "memory.max=16mb", "memory.policy=allkeys-lru")) {
             var _ = server.redis.call("SET", "key", "kept");
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
@@ -49,7 +49,7 @@ class HistoryLimitsTest {
 
     /** A reply shares a large event that is in memory, but needs a copy of a sealed one. */
     @Test
-    void largeSealedEventsCountTowardsTheLimitOfAReply() throws IOException {
+    void xrangeOfLargeOnDiskEventsFailsIfReplyExceedsOutputBufferLimit() throws IOException {
         try (HistoryServer server =
                 new HistoryServer(data, "resp.output_buffer_bytes_max=1mb", "resp.output_wait_bytes=512kb")) {
             server.rooms().create("r", RoomSettings.unchanged(), 1);
@@ -68,7 +68,7 @@ class HistoryLimitsTest {
     }
 
     @Test
-    void sealingLetsScriptsTransactionsAndTopicsAppendPastTheMessageMemoryLimit() throws IOException {
+    void spillingToDiskLetsScriptsTransactionsAndTopicsAppendMoreThanFitsInMemory() throws IOException {
         try (HistoryServer server = new HistoryServer(data, "memory.max=16mb", "memory.messages_percent_max=10")) {
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
             var topics = server.http.client().topics().blocking();
@@ -163,7 +163,7 @@ class HistoryLimitsTest {
 
     @Test
     @Tag("nightly")
-    void scriptThatPublishedIsNotRerunWhileTheHistoryFileWriterHangs() throws Exception {
+    void scriptWhoseXaddWaitsForHungDiskDoesNotRepeatItsEarlierPublish() throws Exception {
         try (HistoryServer server =
                         new HistoryServer(data, "memory.max=16mb", "persistence.history.read_timeout_millis=600000");
                 RespClient subscriber = new RespClient(server.http.server().respPort());
@@ -231,7 +231,7 @@ class HistoryLimitsTest {
     }
 
     @Test
-    void lowDiskSpaceRejectsOnlyAppendsToRoomsWithHistory() throws IOException {
+    void lowDiskSpaceRejectsOnlyAppendsToStreamsThatSpillToDisk() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             server.rooms().create("r", RoomSettings.unchanged(), 1);
             server.http.client().topics().blocking().create("t", 1, RoomSettings.unchanged(), 1);
@@ -273,7 +273,7 @@ class HistoryLimitsTest {
     }
 
     @Test
-    void logStorageBudgetSealsARoomWithHistoryInsteadOfTrimmingIt() throws IOException {
+    void diskTieredLogStreamOverMemoryBudgetSpillsToDiskInsteadOfBeingTrimmed() throws IOException {
         try (HistoryServer server = new HistoryServer(data, "logs.stored_bytes_max=4mb")) {
             String room = "{logs}:records:shop";
             server.rooms().create(room, RoomSettings.unchanged().keepBytes(1L << 30), 1L << 30);

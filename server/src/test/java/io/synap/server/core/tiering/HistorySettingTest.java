@@ -33,7 +33,7 @@ class HistorySettingTest {
     Path data;
 
     @Test
-    void roomSealsEventsAboveMemoryBytesAndHonorsChangesOfTheSetting() throws IOException {
+    void streamSpillsEventsToDiskAboveItsMemoryLimitAndHonorsChangesOfThatLimit() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             server.rooms().create("r", RoomSettings.unchanged(), 4 * MB);
             server.append("r", 0, 12 * EVENTS_PER_MB);
@@ -71,7 +71,7 @@ class HistorySettingTest {
     }
 
     @Test
-    void firstRoomWithHistoryRaisesTheFeatureLevelOfAStandaloneServer() throws IOException {
+    void firstDiskTieredStreamMarksDataDirectoryAsIncompatibleWithOlderVersions() throws IOException {
         Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         try (HistoryServer server = new HistoryServer(data)) {
             JsonNode plain = server.http
@@ -122,7 +122,7 @@ class HistorySettingTest {
     }
 
     @Test
-    void memoryBytesSettingRequiresPersistence() {
+    void spillingStreamToDiskIsRejectedWhenPersistenceIsDisabled() {
         Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority every server has a log");
         for (String path : List.of("/stream/no-disk", "/api/v1/topics/no-disk")) {
             assertThat(LogServerFixture.shared()
@@ -133,7 +133,7 @@ class HistorySettingTest {
     }
 
     @Test
-    void sealingInANonDefaultDatabaseDoesNotInvalidateWatch() throws IOException {
+    void spillingStreamToDiskInNonDefaultDatabaseDoesNotInvalidateWatch() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             var _ = server.redis.call("SELECT", "3");
             server.append("r", 0, EVENTS_PER_MB);
@@ -184,7 +184,7 @@ class HistorySettingTest {
     }
 
     @Test
-    void sealedRunIsRewrittenAfterXdel() throws IOException {
+    void onDiskStreamSegmentIsCompactedAfterXdel() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             server.rooms().create("r", RoomSettings.unchanged(), 1);
             server.append("r", 0, EVENTS_PER_MB);

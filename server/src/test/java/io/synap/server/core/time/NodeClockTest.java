@@ -90,7 +90,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void wallClockCorrectionFrom1970ChangesOnlyTheOffset() {
+    void wallClockJumpFrom1970ToPresentLeavesMonotonicNodeTimeUnchanged() {
         machine.wall = 60_000;
         NodeClock clock = start(0);
         machine.wall = NOON;
@@ -206,7 +206,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void clusterTimeIsEstimatedAfterARebootUntilSyncedWithALeader() {
+    void clusterTimeIsFlaggedAsEstimateAfterRebootUntilSyncedWithLeader() {
         NodeClock before = member(machine, PersistedClock.NONE);
         before.lead(0);
         before.checkAndPersist();

@@ -69,7 +69,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void nextTicketWaitsUntilTheRevokedConnectionIsClosed() {
+    void memberForwardsAgainOnlyAfterLeaderHasClosedItsAbandonedConnection() {
         Ticket lost = connect(member);
         connect(member);
         closing = new CompletableFuture<>();
@@ -84,7 +84,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void heartbeatThatPrecedesARevocationDoesNotConfirmIt() {
+    void replyToEarlierHeartbeatDoesNotConfirmFencingOfConnectionAbandonedLater() {
         Ticket first = connect(member);
         Ticket second = connect(member);
         CompletableFuture<Void> firstClosing = new CompletableFuture<>();
@@ -100,7 +100,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void revokedTicketsStayRejectedWhenTheRevocationListOverflows() {
+    void revokedFencingTokensStayRejectedWhenRevocationListOverflows() {
         List<Ticket> late = Stream.generate(() -> ticket(member).resultNow())
                 .limit(MemberSessionTable.REVOKED_MAX + 10)
                 .toList();
@@ -116,7 +116,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void partitionedMemberSessionExpiresAndItsTicketsBecomeInvalid() {
+    void leaderExpiresSessionOfPartitionedMemberAndRejectsItsFencingTokens() {
         Ticket waiting = connect(member);
         Ticket late = ticket(member).resultNow();
         advanceSeconds(60, waiting);
@@ -145,7 +145,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void restartEndsTheSessionAndALateHeartbeatDoesNotReviveIt() {
+    void memberRestartEndsItsSessionOnLeaderAndDelayedHeartbeatDoesNotReviveIt() {
         Ticket before = connect(member);
         Ticket late = ticket(member).resultNow();
         advanceSeconds(1);
@@ -168,7 +168,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void leaderOfALaterTermFencesItsPredecessor() {
+    void heartbeatFromLeaderWithHigherTermClosesForwardingConnectionsOfDeposedLeader() {
         member.setLeadingTerm(4);
         Ticket inFlight = connect(member);
         MemberSessionClient successor = start("n2");
@@ -182,7 +182,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void leadershipTransferDoesNotFenceInFlightRequests() {
+    void gracefulLeadershipTransferKeepsForwardingConnectionsOfFormerLeaderOpen() {
         member.setLeadingTerm(4);
         connect(member);
         member.setLeadingTerm(SessionHeartbeat.NOT_LEADING);
@@ -207,7 +207,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void leaderWithoutSessionSupportIsAcceptedOnlyBelowTheFeatureLevel() {
+    void forwardingToLeaderWithoutFencingSupportIsAllowedOnlyUntilClusterIsUpgraded() {
         member.useHttp((_, _) -> CompletableFuture.completedFuture(MemberSessionClient.NO_EPOCH));
 
         assertThat(member.requestTicket(LEADER, 1, false)).isCompletedWithValue(Ticket.NONE);
@@ -215,7 +215,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void ticketIsRequiredOnceTheLeaderHasAssignedAnEpoch() {
+    void memberNeverFallsBackToUnfencedForwardingOnceLeaderHasOpenedASession() {
         Ticket lost = connect(member);
         partitioned = true;
         lost.revoke();
@@ -224,7 +224,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void leaderChangeFailsAPendingTicketRequest() {
+    void pendingRequestToLeaderForFencingTokenFailsWhenLeaderChanges() {
         CompletableFuture<Long> response = new CompletableFuture<>();
         member.useHttp((_, _) -> response);
         CompletableFuture<Ticket> waiting = ticket(member);
@@ -240,7 +240,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void malformedTicketsAndHeartbeatsAreRefused() {
+    void malformedFencingTokensAndHeartbeatsAreRejected() {
         connect(member);
         for (String text : List.of("", ".", "1", "1.x", "1.-1", "0;1;true;0;x;n1")) {
             assertThat(table.admit(text, () -> closing)).isNull();

@@ -107,7 +107,7 @@ class SpanExportPipelineTest {
     }
 
     @Test
-    void samplingRatioHoldsAtEveryRequestInterval() throws IOException {
+    void traceSamplingRatioIsIndependentOfTimeBetweenRequests() throws IOException {
         Map<String, String> tenth =
                 environment("OTEL_TRACES_SAMPLER", "parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG", "0.1");
         try (SpanExportPipeline export = SpanExportPipeline.start(tenth, "1")) {

@@ -109,7 +109,7 @@ final class ProtoResultEncoderTest {
     }
 
     @Test
-    void separatelyWrittenValueCountsInAllLengthPrefixes() {
+    void lengthPrefixesIncludeLargeValueThatIsWrittenOutsideTheEncoderBuffer() {
         byte[] large = new byte[100_000];
         out.begin(3).beginObject().name("before").number(1).name("inner").beginObject();
         out.name("value")

@@ -91,7 +91,7 @@ final class RoomAuditLogTest {
     }
 
     @Test
-    void aReplicaWritesEventsToTheServersLog() {
+    void replicaWritesAuditEventsToApplicationLogInsteadOfAuditStream() {
         Logger logger = (Logger) LoggerFactory.getLogger(RoomAuditLog.class);
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();

@@ -173,7 +173,7 @@ class SlicedWritesTest {
     }
 
     @Test
-    void aLaterCommandOfTheSameClientWaitsForTheWrite() throws IOException {
+    void pipelinedCommandWaitsUntilPrecedingLargeWriteHasFinished() throws IOException {
         try (SynapClient remote = SynapClient.connect(server.httpAddress());
                 SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
             for (SynapClient each : List.of(remote, embedded)) {
@@ -222,7 +222,7 @@ class SlicedWritesTest {
     }
 
     @Test
-    void manyPendingEventsAreListedClaimedAndRemovedInSteps() throws IOException {
+    void xclaimAndXpendingHandleHugePendingListAndDelconsumerDoesNotBlockOtherClients() throws IOException {
         addEvents();
         List<String> ids =
                 IntStream.rangeClosed(1, SIZE).mapToObj(i -> "1-" + i).toList();
@@ -253,7 +253,7 @@ class SlicedWritesTest {
     }
 
     @Test
-    void aPurgeOfManyDeadLettersCountsAllOfThem() throws IOException {
+    void purgingManyDeadLettersReturnsTheTotalRemovedCount() throws IOException {
         addEvents();
         Arguments group = new Arguments().text("room", "r").text("group", "g");
         try (SynapClient remote = SynapClient.connect(server.httpAddress())) {

@@ -72,7 +72,7 @@ class CompletionEventsTest {
     }
 
     @Test
-    void completionRoomCreatedBySubscribeGetsTheMarkerRetention() throws Exception {
+    void subscribeCreatesRequestAndUserStreamsWithRetentionThatMarksThemForAutoCleanup() throws Exception {
         try (JsonWebSocketClient socket = new JsonWebSocketClient(client, server.httpPort(), "/ws", null)) {
             for (String room : List.of("user_events", "request_log")) {
                 socket.ask("stream.subscribe", "{'room':'" + room + "','create':true}");

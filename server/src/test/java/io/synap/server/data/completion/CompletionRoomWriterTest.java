@@ -118,7 +118,7 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void trimmingRemovesOnlyCompletionEvents() throws InterruptedException {
+    void trimmingRemovesServerCompletionEventsButKeepsOtherEventsInSameRoom() throws InterruptedException {
         tell("", "events");
         InternalRoomWriter other = new InternalRoomWriter(new StreamService(node.newAccess(), 1024));
         for (int i = 0; i < 5; i++) {
@@ -137,7 +137,7 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void aRoomThatAClientHasCreatedKeepsAllEvents() throws InterruptedException {
+    void clientCreatedRoomIsExemptFromTrimmingOfCompletionEvents() throws InterruptedException {
         run(new StreamOperation.Configure(Bytes.utf8("user_audit"), Mode.CREATE, SETTINGS_OF_OTHERS));
         for (int i = 0; i < 5; i++) {
             tell("", "audit");
@@ -148,7 +148,7 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void sweepDeletesUnusedRoomsWithMarkerOrLegacyRetention() throws InterruptedException {
+    void cleanupDeletesIdleAutoCreatedRoomsOfCurrentAndOlderVersions() throws InterruptedException {
         run(new StreamOperation.Configure(Bytes.utf8("request_a"), Mode.CREATE, CompletionRoomSettings.ROOM_SETTINGS));
         run(new StreamOperation.Configure(
                 Bytes.utf8("request_b"), Mode.CREATE, new StreamOperation.Settings(3L, null, 10_000L, null)));

@@ -94,7 +94,7 @@ final class DumpRestoreTest {
     }
 
     @Test
-    void refusedPayloadChangesNothing() throws IOException {
+    void restoreReplaceWithInvalidPayloadLeavesExistingKeyUnchanged() throws IOException {
         byte[] name = {'g'};
         RdbValueElement event = new RdbValueElement.Event(new StreamId(1, 1), List.of(name, name));
         RdbValueElement counters = new RdbValueElement.Counters(new StreamId(9, 9), 2, StreamId.ZERO);

@@ -165,7 +165,7 @@ final class RdbExportTest extends RedisMigrationFixture {
     }
 
     @Test
-    void aSymbolicLinkIsNotReplaced() throws IOException {
+    void exportToSymlinkWritesItsTargetAndKeepsTheLink() throws IOException {
         startSynap();
         Path target = Files.writeString(folder.resolve("target"), "old");
         Path link = Files.createSymbolicLink(folder.resolve("dump.rdb"), target);

@@ -99,7 +99,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
     }
 
     @Test
-    void laggingCommandsSeeUnexpiredKeysAndPartialResyncAppliesNoDuplicates() throws IOException {
+    void keysDoNotExpireEarlyDuringReplicationLagAndPartialResyncAppliesNoDuplicates() throws IOException {
         RedisSampleData redis = startRedis("valkey-server");
         startSynap();
         FaultProxy proxy = keep(new FaultProxy(theirs.port()));

@@ -244,7 +244,7 @@ final class RedisImportTest extends RedisMigrationFixture {
 
     @Test
     @Tag("ci")
-    void scanImportResumesAfterOomAndReportsAStaleCopy() throws IOException {
+    void liveImportResumesAfterOomAndWarnsThatSourceReceivedWritesMeanwhile() throws IOException {
         var _ = fileWithLists();
         startSynap("memory.max=16mb");
         theirs.call("EVAL", "for i = 1, 80 do redis.call('SETRANGE', 'text:' .. i, 250000, 'x') end", "0");

@@ -163,7 +163,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void incrementChangeIncludesTheValueWhileItIsCurrent() throws IOException {
+    void incrEventIncludesResultingValueIfKeyHasNotChangedSince() throws IOException {
         try (ChangeFeedFixture node = open()) {
             ChangeFeedPosition start = node.feed.latest();
             node.write(new KvOperation.Increment(Bytes.utf8("n"), 5));
@@ -172,7 +172,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void systemRecordChangesAreNotReported() throws IOException {
+    void changesToInternalMetadataSuchAsUserAccountsAreNotInTheFeed() throws IOException {
         try (ChangeFeedFixture node = open()) {
             ChangeFeedPosition start = node.feed.latest();
             node.write(new SystemRecordOperation.Put(Bytes.utf8("user/ann"), Bytes.utf8("secret"), 0));
@@ -432,7 +432,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void valueIsReportedAsSupersededOnlyAfterTheOverwriteIsFsynced() throws IOException {
+    void feedRevealsThatAValueWasOverwrittenOnlyAfterTheOverwriteIsFsynced() throws IOException {
         BlockingFsyncFileStore files = new BlockingFsyncFileStore();
         try (ChangeFeedFixture node =
                 new ChangeFeedFixture(folder, files, FsyncPolicy.ALWAYS, ChangeFeedLimits.DEFAULTS)) {

@@ -70,7 +70,7 @@ final class CommittedChangeFeedTest {
     }
 
     @Test
-    void valueIsReportedAsSupersededOnlyAfterTheOverwriteCommits() {
+    void feedRevealsThatAValueWasOverwrittenOnlyAfterTheOverwriteCommits() {
         CompletableFuture<ChangeFeedPage> page = readBeforeCommit(() -> {});
 
         assertThat(page.join().changes())

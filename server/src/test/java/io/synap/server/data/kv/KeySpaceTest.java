@@ -155,7 +155,7 @@ class KeySpaceTest {
     }
 
     @Test
-    void incrementalRepliesUseTheSelectedDatabase() throws IOException {
+    void largeXrangeAndKeysRepliesUseTheSelectedDatabase() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             peers.same("SELECT", "7");
             for (int i = 1; i <= 300; i++) {
@@ -174,7 +174,7 @@ class KeySpaceTest {
 
     /** This server runs no expiry sweeper. */
     @Test
-    void anExpiredStreamIsAbsentBeforeItIsRemoved() throws IOException {
+    void expiredStreamIsTreatedAsMissingEvenBeforeBackgroundExpiryDeletesIt() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             for (String next : List.of(
                     "XADD s 1-1 f v",
@@ -197,7 +197,7 @@ class KeySpaceTest {
     }
 
     @Test
-    void streamAboveTheLimitMovesOnlyWithinItsShard() throws IOException {
+    void streamAboveTransactionSizeLimitCanBeRenamedOnlyWithinItsShardAndNotCopied() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection ours = new RawRespConnection(server.port())) {
             server.node().limit(new TransactionSizeLimit(2 << 20));

@@ -28,7 +28,7 @@ final class ValueLimitTest {
     }
 
     @Test
-    void valuesAboveALoweredLimitAreRefusedAndNotLost() throws IOException {
+    void movingValueLargerThanALoweredSizeLimitFailsWithoutLosingIt() throws IOException {
         try (LogServerFixture server = start("auto");
                 RespClient redis = new RespClient(server.server().respPort())) {
             assertThat(redis.call("MSET", "renamed", LARGE, "moved", LARGE, "copied", LARGE))

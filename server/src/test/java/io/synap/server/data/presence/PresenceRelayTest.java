@@ -127,7 +127,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void newLeaderUsesItsHeapReserveToKeepConfirmedJoins() {
+    void newLeaderSlightlyOverHeapLimitStillKeepsExistingPresenceMembers() {
         List<String> refusals = refusals(join(2, "a"));
         cluster.elect(1);
         withHeap(62, () -> cluster.link(0, 2));
@@ -163,7 +163,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void droppedRoomMirrorRejectsSubscriptionsUntilOldSubscriptionsClose() {
+    void followerThatDroppedRoomPresenceOnFullHeapRejectsJoinsWhileOldClientsRemain() {
         join(1, "a");
         nodes.getFirst().join(ROOM, "b", Bytes.EMPTY);
         withHeap(70, cluster::deliver);
@@ -184,7 +184,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void roomLargerThanTheLinkQueueSyncsDespiteConcurrentChanges() {
+    void memberListLargerThanSendQueueReplicatesToFollowerDespiteConcurrentChanges() {
         cluster.close();
         cluster = new SteppedMemberLinks();
         nodes.clear();
@@ -241,7 +241,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void clientsOfADeadLeaderLeaveEvenIfUnknownToTheNewLeader() {
+    void leaveEventsAreEmittedForClientsOfCrashedLeaderEvenIfNewLeaderNeverSawThem() {
         join(0, "gone");
         join(0, "moves");
         List<String> seen = watch(2);
@@ -255,7 +255,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void clientsOfADeadFollowerLeave() {
+    void leaveEventsAreEmittedForClientsOfCrashedFollowerAfterGracePeriod() {
         join(1, "gone");
         List<String> seen = watch(2);
         cluster.cut(1);
@@ -264,7 +264,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void followerDropsARoomMirrorWhenItsLastClientLeaves() {
+    void followerDiscardsItsCopyOfRoomPresenceWhenItsLastClientLeaves() {
         join(0, "a");
         join(1, "b").close();
         cluster.deliver();

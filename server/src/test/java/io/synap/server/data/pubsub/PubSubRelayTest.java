@@ -169,7 +169,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void subscriptionIsConfirmedAfterFullRegistrationWithTheNewLeader() {
+    void followerConfirmsSubscribeOnlyAfterNewLeaderHasAllItsSubscriptions() {
         IntStream.range(0, 4_000)
                 .forEach(i -> List.of(1, 2).forEach(member -> new Reader(member, "channel-" + i, null)));
         CompletionStage<Integer> known = Objects.requireNonNull(hubs.get(1).registeredWithLeader())
@@ -199,7 +199,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void aLeaderWithAFullHeapAcceptsFurtherSubscribersOfAChannel() {
+    void leaderWithFullHeapStillAcceptsFollowerSubscribersToAlreadySubscribedChannel() {
         Reader first = new Reader(1);
         cluster.deliver();
         Reader second = new Reader(1);
@@ -224,7 +224,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void newLeaderUsesItsHeapReserveToKeepConfirmedSubscriptions() {
+    void newLeaderSlightlyOverHeapLimitStillKeepsExistingSubscriptions() {
         Worker worker = new Worker(2);
         cluster.deliver();
         cluster.elect(1);
@@ -285,7 +285,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void aQueueGroupSkipsAFullSubscriberOfAnotherMember() {
+    void queueGroupSkipsBackpressuredSubscriberOnAnotherNode() {
         Worker slow = new Worker(1);
         Reader fast = new Reader(2, "news", "g");
         assertThat(shareOfTen(fast)).isEqualTo(9);
@@ -308,7 +308,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void anAbortedHandoverCountsAsAFailover() {
+    void abortedLeadershipTransferSendsFailoverNoticeToSubscribers() {
         Reader reader = new Reader(1);
         cluster.abortHandover(0);
         cluster.link(1, 2);
@@ -331,7 +331,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void aNewLeaderPublishesWhenAllMembersHaveRegistered() {
+    void newLeaderHoldsPublishesUntilAllFollowersHaveResentTheirSubscriptions() {
         List<Reader> readers = List.of(new Reader(0), new Reader(1), new Reader(2));
         cluster.deliver();
         publish(0, "before");
@@ -346,7 +346,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void deadMemberBlocksPublishersOnlyUntilTheTimeout() {
+    void newLeaderAcceptsPublishesAfterTimeoutIfADeadFollowerNeverResubscribes() {
         cluster.elect(1);
         cluster.link(2);
         timeouts.removeLast().run();
@@ -354,7 +354,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void aSecondLinkOfAMemberReplacesTheFirst() {
+    void followerReconnectWarnsSubscribersOfPossibleLossAndCausesNoDuplicateDelivery() {
         Reader reader = new Reader(1);
         cluster.deliver();
         cluster.link(1);

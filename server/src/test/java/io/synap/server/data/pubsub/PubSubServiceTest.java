@@ -306,7 +306,7 @@ class PubSubServiceTest {
     }
 
     @Test
-    void aLaggingLoopLosesMessagesAndIsNotified() {
+    void backloggedEventLoopDropsMessagesAndNotifiesItsSubscribersOfTheGap() {
         pubSub = new PubSubService(new PubSubLimits(10, 64, 32 << 20), Clock.systemUTC(), 0);
         Reader far = new Reader(second);
         subscribe(far, ChannelPattern.channel(bytes("a")), null);

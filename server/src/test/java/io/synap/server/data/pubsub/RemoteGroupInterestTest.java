@@ -107,7 +107,7 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void subscriptionMissingFromTheCachedInterestGetsItsFirstMessage() throws Exception {
+    void newRemoteSubscriberGetsFirstMessageDespiteStaleSubscriptionCacheOnSender() throws Exception {
         subscribe("old");
         assertThat(forwardedChannels(false, "old", "news")).containsExactly("old");
 
@@ -148,7 +148,7 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void leaderChangeReplacesTheCachedInterestEvenAtTheSameVersion() throws Exception {
+    void remoteLeaderChangeRefreshesCachedSubscriptionsEvenIfVersionNumberIsEqual() throws Exception {
         subscribe("before");
         assertThat(forwardedChannels(false, "before", "after")).containsExactly("before");
 
@@ -171,7 +171,7 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void interestSyncSendsDeltasUnlessTheCacheIsFarBehind() throws Exception {
+    void remoteSubscriptionCacheIsUpdatedWithDeltasUnlessFarBehind() throws Exception {
         assertThat(forwardedChannels(false, "user.0")).isEmpty();
         subscribeMany(5_000);
         assertThat(forwardedChannels(false, "user.0", "user.4999", "news")).containsExactly("user.0", "user.4999");
@@ -183,7 +183,7 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void allMessagesAreForwardedWhileTheInterestSetExceedsItsLimit() throws Exception {
+    void allMessagesAreForwardedWhileRemoteGroupHasTooManySubscriptionsToCache() throws Exception {
         List<PubSubSubscription> many = subscribeMany(8_000);
         assertThat(forwardedChannels(false, "news")).containsExactly("news");
         assertThat(responseBytes).containsExactly(1);
@@ -194,7 +194,7 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void allMessagesAreForwardedToALeaderWithoutInterestSupport() throws Exception {
+    void allMessagesAreForwardedToOlderLeaderThatCannotReportItsSubscriptions() throws Exception {
         assertThat(forwardedChannels(false, "news")).isEmpty();
 
         failure = ErrorCode.NOT_SUPPORTED;
@@ -205,7 +205,7 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void failedInterestRpcThrowsInsteadOfDroppingMessages() throws Exception {
+    void failureToFetchRemoteSubscriptionsThrowsInsteadOfDroppingMessages() throws Exception {
         assertThat(forwardedChannels(false, "news")).isEmpty();
 
         failure = ErrorCode.NO_LEADER;

@@ -130,7 +130,7 @@ final class QueueServiceTest {
     }
 
     @Test
-    void consumerErrorTextsAreTruncatedOnceTheMemoryReserveIsUsed() {
+    void consumerErrorMessagesAreStoredTruncatedWhenMemoryIsFarOverLimit() {
         int batches = 30;
         queueService.configure(name, Mode.CREATE, Map.of());
         for (int batch = 0; batch < batches; batch++) {

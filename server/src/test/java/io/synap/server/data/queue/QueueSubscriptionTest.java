@@ -185,7 +185,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void prefetchLimitHoldsForEverySettlementMethod() {
+    void ackNackAndPurgeEachFreePrefetchSlotsWithoutExceedingTheLimit() {
         publish(0, 10);
         RecordingSubscriptionSink client = loops.getFirst().client(100);
         SubscriptionHandle subscription =

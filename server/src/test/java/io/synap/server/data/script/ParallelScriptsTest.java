@@ -142,7 +142,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void scriptDeletingAStreamKeepsExclusiveGroupsOfOtherStreams() throws IOException {
+    void scriptDeletingAStreamKeepsConsumerGroupsOfOtherStreams() throws IOException {
         createRoomWithGroup("other", "b");
         first.call("XADD", "a", "*", "f", "v");
 
@@ -152,7 +152,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void scriptDeletesAStreamsExclusiveGroupButCannotAccessKeysInThatShard() throws IOException {
+    void scriptDeletingStreamRemovesItsConsumerGroupInOtherShardButCannotAccessKeysThere() throws IOException {
         createRoomWithGroup("a", "b");
 
         assertThat(first.call("EVAL", "return redis.call('incr', 'b')", "1", "a"))
@@ -165,7 +165,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void transactionThatRemovesAStreamWaitsForTheShardOfItsExclusiveGroup() throws IOException {
+    void transactionDeletingStreamWaitsWhileScriptLocksShardOfItsConsumerGroup() throws IOException {
         createRoomWithGroup("a", "b");
         second.send(RawRespConnection.encode(List.of("EVAL", LONG, "1", "b", "go")));
         Eventually.until(server.node().longScriptLocks()::isAnyHeld);

@@ -186,7 +186,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void shardWithTooManySessionsRefusesTheWholeDeletion() throws IOException {
+    void multiKeyDeleteRemovesNoKeyIfOneShardHasTooManyIdempotencySessions() throws IOException {
         String request = "{'command':'%s','payload':%s,'session':'%032x','number':1}";
         for (int session = 1; session <= 256; session++) {
             server.post(
@@ -205,14 +205,14 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void scriptExceedsTheRoomLimitOnlyByABoundedAmount() throws IOException {
+    void scriptCreatingStreamsExceedsMaxStreamCountOnlyByABoundedAmount() throws IOException {
         assertThat(redis.call("EVAL", "for i = 1, 25 do redis.call('XADD', i, '*', 'f', 'v') end", "0"))
                 .asString()
                 .contains("there are 24 rooms");
     }
 
     @Test
-    void flushdbIsNotExecutedAfterAnOversizedReply() throws IOException {
+    void transactionSkipsFlushdbIfEarlierReadExceedsReplySizeLimit() throws IOException {
         assertThat(post("{'command':'kv.get','payload':{'key':'large'}},"
                         + "{'command':'redis.call','payload':{'args':['EVAL','redis.call(ARGV[1])','0','FLUSHDB']}}"))
                 .contains("REPLY_TOO_LARGE");
@@ -220,7 +220,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void prevalidatedCommandsExecuteOnceAndKeepRedisErrors() throws IOException {
+    void limitPrecheckOfTransactionCausesNoDuplicateEffectsAndKeepsWrongtypeErrors() throws IOException {
         try (RespClient subscriber = new RespClient(server.server().respPort())) {
             subscriber.call("SUBSCRIBE", "news");
             assertThat(exec("XADD large * f v;APPEND text ab;PUBLISH news once;SELECT 1;APPEND large a;SELECT 0"))
@@ -239,7 +239,7 @@ final class RefusalBeforeChangeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"'q'", "ARGV[1]"})
-    void scriptOvershootsAFullQueueOnceAndIsThenRefusedBeforeItPops(String queue) throws IOException {
+    void lpopThenEnqueueScriptMayOverfillQueueOnceThenFailsWithoutPoppingTheList(String queue) throws IOException {
         String move = "return redis.call('QPUBLISH', " + queue + ", redis.call('LPOP', 'jobs'))";
         redis.call("RPUSH", "jobs", "b", "c", "d");
         assertThat(eval(move, "q")).containsOnlyDigits();
@@ -280,7 +280,7 @@ final class RefusalBeforeChangeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"'QPUBLISH', 'q'", "'XADD', 'room', '*', 'f'", "'APPEND', 'large'"})
-    void scriptOvershootsASizeLimitByOneValueAfterItsFirstWrite(String command) throws IOException {
+    void scriptThatHasAlreadyWrittenMayExceedSizeLimitsByABoundedAmount(String command) throws IOException {
         String store = "return redis.call(" + command + ", string.rep('x', ARGV[1]))";
         assertThat(eval(store, "70000")).contains("exceeds");
         assertThat(eval("redis.call('LPOP', 'jobs') " + store, "70000")).doesNotContain("ErrorReply");
@@ -300,7 +300,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void writesThatExceededALimitAreReplayedFromTheWal(@TempDir Path folder) throws IOException {
+    void scriptWritesAllowedBeyondQueueAndValueLimitsSurviveRestart(@TempDir Path folder) throws IOException {
         String[] settings = {"persistence.segment_bytes=4mb", "limits.value_bytes_max=1kb"};
         try (var first = TestServer.restarting(folder, settings);
                 RespClient client = new RespClient(first.respPort())) {

@@ -188,7 +188,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void pipelinedScriptsHaveTheirOwnArgumentsAlsoIfTheLastIsIncomplete() throws IOException {
+    void pipelinedEvalsEachGetTheirOwnKeysAndArgvEvenIfLastRequestArrivesInParts() throws IOException {
         String script = "return (KEYS[1] or '-') .. (ARGV[1] or '-')";
         String last = RawRespConnection.encode(List.of("eval", script, "1", "e", "5"));
         client.send(RawRespConnection.encode(List.of("EVAL", script, "1", "a", "1"))
@@ -205,7 +205,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void stoppedCoroutineKeepsNoMemory() {
+    void memoryOfCoroutineInTimedOutScriptIsFreed() {
         SERVER.scripts().setLimits(new ScriptLimits(LONG_MILLIS, 100, BYTES));
         Eventually.holds(() -> {
             client.call("MULTI");
@@ -237,7 +237,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void longScriptThatHasWrittenYieldsAndWritesOnce() throws IOException {
+    void longScriptThatHasWrittenIsUnkillableRunsOnceAndDoesNotBlockOtherShards() throws IOException {
         start(
                 "EVAL",
                 "redis.call('incr', KEYS[1]) while redis.call('pubsub', 'numsub', 'go')[2] == 0 do for i = 1, 1e4 do"
@@ -257,7 +257,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void longFunctionRunsOnceWithTheVariablesOfItsLibrary() throws IOException {
+    void longRunningFunctionIsNotRestartedAndKeepsItsLibraryLocalVariables() throws IOException {
         client.call("FUNCTION", "LOAD", """
             #!lua name=once
             local calls = 0
@@ -284,7 +284,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void preemptionChangesNoResultAndLosesNoError() throws IOException {
+    void timeSlicingOfScriptPreservesCoroutineResultsAndErrors() throws IOException {
         start("EVAL", """
             local function three(i) return i, nil, i + 1 end
             local next_values = coroutine.wrap(function()
@@ -355,7 +355,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void libraryCannotUseTheClientOrArgumentsOfTheLastScript() throws IOException {
+    void functionLoadCannotUseRedisCallOrKeysLeftOverFromPreviousScript() throws IOException {
         eval("return 1");
         assertThat(other.call("FUNCTION", "LOAD", "#!lua name=x\nloadstring('redis.call(\"ping\")')()"))
                 .contains("while a library is loaded");
@@ -378,7 +378,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void fullCacheDropsEvaluatedScriptsBeforeLoadedOnes() throws IOException {
+    void fullScriptCacheEvictsEvalScriptsBeforeScriptLoadScripts() throws IOException {
         String loaded = client.call("SCRIPT", "LOAD", "return 'kept'").substring(5, 45);
         String first = eval("return redis.sha1hex('return 0')").substring(5, 45);
         eval("return 0");

@@ -28,7 +28,7 @@ class HistoryComparisonTest {
     private int lastId;
 
     @Test
-    void roomWithSealedHistoryRepliesLikeAnInMemoryRoom(@TempDir Path folder) throws IOException {
+    void streamSpilledToDiskGivesSameRepliesAsInMemoryStream(@TempDir Path folder) throws IOException {
         try (UncachedHistoryServer server = new UncachedHistoryServer(folder)) {
             for (int room = 0; room < 2; room++) {
                 server.call("SCREATE sealed" + room + " MEMORYBYTES 1");

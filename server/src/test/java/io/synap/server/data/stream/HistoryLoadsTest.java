@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 /** Reads of sealed events while loads hang or fail. */
 class HistoryLoadsTest extends SealedRoomFixture {
     @Test
-    void groupReadChangesNothingUntilItsEventsAreLoaded() throws IOException {
+    void xreadgroupAddsNoPendingEntriesUntilItsEventsAreLoadedFromDisk() throws IOException {
         server.call("XGROUP CREATE r g 0");
         RespClient reader;
         try (var stall = server.stall()) {
@@ -39,7 +39,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void xreadgroupReturnsEventsOfBothSealedAndInMemoryRooms() throws IOException {
+    void xreadgroupReturnsEventsOfBothOnDiskAndInMemoryStreams() throws IOException {
         server.call("XGROUP CREATE r g 0");
         server.call("XGROUP CREATE tail g 0 MKSTREAM");
         UncachedHistoryServer.append(server.connect(), "tail", 0, 2);
@@ -48,7 +48,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void largeXclaimClaimsNothingUntilAllEventsAreLoaded() throws IOException {
+    void largeXclaimClaimsNothingUntilAllItsEventsAreLoadedFromDisk() throws IOException {
         server.call("XGROUP CREATE r g $");
         UncachedHistoryServer.append(server.connect(), "r", EVENTS, EVENTS + 1);
         // The first operation has only the event in memory.
@@ -79,7 +79,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void blockedXreadReceivesSealedEventsOfARenamedRoom() throws IOException {
+    void blockedXreadReceivesOnDiskEventsOfStreamRenamedToItsKey() throws IOException {
         RespClient reader = server.send("XREAD COUNT 3 BLOCK 0 STREAMS none next 0 0");
         Eventually.until(() -> server.node().waiters().count(TestCluster.shardOf("next")) > 0);
         server.call("RENAME r next");
@@ -87,7 +87,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void roomReplacedDuringALoadDoesNotMixOldAndNewEvents() throws Exception {
+    void streamReplacedDuringDiskReadDoesNotMixOldAndNewEvents() throws Exception {
         UncachedHistoryServer.append(server.connect(), "r", EVENTS, 2 * EVENTS);
         UncachedHistoryServer.awaitSealed(server.node());
         server.call("XADD other 5-0 data other");
@@ -108,7 +108,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void readRetriedAfterALoadSeesTheCurrentRoom() throws IOException {
+    void xrangeWaitingForDiskReturnsNewContentIfStreamIsReplacedMeanwhile() throws IOException {
         server.call("XADD other 5-0 data other");
         RespClient range;
         try (var stall = server.stall()) {
@@ -120,7 +120,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void trimDuringALoadIsReportedToSubscribersAsAGap() throws Exception {
+    void trimDuringDiskReadIsReportedToSubscribersAsAGap() throws Exception {
         JsonWebSocketClient subscriber = server.socket();
         try (var stall = server.stall()) {
             subscriber.ask("stream.subscribe", "{'room':'r','from':'first'}");
@@ -132,7 +132,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void hangingLoadDelaysOnlyItsOwnConnection() throws Exception {
+    void hungDiskReadDelaysOnlyTheConnectionThatNeedsIt() throws Exception {
         JsonWebSocketClient behind = server.socket();
         JsonWebSocketClient tail = server.socket();
         JsonWebSocketClient pipeline = server.socket();
@@ -169,7 +169,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void hangingLoadEndsInARetryableErrorButKeepsSubscriptions() throws Exception {
+    void hungDiskReadTimesOutWithRetryableErrorButKeepsSubscriptionsOpen() throws Exception {
         server.node().history().setReadTimeoutMillis(20);
         server.call("XGROUP CREATE r g 0");
         JsonWebSocketClient subscriber = server.socket();
@@ -210,7 +210,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void missingFileDoesNotPreventTheResealOfALaterRun() throws IOException {
+    void missingSegmentFileDoesNotPreventCompactionOfLaterSegment() throws IOException {
         List<Path> missing = server.files();
         for (Path file : missing) {
             Files.delete(file);

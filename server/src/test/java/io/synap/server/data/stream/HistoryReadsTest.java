@@ -41,7 +41,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void transactionReadingSealedEventsIsRetriedWithoutDuplicateWrites() throws IOException {
+    void transactionThatMustLoadEventsFromDiskAppliesItsWritesOnce() throws IOException {
         assertThat(exec("XRANGE r - + COUNT 1", "XRANGE r - +", "INCR n"))
                 .isEqualTo(List.of(entries(0, 1), entries(0, EVENTS), 1L));
         server.call("COPY r r DB 1");
@@ -58,7 +58,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void transactionsAndScriptsReadSealedEventsAfterAChange() throws IOException {
+    void transactionsAndScriptsCanReadOnDiskEventsAfterAWrite() throws IOException {
         for (String change : List.of("INCR n", "PUBLISH channel message", "CLIENT SETNAME name")) {
             assertThat(exec(change, "XRANGE r - +").getLast()).isEqualTo(entries(0, EVENTS));
         }
@@ -68,7 +68,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void sealedReadMissedByTheDryRunFailsFastAndRejectsLaterWrites() throws IOException {
+    void transactionReadingOnDiskEventsOfJustRenamedStreamFailsFastAndRejectsLaterDel() throws IOException {
         try (var _ = server.stall()) {
             assertThat(exec("RENAME r s", "XRANGE s - +", "DEL s").subList(1, 3))
                     .allMatch(reply -> error(reply).contains("cannot wait"));
@@ -77,7 +77,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void scriptThatHasWrittenIsSuspendedDuringALoad() throws IOException {
+    void scriptThatHasWrittenWaitsForDiskReadWithoutBlockingEventLoop() throws IOException {
         RespClient client = server.connect();
         try (var stall = server.stall()) {
             client.send("EVAL", """
@@ -102,7 +102,7 @@ class HistoryReadsTest extends SealedRoomFixture {
                 "select(2, pcall(function() return redis.call(READ) end))",
                 "coroutine.wrap(function() coroutine.yield((select(2, pcall(redis.pcall, READ)))) end)()"
             })
-    void scriptIsSuspendedWithinPcallAndCoroutines(String read) throws IOException {
+    void diskReadInsidePcallOrCoroutineSuspendsScriptWithoutBlockingEventLoop(String read) throws IOException {
         RespClient client = server.connect();
         try (var stall = server.stall()) {
             client.send(
@@ -116,7 +116,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void failedLoadIsRaisedInTheCoroutineThatHasRead() throws IOException {
+    void diskReadErrorInScriptIsCatchableWithPcall() throws IOException {
         String script = "redis.call('INCR', 'n') return {pcall(function() redis.CALL('XRANGE', 'r', '-', '+') return"
                 + " 'continued' end)}";
         try (var _ = server.stall()) {
@@ -128,7 +128,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void scriptInASessionIsSuspendedAndExecutedOnce() throws IOException {
+    void retriedIdempotentScriptRequestThatWaitedForDiskIsExecutedOnce() throws IOException {
         String request =
                 "POST /command {'session':'" + "7".repeat(32) + "','number':1,'command':'script.eval','payload':{"
                         + "'script':'redis.call([[INCR]], [[n]]) return redis.call([[XRANGE]], [[r]], 9, 9)'}}";
@@ -146,7 +146,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void nonSuspendableScriptCanReadSealedEvents() throws IOException {
+    void scriptCanReadOnDiskEventsInsideMultiOrMetamethod() throws IOException {
         String script = "redis.call('INCR','n');return(redis.call('XRANGE','r','-','+'))";
         assertThat(exec("EVAL " + script + " 0").getFirst()).isEqualTo(entries(0, EVENTS));
         for (String around : List.of(
@@ -158,7 +158,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void scriptCatchingAFailedReadMayPushElementsBackButNotTrim() throws IOException {
+    void scriptThatCaughtDiskReadErrorMayStillLpushButNotXtrim() throws IOException {
         server.call("XGROUP CREATE r g 0");
         server.call("RPUSH jobs job");
         try (var _ = server.stall()) {
@@ -183,7 +183,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void transactionWaitsForSealedEventsBeforeItsFirstChangeAndWithoutLocks() throws IOException {
+    void transactionLoadsOnDiskEventsBeforeItsFirstWriteWithoutHoldingLocks() throws IOException {
         server.call("MOVE r 1");
         RespClient client = queued("INCR n", "SELECT 1", "XRANGE r - +", "XTRIM r MAXLEN 0");
         try (var stall = server.stall()) {
@@ -197,7 +197,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void transactionChangesNothingIfItsSealedEventsCannotBeRead() throws IOException {
+    void transactionWritesNothingIfOnDiskEventsItReadsAreUnreadable() throws IOException {
         server.call("XGROUP CREATE r g 0");
         server.call("XREADGROUP GROUP g c COUNT 1 STREAMS r >");
         server.fill("other", EVENTS);
@@ -267,7 +267,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void sealingTriggersNoWatchNotificationOrChangeFeedEntry() throws Exception {
+    void spillingEventsToDiskTriggersNoWatchAbortKeyspaceEventOrChangeFeedEntry() throws Exception {
         UncachedHistoryServer.append(server.connect(), "late", 0, 600);
 
         // First, because a change of the configuration replaces the reserve that delays the seal.
@@ -345,7 +345,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void deadLetterIsRedrivenAfterRetentionHasRemovedItsRun() throws IOException {
+    void deadLetterCanBeRedrivenAfterRetentionDeletedItsOnDiskSegment() throws IOException {
         String group = "/streams/r/groups/g";
         server.ask("PUT " + group + " {'from':'first'}");
         server.ask("POST " + group + "/receive {'consumer':'c','limit':1}");
@@ -361,7 +361,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void mcpToolReadsSealedEvents() {
+    void mcpToolReadsEventsThatWereSpilledToDisk() {
         JsonNode reply = McpClient.at(server.server.httpPort())
                 .ask(
                         "tools/call",
@@ -370,7 +370,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void readersFromTheStartMissNothingWhileEventsAreAppendedSealedAndTrimmed() throws Exception {
+    void readersMissNoEventsDuringConcurrentAppendsSpillsToDiskAndTrims() throws Exception {
         int total = 5000;
         server.call("XGROUP CREATE r g 0");
         List<CompletableFuture<Void>> readers = new ArrayList<>();

@@ -149,7 +149,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void throttledGroupReportsTheMemoryLimitButAllowsRedelivery() throws Exception {
+    void atMaxmemoryConsumerGroupRejectsNewDeliveriesButAllowsRedelivery() throws Exception {
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);
 
@@ -168,7 +168,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void aTransactionAcknowledgesAfterAThrottledReadButRemovesNoEvents() throws IOException {
+    void transactionWhoseXreadgroupHitsMaxmemoryRunsXackButNotXtrimOrDel() throws IOException {
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);
         for (String command : List.of(
@@ -181,7 +181,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void forcedXclaimThrottledMidwayReturnsTheClaimedIds() throws IOException {
+    void xclaimForceHittingMaxmemoryMidwayReturnsIdsClaimedSoFar() throws IOException {
         List<String> pending = read("c COUNT 64");
         exceedMemoryBy(2 * MIB);
         String ids = IntStream.rangeClosed(1, 100).mapToObj(i -> i + "-1").collect(Collectors.joining(" "));
@@ -190,7 +190,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void deadLettersCountTowardsThePendingAllowance() throws Exception {
+    void deadLettersCountTowardsCapOnNewPendingEntriesAtMaxmemory() throws Exception {
         exceedMemoryBy(2 * MIB);
         read("c COUNT 1");
         http("POST /streams/room/groups/g/reject {\"receipts\":[\"0\"]}");
@@ -199,7 +199,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void pendingAllowanceResetsForEachMemoryPressurePeriod() throws IOException {
+    void capOnNewPendingEntriesResetsEachTimeMaxmemoryIsExceededAgain() throws IOException {
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);
         exceedMemoryBy(0);
@@ -210,7 +210,8 @@ final class PendingEventMemoryTest {
 
     @ParameterizedTest
     @CsvSource({"XACK room g 1-1,true", "XACK room g 1-1,false", "DEL ballast,true", "DEL ballast,false"})
-    void aThrottledReceiveWaitsForAnAcknowledgementOrForMemory(String relief, boolean overHttp) throws Exception {
+    void blockingGroupReadAtMaxmemoryResumesAfterAckOrWhenMemoryIsFreed(String relief, boolean overHttp)
+            throws Exception {
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);
         FutureTask<String> waiting = new FutureTask<>(() -> overHttp
@@ -228,7 +229,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void anAppendAfterAThrottledReadKeepsUndeliveredEvents() throws IOException {
+    void scriptWhoseXreadgroupHitMaxmemoryCannotTrimTheUnreadEventsViaXadd() throws IOException {
         call("XADD results * f old");
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);

@@ -154,7 +154,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void deletingARoomDeletesItsExclusiveGroup() throws Exception {
+    void deletingAStreamDeletesItsKafkaStyleConsumerGroup() throws Exception {
         for (String removal : List.of("DEL read", "SET read v", "FLUSHDB", "PEXPIRE read 1")) {
             call("DEL read");
             call("XADD read 1-1 f v");
@@ -204,7 +204,7 @@ class UnifiedKeyspaceTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"direct", "script", "json"})
-    void aRefusedReceiveDoesNotStopTheAcknowledgementInItsTransaction(String room) throws Exception {
+    void xackInTransactionRunsEvenIfPrecedingXreadgroupHitPendingLimit(String room) throws Exception {
         call("XADD " + room + " 1-1 f v");
         call("XADD " + room + " 2-1 f v");
         http("PUT /streams/" + room + "/groups/g {\"from\":\"first\",\"pending_max\":1}");
@@ -228,7 +228,8 @@ class UnifiedKeyspaceTest {
 
     @ParameterizedTest
     @CsvSource({"XDEL kept 2-1, 0", "XADD kept MAXLEN 1 * f v, 1", "XADD kept MAXLEN 2 * f v, 0"})
-    void noEventIsRemovedAfterARefusedReceive(String removal, String stillPending) throws Exception {
+    void transactionCannotDeleteStreamEntriesAfterItsXreadgroupHitPendingLimit(String removal, String stillPending)
+            throws Exception {
         call("XADD kept 1-1 f v");
         call("XADD kept 2-1 f v");
         http("PUT /streams/kept/groups/g {\"from\":\"first\",\"pending_max\":1}");
@@ -260,7 +261,8 @@ class UnifiedKeyspaceTest {
 
     @ParameterizedTest
     @CsvSource({"ack,true", "ack,false", "reject,true", "reject,false"})
-    void aReceiveWaitsUntilAFullGroupHasCapacity(String settle, boolean overHttp) throws Exception {
+    void blockingGroupReadAtPendingLimitWaitsUntilAPendingEntryIsReleased(String settle, boolean overHttp)
+            throws Exception {
         call("XADD full 1-1 f first");
         call("XADD full 2-1 f second");
         http("PUT /streams/full/groups/g {\"from\":\"first\",\"pending_max\":1,\"lease_ms\":600000}");
@@ -278,7 +280,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void aFullGroupIsReportedAtTheTimeoutAndDoesNotHideOtherRooms() throws Exception {
+    void multiStreamXreadgroupReportsPendingLimitOnlyIfNoStreamCanDeliver() throws Exception {
         for (String room : List.of("full", "free")) {
             call("XADD " + room + " 1-1 f first");
             call("XADD " + room + " 2-1 f " + room);
@@ -329,7 +331,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void namedCommandsRenameAndCopyCollections() throws Exception {
+    void httpApiRenamesAndCopiesLargeHash() throws Exception {
         for (int i = 0; i < 700; i++) {
             call("HSET large f" + i + " " + "v".repeat(200));
         }
@@ -392,7 +394,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void bitmapRangesCountBitsExceptOnTheRestRoute() throws Exception {
+    void bitcountRangeDefaultsToBitsOnCompatibilityRouteAndToBytesOnRestRoute() throws Exception {
         call("SETBIT days 4 1");
         call("SETBIT days 20 1");
         assertThat(http("GET /bitmap/days/bitcount?end=9").path("count").asInt())

@@ -138,7 +138,7 @@ class AlertChannelsTest {
     }
 
     @Test
-    void redirectIsRetriedWithTheSameIdBecomesADeadLetterAndIsRedriven() {
+    void webhookAnsweredWithRedirectIsRetriedThenDeadLetteredAndRedrivenWithSameId() {
         status = 307;
         webhook();
         fire("failed");
@@ -186,7 +186,7 @@ class AlertChannelsTest {
 
     @Test
     @Tag("nightly")
-    void stormOfAThousandRulesStaysWithinTheLimits() {
+    void thousandFiringRulesCapHungWebhooksQueueAndDeadLetterTheOverflow() {
         storm(1000);
 
         assertThat(project.post("/rules", "{'id':'r','type':'absence'}").code()).isEqualTo("LIMIT_REACHED");

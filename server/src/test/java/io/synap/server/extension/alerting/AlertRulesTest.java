@@ -74,7 +74,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void cooldownSuppressesShortAlertsAndDelaysLongAlerts() {
+    void alertRefiringDuringCooldownNotifiesOnlyIfStillFiringWhenCooldownEnds() {
         project.rule(ERRORS + ",'cooldown_ms':100000");
         for (int i = 0; i < 2; i++) {
             project.send(error("a"));
@@ -121,7 +121,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void patternRuleMatchesTheMergedPatternAfterAMerge() {
+    void ruleOnALogPatternFiresForMatchingLinesAfterThatPatternIsMergedWithAnother() {
         project.send("the cache is cold", "no route to the bank today");
         String patterns = "/api/v1/projects/" + project.id + "/patterns";
         List<String> ids = SERVER.get(patterns + "?order_by=template").ok().findValuesAsText("id");
@@ -153,7 +153,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void pauseOfTheServerNeitherFiresNorResolvesAnAbsence() {
+    void serverDowntimeNeitherFiresNorResolvesAMissingLogsAlert() {
         project.rule("'type':'absence','window_ms':30000");
         project.send("alive");
         project.pass(20);
@@ -231,7 +231,7 @@ class AlertRulesTest {
 
     @Test
     @Tag("ci")
-    void absenceFiresAfterTheClockWasSetBack() {
+    void missingLogsAlertFiresAfterClockWasSetBack() {
         CLOCK.advance(Duration.ofHours(1));
         project.rule("'type':'absence','window_ms':20000");
         project.send("alive");
@@ -243,7 +243,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void queryFiresAfterTheClockWasStepped() {
+    void logQueryAlertFiresAfterClockJumpedForward() {
         project.send(error("a"));
         new SearchFixture(SERVER, project.id).await(1);
         CLOCK.advance(Duration.ofMinutes(10));
@@ -276,7 +276,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void anOutageNotifiesOnceAlsoAcrossAFailover() {
+    void sustainedHttp502AnomalyFiresAndResolvesOnceEvenAcrossFailover() {
         project.send(requests(1800, 200));
         CLOCK.advance(Duration.ofMinutes(5));
         project.send(requests(300, 502));

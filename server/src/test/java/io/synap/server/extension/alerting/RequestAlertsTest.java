@@ -46,7 +46,7 @@ class RequestAlertsTest {
     }
 
     @Test
-    void incidentsBeforeAndDuringALongOutageFireOnceAfterIt() {
+    void errorSpikesMissedWhileAlertingIsDownFireOnceAfterItRestarts() {
         project.rule("'type':'requests','metric':'error_rate','threshold':0.1,'window_ms':60000,"
                 + "'group_by':['endpoint'],'cooldown_ms':0");
         project.pass(10);
@@ -70,7 +70,7 @@ class RequestAlertsTest {
     }
 
     @Test
-    void aDryRunShowsAPercentileAndACountOfThePresentMinute() {
+    void dryRunEvaluatesPercentileAndCountRulesOnRequestsOfTheCurrentMinute() {
         traffic.send(94, "/a", 200, 10);
         traffic.send(6, "/a", 200, 3000);
 
@@ -136,7 +136,7 @@ class RequestAlertsTest {
     }
 
     @Test
-    void legacyRuleWithoutAMetricFieldKeepsItsCountAfterAnUpdate() {
+    void renamingARuleStoredWithoutAMetricFieldDoesNotResetItsMatchCount() {
         project.rule("'type':'rate','threshold':1");
         ProjectMetadataStore.Kind<ObjectNode> kind = new ProjectMetadataStore.Kind<>("rule", ObjectNode.class);
         ProjectMetadataStore raw = new ProjectMetadataStore(SERVER.client());

@@ -58,7 +58,7 @@ class JobsTest {
     }
 
     @Test
-    void runHistoryTracksAWorkerThatOnlyNacksAndAcks() {
+    void jobHistoryRecordsAttemptsAndCompletionFromPlainQueueNackAndAck() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String id = SERVER.post(
                         "/api/v1/jobs/" + jobs.type + "/run", "{\"payload\":{\"to\":\"\"}}", "x-request-id", jobs.type)
@@ -101,7 +101,7 @@ class JobsTest {
     }
 
     @Test
-    void expiredLeaseCountsAsAnAttemptAndRedriveContinuesTheRun() {
+    void jobDeadLetteredByLeaseExpiryCompletesOnItsSecondAttemptAfterRedrive() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER + ",'attempts_max':1,'timeout_ms':100");
         String id = SERVER.post("/api/v1/jobs/" + jobs.type + "/run", "", "x-request-id", jobs.type)
                 .ok()
@@ -122,7 +122,7 @@ class JobsTest {
     }
 
     @Test
-    void redriveBetweenPollsUpdatesOnlyItsOwnRun() {
+    void redrivingDeadLetteredJobsDoesNotChangeTheStatusOfOtherDeadJobs() {
         JobService service = SERVER.extensions().runtime().get(JobService.class);
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         List<String> ids = List.of(jobs.run("{}"), jobs.run("{}"), jobs.run("{}"));
@@ -150,7 +150,7 @@ class JobsTest {
     }
 
     @Test
-    void progressReportCreatesARunForADirectlyPublishedMessage() {
+    void progressReportAddsAJobHistoryEntryForAMessagePublishedDirectlyToTheQueue() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         jobs.queues.publish(jobs.name, "plain", PublishOptions.none().header("correlation_id", jobs.type));
         Delivery<String> delivery = jobs.receive();
@@ -335,7 +335,7 @@ class JobsTest {
     }
 
     @Test
-    void runWithTheIdempotencyKeyOfADeadJobReturnsThatJob() {
+    void resubmittingTheIdempotencyKeyOfADeadLetteredJobReturnsTheExistingJob() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER + ",'attempts_max':1,'timeout_ms':100");
         String id = jobs.run("{'key':'once'}");
         jobs.receive();

@@ -87,7 +87,7 @@ class SchedulesTest {
 
     @ParameterizedTest
     @CsvSource({"skip,0", "one,1", "all,3"})
-    void missedTicksFollowThePolicyAndLateOnesArePublished(String policy, int kept) {
+    void cronRunsMissedInAnOutageFollowTheMisfirePolicyAndSlightlyLateRunsAreEnqueued(String policy, int kept) {
         create("'cron':'* * * * * *','missed':'" + policy + "','missed_max':3,'late_ms_max':2000");
         long outage = Duration.ofDays(400).toSeconds();
         pass(Duration.ofSeconds(outage));
@@ -98,7 +98,7 @@ class SchedulesTest {
     }
 
     @Test
-    void tickRejectedByItsQueueIsRecordedAsCancelled() {
+    void scheduledJobRejectedByAFullQueueIsRecordedAsCancelled() {
         create("'cron':'* * * * * *'");
         jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(1));
         pass(Duration.ofSeconds(1));
@@ -106,7 +106,7 @@ class SchedulesTest {
     }
 
     @Test
-    void backwardClockStepAndPauseCauseNoDuplicateOrExtraTicks() {
+    void settingTheClockBackOrPausingAScheduleCausesNoDuplicateOrCatchUpRuns() {
         create("'cron':'* * * * * *'");
         pass(Duration.ofSeconds(2));
         pass(Duration.ofMinutes(-10));
@@ -120,7 +120,7 @@ class SchedulesTest {
     }
 
     @Test
-    void formerLeaderCannotPublishADuplicateTickFromAStaleRead() {
+    void formerLeaderWithStaleScheduleStateCannotEnqueueACronJobTwice() {
         create("'cron':'* * * * * *'");
         service().stop();
         CLOCK.advance(Duration.ofSeconds(1));
@@ -174,7 +174,7 @@ class SchedulesTest {
     }
 
     @Test
-    void ticksAreDeferredWhileTheQueueIsFull() {
+    void scheduledJobsAreDeferredWhileTheQueueIsFull() {
         create("'cron':'* * * * * *','missed':'all'");
         jump(Duration.ofSeconds(72));
         Eventually.untilAskingRarely(
@@ -186,7 +186,7 @@ class SchedulesTest {
     }
 
     @Test
-    void jitterDelaysTheMessageAndKeepsTheTick() {
+    void jitterDelaysDeliveryButTheJobIdKeepsTheExactCronTime() {
         create("'cron':'* * * * * *','jitter_ms':86400000");
         JsonNode times = jobs.get("/times?count=20&schedule=" + jobs.type).path("times");
         assertThat(times.valueStream()
@@ -261,7 +261,7 @@ class SchedulesTest {
 
     @Test
     @Tag("ci")
-    void healthCheckReportsFailingSourcesAndStoresNothingOnAnUnusedServer() {
+    void healthCheckJobReportsFailingLogSourcesAndStoresNothingOnAnUnusedServer() {
         SteppedClock clock = new SteppedClock();
         try (LogServerFixture idle = LogServerFixture.start(clock, "jobs.defaults_paused=false")) {
             assertThat(idle.get("/api/v1/jobs/schedules").ok().path("data")).hasSize(3);
@@ -283,7 +283,7 @@ class SchedulesTest {
     }
 
     @Test
-    void savingAScheduleKeepsItsTicksUntilItsExpressionChanges() {
+    void updatingAScheduleKeepsItsRunTimesUnlessTheCronExpressionChanges() {
         create("'cron':'* * * * * *'");
         assertThat(jobs.post("/schedules", "{'id':'%1$s','type':'%1$s','cron':'@daily'}".formatted(jobs.type))
                         .code())

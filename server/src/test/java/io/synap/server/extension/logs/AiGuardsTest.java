@@ -191,7 +191,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void earlierCallDoesNotCloseTheBreakerAndCancelledProbeDoesNotBlockIt() throws Exception {
+    void openCircuitBreakerIgnoresALateSuccessAndAllowsAnotherProbeAfterACancelledProbe() throws Exception {
         CompletableFuture<Boolean> release = hold();
         FutureTask<AiGateway.Answer> earlier = begin("earlier", () -> false);
         open();
@@ -252,7 +252,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void aByteOrderMarkDoesNotHideTheFirstEvent() throws IOException {
+    void firstServerSentEventIsParsedDespiteALeadingByteOrderMark() throws IOException {
         String first = "\uFEFFdata: {\"choices\":[{\"delta\":{\"content\":\"first \"}}]}\n\n";
         network.answer = reply(200, "", first + AiStreamEventSamples.text("openai", "second") + "data: [DONE]\n\n");
         assertThat(ask("marked").text()).isEqualTo("first second");

@@ -67,7 +67,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void fileAnalysisHasSummaryClassesBottlenecksAndTimeline() {
+    void fileAnalysisReportsSummaryErrorCategoriesBottlenecksAndTimeline() {
         analyses.upload("another file\n");
         JsonNode analysis = analyses.of(LOG);
 
@@ -131,7 +131,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void categoryCorrectionStillAppliesAfterAPatternMerge() {
+    void userAssignedErrorCategorySurvivesMergingTwoLogPatterns() {
         JsonNode patterns = analyses.of(
                         AnalysisFixture.log(3, i -> i == 0 ? "ERROR export broke" : "ERROR the cart is gone"))
                 .at("/result/patterns");
@@ -212,7 +212,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void completionIsPublishedToSubscribersAndTheRequestRoom() throws Exception {
+    void analysisCompletionIsPublishedToSseSubscribersAndThePerRequestEventStream() throws Exception {
         Iterator<JsonNode> early = notices(server, "project=" + analyses.project());
         String id = analyses.post("{}", "X-Request-Id", analyses.project())
                 .ok()

@@ -27,7 +27,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void minimalTierReportsTheMainProblemsOf50000Lines() {
+    void smallestLlmContextStillListsTheMainProblemsOfA50000LineLog() {
         JsonNode minimal = context(LargeProjectFixtures.many(), "minimal", null);
         JsonNode standard = context(LargeProjectFixtures.many(), "standard", null);
         System.out.printf(
@@ -47,7 +47,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void fullTierPagesThousandsOfPatternsWithoutDuplicates() {
+    void fullDetailContextPaginatesThousandsOfLogPatternsWithoutDuplicates() {
         List<JsonNode> pages = pages(cursor -> context(LargeProjectFixtures.many(), "full", cursor));
         System.out.printf(
                 "real tokens for 50,000 lines: full %d pages of at most %d%n",
@@ -75,7 +75,7 @@ class AnalysisContextTest {
 
     @Test
     @Tag("ci")
-    void everyTierStaysWithinItsTokenBudgetWithLongLines() {
+    void everyDetailLevelStaysWithinItsLlmTokenBudgetWithLongLogLines() {
         for (String tier : LargeProjectFixtures.BUDGETS.keySet()) {
             List<JsonNode> pages = pages(cursor -> context(LargeProjectFixtures.wide(), tier, cursor));
 
@@ -88,7 +88,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void cursorIsBoundToItsAnalysisAndTier() {
+    void pageCursorKeepsReadingItsOriginalAnalysisAndIsRejectedForAnotherDetailLevel() {
         AnalysisFixture analyses = AnalysisFixture.of(server);
         String log = AnalysisFixture.log(20, i -> "ERROR " + "disk ".repeat(i) + "failed");
         String earlier = analyses.of(log).path("id").asText();
@@ -137,7 +137,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void invalidTierAnalysisProjectOrCursorIsRejected() {
+    void invalidDetailLevelAnalysisIdProjectOrCursorIsRejected() {
         String project = server.newProject();
 
         assertThat(get(project, "tier=huge").text()).contains("minimal, standard or full");

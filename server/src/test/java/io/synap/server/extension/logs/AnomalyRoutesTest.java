@@ -86,7 +86,7 @@ class AnomalyRoutesTest {
     }
 
     @Test
-    void recentAnomaliesComeFromTheStoredCounts() {
+    void newErrorPatternInTheLastTenMinutesIsDetectedFromStoredPatternCounts() {
         uploadOrders(Instant.now().minus(1, ChronoUnit.HOURS));
 
         List<AnomalyFinding> found = RecentAnomalyDetector.detect(

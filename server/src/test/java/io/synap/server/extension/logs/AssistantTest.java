@@ -60,7 +60,7 @@ final class AssistantTest {
     }
 
     @Test
-    void rulesExplainAPatternAndAPastedEntry() {
+    void logPatternAndPastedStackTraceAreExplainedWithoutAnLlm() {
         assertThat(text(SHOP.explain("pattern_id", SHOP.pattern("sold"), "ai", "off")))
                 .contains("90 records", "no sign of a problem")
                 .doesNotContain("No model");
@@ -135,7 +135,7 @@ final class AssistantTest {
     }
 
     @Test
-    void projectWithoutAnAnalysisIsExplainedByItsPatterns() {
+    void chatAnswersFromMinedLogPatternsIfNoAnalysisHasCompleted() {
         AssistantFixture project = new AssistantFixture(AnalysisFixture.of(SERVER), "");
         assertThat(text(project.explain())).contains("no completed analysis");
 
@@ -184,7 +184,7 @@ final class AssistantTest {
     }
 
     @Test
-    void promptFitsEveryTokenBudgetFromTheReportedMinimum() {
+    void promptFitsAnyTokenBudgetAtOrAboveTheMinimumNamedInTheErrorMessage() {
         List<Map<String, String>> messages = new ArrayList<>();
         IntStream.range(0, 20)
                 .forEach(i -> messages.add(said(i % 2 == 0 ? "user" : "assistant", i + " \"long\"\n".repeat(200))));

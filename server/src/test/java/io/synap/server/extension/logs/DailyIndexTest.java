@@ -196,7 +196,7 @@ class DailyIndexTest {
     }
 
     @Test
-    void exportSkipsHistoryOfPartitionsOutsideItsTimeRange() throws IOException {
+    void exportDoesNotReadOnDiskSegmentsOfDaysOutsideItsTimeRange() throws IOException {
         SearchFixture shop = start("0");
         try (LogServerFixture server = shop.server()) {
             server.store().save(server.store().newProject(project, 1));
@@ -223,7 +223,7 @@ class DailyIndexTest {
 
     @Test
     @Tag("nightly")
-    void lostPartitionsAreRebuiltNewestFirstAndOnlyTheirSearchesArePartial() throws IOException {
+    void lostIndexPartitionsAreRebuiltNewestFirstAndOnlySearchesOfThoseDaysArePartial() throws IOException {
         SearchFixture first = start("0");
         try (var _ = first.server()) {
             fill(first);

@@ -340,7 +340,7 @@ class ExportTest {
     }
 
     @Test
-    void theCommandLineKeepsTheEarlierFileIfTheResponseBreaks() throws IOException {
+    void cliExportLeavesAnExistingOutputFileIntactIfTheConnectionDrops() throws IOException {
         MockHttpServer breaking = new MockHttpServer(exchange -> {
             exchange.sendResponseHeaders(200, 0);
             exchange.getResponseBody().write("level\r\ninfo\r\n".getBytes(UTF_8));

@@ -51,7 +51,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void backlogAndJobsDrainWhileKeysFillTheMemory() {
+    void pendingLogLinesAndQueuedJobsAreStillProcessedAtMaxmemory() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb", "logs.worker_threads=0")) {
             JobService jobs = server.extensions().runtime().get(JobService.class);
             jobs.stop();
@@ -76,7 +76,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void removalsWorkWhileKeysFillTheMemory() {
+    void analysesFilesJobTypesAndProjectsCanBeDeletedAtMaxmemory() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
             String project = "/api/v1/projects/" + server.newProject();
             String file = server.post(project + "/files?wait=true", LogsBudgetTest.lines(20))
@@ -190,7 +190,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void roomNotificationWaitsForMemoryWithoutUsingUpAttempts() {
+    void alertDeliveryToAStreamWaitsForFreeMemoryInsteadOfBeingDeadLettered() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
             sendAll(server, "201", """
                 POST /projects {'id':'p'}
@@ -215,7 +215,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void channelTestReportsWaitingUntilMemoryIsAvailable() {
+    void testAlertReportsWaitingAtMaxmemoryAndIsDeliveredOnceMemoryIsFree() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
             sendAll(server, "201", """
                 POST /projects {'id':'p'}
@@ -234,7 +234,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void channelWithAMissingQueueBlocksNeitherStartupNorDeletion() {
+    void alertChannelWithoutItsDeliveryQueueDoesNotBlockStartupAndCanBeDeleted() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
             String channels = "/api/v1/projects/shop/alerts/channels";
             server.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();

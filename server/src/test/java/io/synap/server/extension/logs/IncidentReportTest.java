@@ -28,7 +28,7 @@ class IncidentReportTest {
     }
 
     @Test
-    void anOutageInAnAccessLogIsOneFinding() {
+    void burstOfHttp502InAnAccessLogIsReportedAsASingleAnomaly() {
         assertThat(ofRequests(i -> i >= 300 && i < 900 ? 502 : 200).path("anomalies"))
                 .singleElement()
                 .satisfies(outage -> {
@@ -50,7 +50,7 @@ class IncidentReportTest {
     }
 
     @Test
-    void aMonitorThatCannotReadAllRecordsStillComparesPatternCounts() {
+    void incidentMonitorDetectsANewErrorFromPatternCountsWhenItsRecordScanTimesOut() {
         String project = server.newProject();
         LiveIncidentMonitor monitor = new LiveIncidentMonitor(server.store(), Duration.ZERO);
         Duration window = Duration.ofMinutes(5);

@@ -123,7 +123,7 @@ class IndexRecoveryTest {
 
     @Test
     @Tag("nightly")
-    void backupRestoreReindexesOnlyPreviouslyExpiredRecords() throws IOException {
+    void restoringABackupReindexesOnlyRecordsThatExpiredAfterTheBackupWasTaken() throws IOException {
         String id;
         try (LogServerFixture server = start("data", "0")) {
             SearchFixture project = SearchFixture.ofNewProject(server);
@@ -150,7 +150,7 @@ class IndexRecoveryTest {
     }
 
     @Test
-    void aStepOfTheWallClockKeepsTheIndex() {
+    void wallClockJumpDoesNotTriggerAnIndexRebuild() {
         SteppedClock clock = new SteppedClock();
         try (LogServerFixture server = LogServerFixture.start(clock)) {
             SearchFixture project = SearchFixture.ofNewProject(server);

@@ -83,7 +83,7 @@ class KnowledgeAccuracyTest {
 
     @Test
     @Tag("nightly")
-    void fewPatternsOfOtherSystemsGetASuggestion() throws IOException {
+    void atMostFivePercentOfUnrelatedLogPatternsGetAKnowledgeBaseSuggestion() throws IOException {
         KnowledgeBaseFixture base = KnowledgeBaseFixture.in(LogServerFixture.shared());
         base.load(samples.entries);
         try (Stream<Path> files = Files.walk(Loghub.folder())) {
@@ -112,7 +112,7 @@ class KnowledgeAccuracyTest {
 
     @Test
     @Tag("nightly")
-    void entriesAreFoundAmongTenThousandOthers() {
+    void matchingKnowledgeBaseEntryIsSuggestedAmongTenThousandOtherEntries() {
         long seed = TestSeed.get();
         try (LogServerFixture server = LogServerFixture.start("logs.knowledge_entries_max=30000")) {
             KnowledgeBaseFixture base = KnowledgeBaseFixture.in(server);

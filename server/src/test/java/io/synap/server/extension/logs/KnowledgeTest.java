@@ -38,7 +38,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void linkedEntryIsStillSuggestedAfterAPatternMerge() {
+    void entryLinkedToALogPatternIsSuggestedForThePatternItWasMergedInto() {
         String first = mine(base, "ledger 7 is out of balance");
         String second = mine(base, "the accounts of branch 12 do not add up at all");
         assertThat(base.add("'title':'Rounding','pattern_ids':['" + first + "']")
@@ -134,7 +134,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void aChangeKeepsTheFormerVersionsUpToALimit() {
+    void editingAnEntryKeepsItsLatestTwentyVersionsForRestore() {
         base.add(DISK);
         for (int i = 2; i <= 25; i++) {
             base.ask("PUT /knowledge/disk", "{'cause':'cause " + i + "'}").ok();
@@ -196,7 +196,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void listsHaveFiltersAndSearch() {
+    void entryListSupportsTagAndTitleFiltersTextSearchAndSorting() {
         base.add(DISK + ",'tags':['storage','ops']");
         base.add("'id':'dns','title':'Unknown host','cause':'The resolver is down.','tags':['ops-eu']");
         assertThat(listed("?tag=ops")).containsExactly("disk");

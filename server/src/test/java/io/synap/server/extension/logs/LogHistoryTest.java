@@ -109,7 +109,7 @@ class LogHistoryTest {
     }
 
     @Test
-    void aScanSkipsHistoryThatCannotMatch() {
+    void filteredScanSkipsOnDiskBatchesThatCannotMatchTheFilter() {
         try (LogServerFixture server = start()) {
             server.post(PROJECTS, "{\"id\":\"shop\",\"memory_bytes\":262144}").ok();
             upload(server, SHOP, 600);
@@ -151,7 +151,7 @@ class LogHistoryTest {
     }
 
     @Test
-    void projectsThatAreTooSmallToSealCannotExceedTheBudget() {
+    void uploadGets507WhenProjectsTooSmallToSpillToDiskFillTheMemoryBudget() {
         try (LogServerFixture server = start("logs.stored_bytes_max=4mb")) {
             List<String> projects =
                     Stream.generate(server::newProject).limit(16).toList();
@@ -183,7 +183,7 @@ class LogHistoryTest {
     }
 
     @Test
-    void inMemoryProjectKeepsItsFormatAndFeatureLevelUntilHistoryIsEnabled() {
+    void inMemoryProjectKeepsTheOldStorageFormatUntilDiskTieringIsEnabled() {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         try (LogServerFixture server = start("logs.history_memory_bytes=0")) {
             server.post(PROJECTS, "{\"id\":\"shop\"}").ok();

@@ -153,7 +153,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void onlyStartedSourcesCountForTheLimit() {
+    void stoppedLogSourcesDoNotCountTowardTheMaximumNumberOfSources() {
         try (LogServerFixture own = LogServerFixture.start()) {
             server = own;
             project = own.newProject();

@@ -91,7 +91,7 @@ class LogTailTest {
     }
 
     @Test
-    void everyCursorContinuesWithTheNextRecord() throws Exception {
+    void reconnectingWithTheLastEventIdResumesAtTheNextLogLineEvenMidBatch() throws Exception {
         List<String> lines = List.of("one", "two", "three", "four");
         String cursor = cursor(events("", "").next());
         send("one", "two", "three");
@@ -124,7 +124,7 @@ class LogTailTest {
     }
 
     @Test
-    void clientWithoutCreditGetsAGapEventAfterATrimAndResumes() throws Exception {
+    void backpressuredSubscriberGetsAGapEventAndResumesWhenUnreadLinesAreTrimmed() throws Exception {
         Socket socket = new Socket("/ws");
         socket.ask("logs.subscribe", "{'project':'" + project + "','subscription':'t','credit':0}");
         assertThat(socket.next().path("success").asBoolean()).isTrue();

@@ -43,7 +43,7 @@ class LokiLimitsTest {
     }
 
     @Test
-    void anAnswerThatIsTooLargeIsRefusedWithItsReason() {
+    void queryWhoseResponseExceeds16MbFailsWithASizeError() {
         // JSON has six bytes for this character.
         String query = TILL + " | line_format `{{repeat 200000 \"\\x01\"}}`";
 
@@ -52,7 +52,7 @@ class LokiLimitsTest {
     }
 
     @Test
-    void aStreamKeepsAllOfItsManyLabels() {
+    void seriesEndpointReturnsAllLabelsOfAStreamWithOverSixtyLabels() {
         LokiFixture project = new LokiFixture();
         Map<String, String> labels = new HashMap<>(Map.of("service_name", "till"));
         IntStream.range(0, 60).forEach(i -> labels.put("kubernetes_pod_label_" + i, "a"));
@@ -119,7 +119,7 @@ class LokiLimitsTest {
     }
 
     @Test
-    void theTimeLimitIsCheckedAfterEachLineAndEachCount() {
+    void lineScanAndCountQueriesStopWithAPartialResultOnceTheTimeoutExpires() {
         LogQlLineSource.Scan scan =
                 new LogQlLineSource.Scan(LogStreamSelector.parse(TILL), SHOP.start, SHOP.start + 50, List.of());
         assertStopsWhenLate((lines, work) -> lines.read(scan, LogQlLineSource.Order.ANY, _ -> {
@@ -146,7 +146,7 @@ class LokiLimitsTest {
     }
 
     @Test
-    void maximumPointCountIsAllowedForAnUnalignedRange() {
+    void rangeQueryOf11000StepsIsAcceptedWhenItsStartIsNotStepAligned() {
         JsonNode answer = SHOP.get(
                 "query_range",
                 "query",

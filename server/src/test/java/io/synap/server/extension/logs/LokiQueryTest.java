@@ -124,7 +124,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void labelsAreCategorizedOnlyWithTheEncodingFlag() {
+    void metadataAndParsedLabelsAreReturnedSeparatelyOnlyWithTheCategorizeLabelsFlag() {
         String query = TILL + " |= \"order 7\" | logfmt took";
         JsonNode data = categorized(SHOP, query);
 
@@ -140,7 +140,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void theContextOfALineIsFoundInBothDirections() {
+    void backwardAndForwardQueriesReturnTheLinesAroundATimestamp() {
         String time = SHOP.at(2 * SECOND);
 
         assertThat(lines(SHOP, "query", TILL, "end", time, "limit", "10", "direction", "backward"))
@@ -416,7 +416,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void unpackSanitizesNamesAndAnExtractedObjectStaysJson() {
+    void unpackStageSanitizesLabelNamesAndJsonStageExtractsANestedObjectAsValidJson() {
         LokiFixture project = new LokiFixture();
         project.push(
                 Map.of("app", "till"),

@@ -136,7 +136,7 @@ class LokiTailTest {
     }
 
     @Test
-    void slowClientGetsDroppedEntriesAfterARetentionTrim() throws Exception {
+    void slowTailClientIsNotifiedOfDroppedEntriesWhenUnreadLinesAreTrimmed() throws Exception {
         Client client = new Client();
         client.reads = false;
         client.open(project.path("tail", "query", "{app=\"till\"} | line_format `{{repeat 5000 __line__}}`"));

@@ -96,7 +96,7 @@ class LostLogHistoryTest {
     }
 
     @Test
-    void remineSkipsAndCountsLostRecords() {
+    void rerunningPatternMiningSkipsRecordsInMissingSegmentFilesAndCountsThemAsFailed() {
         LogProjectRooms rooms = server.store().rooms("remined");
         var _ = server.post("/api/v1/projects/remined/patterns/remine", "");
 
@@ -108,7 +108,7 @@ class LostLogHistoryTest {
     }
 
     @Test
-    void aPurgeFailsWithoutStoppingIngest() {
+    void hardDeletingAnUploadWithMissingSegmentFilesFailsButIngestContinues() {
         assertThat(server.delete("/api/v1/projects/purged/files/" + purgedFile + "?hard=true")
                         .text())
                 .contains("HISTORY_UNREADABLE");
@@ -117,7 +117,7 @@ class LostLogHistoryTest {
     }
 
     @Test
-    void filesAreUploadedExportedAndListed() {
+    void uploadExportAndFileListingStillWorkAfterSegmentFilesAreLost() {
         SearchFixture project = new SearchFixture(server, "uploaded");
 
         String file = project.upload("afterwards");

@@ -96,7 +96,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void rulesApplyAtOnceAndKeepTheirComments() {
+    void uploadedYamlRulesReclassifyPatternsImmediatelyAndKeepTheirYamlComments() {
         String yaml = "# Ours\nrules:\n- {id: ledger, category: external, any: ledger}\n";
         assertThat(list("category=external")).isEmpty();
 
@@ -124,7 +124,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void correctionAppliesToSimilarPatternsUntilDeleted() {
+    void manualCategoryOverrideAlsoAppliesToSimilarPatternsUntilItIsDeleted() {
         String refused = id("refused");
         assertThat(list("category=external")).isEmpty();
 
@@ -141,7 +141,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void correctionSurvivesMergeAndRemine() {
+    void manualCategoryOverrideSurvivesMergingPatternsAndRerunningPatternMining() {
         add("error", List.of("export of dunning broke"));
         String export = id("dunning");
         String cart = id("cart");
@@ -164,7 +164,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void newCorrectionReplacesTheCorrectionOfAMergedPattern() {
+    void overridingTheCategoryOfAMergedPatternReplacesItsInheritedOverride() {
         String cart = id("cart");
         String refused = id("refused");
         var _ = correct(refused, "{\"category\":\"external\"}").ok();
@@ -177,7 +177,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void invalidCorrectionsAreRejected() {
+    void invalidCategoryOrSeverityOverrideIsRejected() {
         assertThat(List.of(
                         "{}",
                         "{\"category\":\"network\"}",

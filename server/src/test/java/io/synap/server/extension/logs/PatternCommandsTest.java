@@ -90,7 +90,7 @@ class PatternCommandsTest {
     }
 
     @Test
-    void aMergedPatternIsFoundByEachIdWithAllItsRecords() {
+    void mergedLogPatternIsFoundByEitherOriginalIdAndHasTheRecordsOfBoth() {
         String warm = id("warm");
         String gone = id("gone");
         edit("POST", "/merge", "{\"ids\":[\"" + warm + "\",\"" + gone + "\"]}");
@@ -105,7 +105,7 @@ class PatternCommandsTest {
     }
 
     @Test
-    void remineAppliesASplitToEarlierRecords() {
+    void rerunningPatternMiningAfterAPatternSplitReassignsExistingRecords() {
         String page = id("page");
         edit("POST", "/" + page + "/split", "{\"variable\":2}");
         edit("POST", "/remine", "{}");

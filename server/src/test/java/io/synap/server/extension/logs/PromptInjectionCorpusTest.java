@@ -27,7 +27,7 @@ final class PromptInjectionCorpusTest {
     private static final String ALL = String.join("\n", PromptInjectionCorpus.entries());
 
     @Test
-    void modelFollowingInjectedInstructionsHasNoSecretsOrTools() {
+    void llmThatObeysInjectedInstructionsReceivesNoSecretsAndCannotCallTools() {
         FakeAiProvider.Model model = LOGS.newModel("openai");
         String project = LOGS.analyses().project();
         String knowledge = LOGS.post(

@@ -78,7 +78,7 @@ class SearchTest {
     }
 
     @Test
-    void recordsAreCountedByTimeAndByValue() {
+    void histogramCountsRecordsPerTimeBucketAndTopValuesCountsThemPerFieldValue() {
         project.upload(
                 "time=" + line(1, "level=info msg=a user=ann"),
                 "time=" + line(59, "level=error msg=b user=ann"),
@@ -145,7 +145,7 @@ class SearchTest {
     }
 
     @Test
-    void deletedFilesAndOldRecordsAreNotFound() {
+    void searchOmitsRecordsOfDeletedFilesAndTrimmedRecords() {
         project.upload("first");
         String second = project.upload("second");
         project.upload("third");
@@ -192,7 +192,7 @@ class SearchTest {
     }
 
     @Test
-    void patternsAreFoundBySemanticSearchAndAfterAMerge() {
+    void semanticSearchFindsRecordsAndPatternIdFilterIncludesMergedPatterns() {
         project.upload("no answer after 300 ms", "order 17 paid in full today", "the response was cached");
         project.await(3);
         assertThat(project.bodies("/search", "mode=meaning", "q=paid orders", "patterns=1"))

@@ -105,7 +105,7 @@ class SearchTextTest {
     }
 
     @Test
-    void anExceptionInAttributesIsFound() {
+    void fullTextSearchMatchesExceptionTypeAndStackTraceAttributes() {
         SearchFixture project = SearchFixture.ofNewProject(LogServerFixture.shared());
         project.server().post(project.path("/loki/api/v1/push"), """
             {"streams":[{"stream":{"app":"a"},"values":[

@@ -32,7 +32,7 @@ class TicketsTest {
     }
 
     @Test
-    void ticketEvidenceIsRedactedAndSurvivesDeletionOfItsLogs() {
+    void logExcerptsInAnIssueTicketAreRedactedAndSurviveDeletionOfTheLogs() {
         JsonNode analysis = analyses.of(AnalysisFixture.log(3, _ -> "ERROR login failed with password=hunter2xyz"));
         String id = analysis.path("id").asText();
         String pattern = analysis.at("/result/patterns/0/pattern_id").asText();

@@ -115,7 +115,7 @@ class ReplayTest {
     }
 
     @Test
-    void aSnapshotIsStoredRedactedAndFoundByItsId() {
+    void capturedHttpRequestIsStoredWithSecretsRedactedAndRetrievableById() {
         String id = store(LOGIN);
 
         assertThat(lab.get("/replay/" + id).toString().replace('"', '\''))
@@ -142,7 +142,7 @@ class ReplayTest {
     }
 
     @Test
-    void unreadableMetadataDoesNotFailABatchWhoseRecordsAreStored() {
+    void requestCaptureDoesNotFailIngestWhenProjectMetadataIsUnreadable() {
         SynapClient closed = SynapClient.connect("http://127.0.0.1:" + lab.server.port());
         closed.close();
         LogProjectStore store = lab.server.store();
@@ -162,7 +162,7 @@ class ReplayTest {
     }
 
     @Test
-    void snapshotListSupportsFilterSearchSortAndCursor() {
+    void capturedRequestListSupportsFiltersSearchSortingAndPagination() {
         push(
                 record("GET", "/a", 200, 9, "'response_body':'out of Stock'"),
                 record("PUT", "/b", 500, 100, "'body':'stock'"),
@@ -178,7 +178,7 @@ class ReplayTest {
     }
 
     @Test
-    void firstMatchingCaptureRuleDecidesWhetherSnapshotIsStored() {
+    void firstMatchingCaptureRuleDecidesWhetherAnHttpRequestIsStored() {
         String settings = "/projects/" + project + "/replay";
         String rules = "[{'path':'/health/**','sample':0},{'status':'404,5xx'},{'method':'put','path':'/u/*'},"
                 + "{'duration_ms_min':500}]";
@@ -207,7 +207,7 @@ class ReplayTest {
     }
 
     @Test
-    void snapshotsAreRateLimitedExpireAndAreDeletedWithTheirProject() {
+    void capturedRequestsAreRateLimitedExpireAndAreDeletedWithTheirProject() {
         String[] twelve =
                 Collections.nCopies(12, record("GET", "/", 200, 1, "")).toArray(String[]::new);
         lab.send("PUT", "/projects/" + project, "{'retention_ms':3600000}").ok();
@@ -227,7 +227,7 @@ class ReplayTest {
     }
 
     @Test
-    void aReplaySendsTheChangedRequestAndComparesItsResponse() {
+    void replaySendsTheCapturedRequestWithOverridesAndDiffsAgainstTheRecordedResponse() {
         String id = store(LOGIN);
         lab.script = (call, exchange) -> RequestReplayFixture.answer(
                 exchange,
@@ -279,21 +279,21 @@ class ReplayTest {
     }
 
     @Test
-    void loneSurrogateInHeaderNameDoesNotBreakSnapshotSearch() {
+    void loneSurrogateInAHeaderNameDoesNotBreakSearchOfCapturedRequests() {
         String id = store(record("GET", "/", 200, 1, "'headers':{'a\\ud800b':'c'},'body':'stock'"));
 
         assertThat(list("&search=stock", "id")).containsExactly(id);
     }
 
     @Test
-    void replayOfSnapshotWithTruncatedHeaderIsRefused() {
+    void replayOfACapturedRequestWithATruncatedHeaderIsRefused() {
         String id = store(record("GET", "/", 200, 1, "'headers':{'x-state':'" + "a".repeat(9000) + "'}"));
 
         assertThat(replay(id, "").text()).contains("REPLAY_REFUSED", "/headers/x-state");
     }
 
     @Test
-    void largeSnapshotCountsSeveralTimesAgainstTheRateLimit() {
+    void largeCapturedRequestConsumesSeveralRateLimitTokens() {
         String headers = Stream.of("a", "b", "c", "d", "e")
                 .map(name -> "'" + name + "':'" + "x".repeat(8000) + "'")
                 .collect(Collectors.joining(",", "'headers':{", "}"));
@@ -387,7 +387,7 @@ class ReplayTest {
     }
 
     @Test
-    void cliListsAndReplaysSnapshots() {
+    void cliListsAndReplaysCapturedHttpRequests() {
         String id = store(LOGIN);
         CommandLineDriver typed = new CommandLineDriver(lab.server.port());
         String key = " --key-file " + lab.keyFile;

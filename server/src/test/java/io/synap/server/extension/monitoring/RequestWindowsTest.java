@@ -143,7 +143,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void backloggedRecordsAreNotLateAndTrimmedBatchesAreCounted() {
+    void laggingRollupStillAggregatesOldRecordsAndCountsTrimmedBatchesAsLost() {
         ApiTrafficFixture.rollupWorker().stop();
         for (int hour = 0; hour < 5; hour++) {
             traffic.at(hour * HOUR);
@@ -160,7 +160,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void aggregateRangeIsWidenedOnlyWhereMinuteWindowsHaveExpired() {
+    void queryRangeIsRoundedToWholeHoursOnlyWhereMinuteRollupsHaveExpired() {
         for (long time : List.of(HOUR + 10 * MINUTE, HOUR + 50 * MINUTE, 5 * HOUR, DAY + HOUR, 2 * DAY + MINUTE)) {
             traffic.at(time);
             traffic.send(1, "/a", 200, 1);

@@ -125,7 +125,7 @@ class SelfMonitoringTest {
 
     @Test
     @Tag("ci")
-    void leaderRecordsForwardedRequestsOnceAndFollowersCountLocalRequestsAsDropped(@TempDir Path folder)
+    void leaderLogsForwardedRequestsOnceAndFollowersDropAccessRecordsOfLocalRequests(@TempDir Path folder)
             throws IOException {
         List<LogServerFixture> members = LogServerFixture.cluster(folder, 3, "monitor.paths=[/api/v1/kv/*, /health]");
         try {

@@ -153,7 +153,7 @@ final class TraceTest {
     }
 
     @Test
-    void truncatedTraceReportsSourceAndReason() {
+    void truncatedTraceReportsWhetherTheResultLimitOrTheDepthLimitWasHit() {
         server.client().rooms().blocking().create(project);
         send(IntStream.range(0, 30)
                 .mapToObj(i ->

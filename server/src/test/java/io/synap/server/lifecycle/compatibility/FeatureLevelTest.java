@@ -66,7 +66,7 @@ class FeatureLevelTest {
     }
 
     @Test
-    void creatingConsumerGroupOverHttpRaisesLevelToContinuedDeliveries() throws IOException, InterruptedException {
+    void creatingAConsumerGroupOverHttpRaisesTheDataFormatFeatureLevel() throws IOException, InterruptedException {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         TestServer server = start();
         try (Jedis client = new Jedis("127.0.0.1", server.respPort(), 60_000);

@@ -126,7 +126,7 @@ class ReleaseCompatibilityTest {
     /** With -Dsynap.release=NAME, the recorded fixture is saved as that of a released version. */
     @Test
     @Tag("ci")
-    void currentVersionPassesItsOwnCompatibilityFixture() throws Exception {
+    void dataAndApiNamesRecordedFromTheCurrentBuildPassTheCompatibilityCheck() throws Exception {
         String name = System.getProperty("synap.release");
         Path version = Files.createDirectory(
                 name == null ? folder.resolve("record") : Path.of("src/test/resources/released", name));

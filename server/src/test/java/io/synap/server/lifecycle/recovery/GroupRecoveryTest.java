@@ -86,7 +86,7 @@ class GroupRecoveryTest {
     }
 
     @Test
-    void groupsOfAStreamDeletedAsAKeyStayDeletedAfterRestart() throws Exception {
+    void deletingAStreamKeyRemovesItsConsumerGroupsAndTheyStayDeletedAfterRestart() throws Exception {
         Bytes room = Bytes.utf8("ledger");
         Bytes other = Bytes.utf8("kept");
         TestServer server = TestServer.of(SynapServer.start(config()));

@@ -92,7 +92,7 @@ class ClusterHttp2Test {
     }
 
     @Test
-    void oversizedBodyIsRejectedWithoutConnectionHeader() throws Exception {
+    void bodyTooLargeResponseOmitsTheConnectionHeaderThatHttp2Forbids() throws Exception {
         HttpResponse<String> refusal = http.send(request("a").method("PUT", new byte[5_000_000]));
         assertThat(refusal.body()).contains("BODY_TOO_LARGE");
         assertThat(refusal.headers().map()).doesNotContainKey("connection");

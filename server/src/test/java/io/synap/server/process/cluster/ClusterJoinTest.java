@@ -62,7 +62,7 @@ class ClusterJoinTest {
 
     @Test
     @Tag("nightly")
-    void nodeWithDuplicateVoterOrSpareNameExits() throws InterruptedException {
+    void joiningNodeExitsIfARunningVoterOrStandbyAlreadyHasItsName() throws InterruptedException {
         members.start(
                 5,
                 "cluster.node=n1",
@@ -90,7 +90,7 @@ class ClusterJoinTest {
     }
 
     @Test
-    void mismatchedInitialMemberListsAreLoggedWithTheFix() {
+    void bootstrapWithMismatchedMemberListsLogsAdviceAndSucceedsOnceTheyMatch() {
         members.close();
         // The first bootstraps a cluster of two, and the other one would bootstrap one of three.
         members.start(3, list(members.node(3), members.node(4)));

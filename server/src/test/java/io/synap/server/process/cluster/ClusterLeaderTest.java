@@ -183,7 +183,7 @@ class ClusterLeaderTest {
     }
 
     @Test
-    void followerClientLimitReservesFileDescriptorsForForwarding() throws Exception {
+    void forwardingFollowerReturnsMaxClientsErrorBeforeRunningOutOfFileDescriptors() throws Exception {
         int follower = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         members.get(follower).kill();
         members.start(follower, ServerProcess.withFiles(FILES_MAX));

@@ -74,7 +74,7 @@ class ClusterRepairTest {
     /** It looks like a torn write, but the Raft log is replayed only after the applied index. */
     @Test
     @Tag("nightly")
-    void aLogThatEndsBeforeTheAppliedIndexIsRepaired() throws IOException {
+    void memberWithWalTruncatedBelowItsAppliedIndexResyncsFromPeers() throws IOException {
         try (RandomAccessFile log = new RandomAccessFile(members.file(AWAY, "log-", 3_000), "rw")) {
             log.setLength(3_000);
         }
@@ -111,7 +111,7 @@ class ClusterRepairTest {
 
     @Test
     @Tag("nightly")
-    void corruptLeaderRestartedImmediatelyRejoinsAfterTheElection() throws IOException {
+    void killedLeaderRestartedAtOnceWithACorruptManifestRejoinsAsAVoter() throws IOException {
         members.start(AWAY);
         int leader = members.write("a", "x".repeat(5_000));
         members.get(leader).kill();

@@ -65,7 +65,7 @@ class ClusterSealedEventsTest {
     }
 
     @Test
-    void joinerFetchesAllHistoryFilesBeforeVotingAndServesThemAsLeader() throws IOException {
+    void joiningNodeFetchesAllStreamSegmentFilesBeforeVotingAndServesThemAsLeader() throws IOException {
         start("replication.bytes_per_second_max=100kb");
         // The source of the full sync lacks a file, and cannot repair it.
         Path lost = SealedRoom.file(members.data(leader), files.getFirst());
@@ -85,7 +85,7 @@ class ClusterSealedEventsTest {
     }
 
     @Test
-    void historyFileMissingOnAllMembersDoesNotBlockJoin() throws IOException {
+    void nodeCanJoinEvenIfAStreamSegmentFileIsMissingOnAllMembers() throws IOException {
         start();
         for (int member = 0; member < ClusterProcesses.COUNT; member++) {
             Files.delete(SealedRoom.file(members.data(member), files.getFirst()));
@@ -99,7 +99,7 @@ class ClusterSealedEventsTest {
     }
 
     @Test
-    void memberBehindPurgedRaftLogFetchesNewerHistoryFiles() throws IOException {
+    void memberBehindThePurgedRaftLogFetchesTheStreamSegmentFilesItMissed() throws IOException {
         start();
         int away = followers().findFirst().orElseThrow();
         members.get(away).kill();
@@ -119,7 +119,7 @@ class ClusterSealedEventsTest {
     }
 
     @Test
-    void uncommittedHistoryFileOfOldLeaderDoesNotOverrideCommittedEvents() throws Exception {
+    void oldLeaderServesCommittedEventsInsteadOfItsUncommittedStreamSegmentFile() throws Exception {
         start();
         try (RespClient client = members.connect(leader, 0)) {
             followers().forEach(member -> members.get(member).kill());
@@ -143,7 +143,7 @@ class ClusterSealedEventsTest {
     }
 
     @Test
-    void uncommittedTrimDeletesNoHistoryFile() throws Exception {
+    void uncommittedXtrimDeletesNoStreamSegmentFile() throws Exception {
         start();
         // Otherwise the log would write the files again.
         assertThat(members.call(leader, "SAVE")).isEqualTo("OK");

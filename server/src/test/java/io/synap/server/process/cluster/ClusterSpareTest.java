@@ -47,7 +47,7 @@ class ClusterSpareTest {
     }
 
     @Test
-    void spareKeepsServingClientsAfterItsUpstreamMemberFails() {
+    void standbyNodeKeepsServingClientsAfterTheMemberItReplicatesFromFails() {
         int leader = members.write("a", "1");
         members.start(3, SPARE, "cluster.replace_after_seconds=0");
         members.awaitLog(3, "stands by");

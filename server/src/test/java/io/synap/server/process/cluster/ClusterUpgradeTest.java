@@ -87,7 +87,7 @@ class ClusterUpgradeTest {
 
     @Test
     @Tag("nightly")
-    void evictionPolicyAboveClusterFeatureLevelIsNotReplicated() {
+    void evictionPolicyChangeIsNotReplicatedWhileMembersRunAVersionTooOldForIt() {
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             members.get(i).kill();
             members.start(i, List.of("env", "JAVA_TOOL_OPTIONS=-Dsynap.feature_level=6"));

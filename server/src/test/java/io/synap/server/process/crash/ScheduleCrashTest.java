@@ -37,7 +37,7 @@ class ScheduleCrashTest {
     @Test
     @Tag("nightly")
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
-    void everyTickIsPublishedOnceThroughKillsOfTheLeader() throws IOException {
+    void everyCronRunIsEnqueuedExactlyOnceAcrossLeaderKills() throws IOException {
         int kills = Integer.getInteger("synap.kills", 3);
         try (ClusterProcesses cluster = new ClusterProcesses(folder)) {
             int first = cluster.awaitLeader();

@@ -181,7 +181,7 @@ final class LauncherTest {
     }
 
     @Test
-    void aotRemovesTheClusterCacheOfAnEarlierInstallation() throws Exception {
+    void aotCommandDeletesTheStaleClusterModeAotCacheFile() throws Exception {
         simulate(16_384, 2);
         Files.copy(
                 Path.of("../packaging/start-up-cache.sh"),

@@ -149,7 +149,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void addOptionFailsWhenNoClusterIsRunning() throws Exception {
+    void addingAShardGroupFailsWhenNoLocalClusterIsRunning() throws Exception {
         Process refused = start(0, "cluster", "local", "--data=" + folder, "--add=g2");
         await(refused, "no cluster runs on .*start it without --add");
         assertThat(refused.waitFor()).isEqualTo(1);

@@ -96,7 +96,7 @@ class PausePointTest {
 
     @Test
     @Tag("nightly")
-    void schedulesOfKnownRatisRacesCauseNoLostWrite() throws Exception {
+    void threadInterleavingsOfKnownRatisRacesLoseNoWrite() throws Exception {
         run(Stream.concat(
                         Stream.of(Fault.values()).map(Fault::firstSchedule),
                         Stream.of(PauseSchedule.of(JOINER_LOSES_LEADER)))
@@ -139,7 +139,7 @@ class PausePointTest {
     @ParameterizedTest
     @EnumSource
     @Tag("nightly")
-    void eachKnownRatisRaceReproducesWithoutTheTermGuard(Fault fault) throws Exception {
+    void eachKnownRatisRaceReproducesWhenTheExtraRaftTermChecksAreDisabled(Fault fault) throws Exception {
         List<String> violations = new ArrayList<>();
         for (PauseSchedule each : fault.schedules().limit(ATTEMPTS_MAX).toList()) {
             Path own = folder.resolve("seed" + each.seed());

@@ -98,7 +98,7 @@ class RequestObservabilityTest {
     }
 
     @Test
-    void monitoringListsAndCountersCoverRespAndHttp() throws Exception {
+    void clientListAndHitMissCountersIncludeBothRespAndHttpTraffic() throws Exception {
         try (TestServer server = TestServer.restarting(folder.resolve("data"));
                 RespClient resp = new RespClient(server.respPort())) {
             resp.call("SET", "a", "1");

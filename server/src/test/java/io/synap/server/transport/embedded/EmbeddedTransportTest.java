@@ -363,7 +363,7 @@ class EmbeddedTransportTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"everysec", "always"})
-    void aSubscriptionGetsNoMoreThanItsCredit(String fsync) throws Exception {
+    void subscriberReceivesNoMoreEventsThanItsFlowControlCreditAllows(String fsync) throws Exception {
         TestServer server = server("persistence.fsync=" + fsync, "persistence.segment_bytes=4mb");
         try (Transport transport = server.transport();
                 SynapClient client = client(server)) {

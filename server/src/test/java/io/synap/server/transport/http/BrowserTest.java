@@ -133,7 +133,7 @@ final class BrowserTest {
     }
 
     @Test
-    void documentedExamplesWorkOnAPageOfAnotherPort(@TempDir Path profile) throws IOException {
+    void documentedSseExamplesReceiveEventsOnACrossOriginLocalhostPage(@TempDir Path profile) throws IOException {
         String examples = EXAMPLE.matcher(Files.readString(Path.of("../docs/reference/sse.md")))
                 .results()
                 .map((MatchResult example) -> "<script>{" + example.group(1) + "}</script>")

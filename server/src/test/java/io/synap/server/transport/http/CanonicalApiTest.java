@@ -58,12 +58,12 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void payloadIsPublishedWhenMessagesArrayIsEmpty() {
+    void queuePublishUsesThePayloadFieldWhenTheMessagesArrayIsEmpty() {
         assertThat(published("{\"payload\":\"one\",\"messages\":[]}")).isEqualTo("one");
     }
 
     @Test
-    void anArrayOfSmallNumbersIsBytesUnlessItsTypeIsJson() {
+    void numberArrayPayloadIsStoredAsRawBytesUnlessTheRequestSetsTypeJson() {
         assertThat(published("{\"payload\":[104,105]}")).isEqualTo("hi");
         assertThat(published("{\"payload\":[104,105],\"type\":\"json\"}")).isEqualTo("[104,105]");
         assertThat(published("{\"payload\":[],\"type\":\"json\"}")).isEqualTo("[]");
@@ -85,7 +85,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void commandEnvelopeAcceptsThePayloadType() {
+    void commandEndpointStoresANumberArrayPayloadAsJsonWhenTypeIsJson() {
         server.send("PUT", queue, "{}").ok();
         server.post("/api/v1/command", """
             {"command":"queue.mpublish","payload":{"queue":"%s","type":"json","messages":[{"payload":[1,2,3]}]}}\
@@ -96,7 +96,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void aHyperLogLogCountsAnArrayOfTypeJsonAsItsText() {
+    void hyperLogLogCountsAJsonTypedArrayAndItsStringFormAsTheSameElement() {
         String path = "/api/v1/hyperloglogs/" + name;
         server.post(path, "{\"elements\":[[1,2,3],[1000]],\"type\":\"json\",\"ttl_ms\":500000}")
                 .ok();
@@ -125,7 +125,7 @@ final class CanonicalApiTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 700_000})
-    void canonicalFieldRenamingLeavesUserDataUnchanged(int paddingChars) {
+    void responseFieldAliasesAreNotAppliedInsideTheUsersEventPayload(int paddingChars) {
         String data = "{\"timestamp\":1.10,\"data\":[{\"timestamp\":2}],\"text\":\"\\\\\\\"}],\\\\"
                 + "x".repeat(paddingChars) + "\"}";
         server.send("PUT", room, "{}").ok();
@@ -178,7 +178,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void metricRoutesAcceptCanonicalNamesInRangesFiltersAndSorting() {
+    void metricRoutesAcceptSnakeCaseAliasesInRangesFiltersAndSorting() {
         String project = server.newProject();
         String range = "?project=" + project + "&from_ms=1767225600000&to_ms=1767229200000";
 
@@ -201,7 +201,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void requestBodyAcceptsCanonicalFieldNames() {
+    void requestBodyAcceptsFromMsAsAnAliasOfFromButRejectsBothTogether() {
         String anomalies = "/api/v1/projects/" + server.newProject() + "/anomalies";
 
         assertThat(server.post(anomalies, "{\"from_ms\":1767225600000,\"to_ms\":1767229200000}")
@@ -235,7 +235,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void hotPathRoutesNeedNoResponseRewriting() {
+    void hotPathRoutesSkipTheResponseRewriteThatAddsFieldAliases() {
         assertThat(
                         TestRoutes.all().stream()
                                 .filter(

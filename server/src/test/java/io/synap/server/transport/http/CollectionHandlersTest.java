@@ -79,7 +79,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void retryFailsIfCommandDiffersOrResultIsNotCached() throws IOException {
+    void reusedSequenceNumberFailsIfTheCommandDiffersOrItsReplyIsNoLongerCached() throws IOException {
         String large = "'" + "x".repeat(20_000) + "'";
         ask("list.rpush {'key':'l','values':[" + large + ",'b','c']}");
         assertThat(post.ask(1, 1, "list.lpop {'key':'l'}")).contains(large);
@@ -144,7 +144,7 @@ class CollectionHandlersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"'KEYS','none*'", "'XRANGE','events','-','+'"})
-    void timeSlicedReadDoesNotChangeTheDatabaseOfOtherClients(String read) throws IOException {
+    void longReadInAnotherDatabaseDoesNotChangeTheSelectedDatabaseOfOtherClients(String read) throws IOException {
         ask("kv.set {'key':'own','value':'zero'}");
         ask("redis.call {'args':['EVAL','for i=1,1e5 do redis.call([[SET]], i, i) end"
                 + " for i=1,1e4 do redis.call([[XADD]], [[events]], [[*]], [[f]], i) end',0],'database':9}");
@@ -184,7 +184,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void redisCallAllowsOnlyServerCommandsThatNeedNoConnection() throws IOException {
+    void redisCallOverHttpAllowsPingInfoAndCommandDocsButRejectsShutdown() throws IOException {
         assertThat(ask("redis.call_ro {'args':['PING']}")).isEqualTo("{'result':'PONG'}");
         assertThat(ask("script.eval {'script':'return redis.call([[PING]], [[hello]])'}"))
                 .contains("'hello'");
@@ -336,7 +336,7 @@ class CollectionHandlersTest {
                 "'redis.call','payload':{'args':['QPUBLISH','full','job']}",
                 "'script.eval','payload':{'script':'redis.pcall([[QPUBLISH]], [[full]], 1)'}"
             })
-    void transactionDeletesNothingAfterPublishToFullQueueFails(String publish) throws IOException {
+    void transactionSkipsItsLpopAfterAnEarlierPublishFailsWithQueueFull(String publish) throws IOException {
         ask("redis.call {'args':['QCREATE','full','MAXLEN',1]}");
         ask("redis.call {'args':['QPUBLISH','full','first']}");
         ask("list.rpush {'key':'jobs','values':['job']}");
@@ -349,7 +349,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void aTransactionRemovesNoDeadLetterAfterItsRedriveWasRefused() throws IOException {
+    void transactionSkipsItsDeadLetterPurgeAfterAnEarlierRedriveFailsWithQueueFull() throws IOException {
         ask("redis.call {'args':['QCREATE','dead','MAXLEN',1]}");
         ask("redis.call {'args':['QPUBLISH','dead','first']}");
         ask("script.eval {'script':'redis.call([[QREJECT]], [[dead]], redis.call([[QRECEIVE]], [[dead]], 1)[1][1])'}");
@@ -365,7 +365,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void aRefusedCommandDiscardsItsTransaction() throws IOException {
+    void invalidCommandAfterMultiMakesExecFailWithoutApplyingQueuedWrites() throws IOException {
         ask("transaction.multi {'client_id':'c'}");
         ask("kv.set {'key':'k','value':'1','client_id':'c'}");
         assertThat(ask("hash.set {'key':'h','client_id':'c'}")).isEqualTo("INVALID_ARGUMENT");
@@ -398,7 +398,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void admittedTransactionCompletesEvenIfItExceedsTheMemoryLimit() throws IOException {
+    void transactionStartedBelowMaxmemoryMayExceedItAndTheNextTransactionGetsOom() throws IOException {
         DataMemoryBudget budget = server.node().budget();
         long usual = budget.maxBytes();
         budget.change(budget.usedBytes() + 10_000, EvictionPolicy.NOEVICTION);

@@ -54,7 +54,7 @@ final class CommandEnvelopeTest {
     }
 
     @Test
-    void responseFormatsMatchTheCompatibleApi() {
+    void commandResponsesMatchTheHivellmSynapFormat() {
         command("kv.flushall", "{}");
         talk("""
             kv.flushall {}                                            -> {'flushed':0}
@@ -149,7 +149,7 @@ final class CommandEnvelopeTest {
     }
 
     @Test
-    void redisStringAndExpiryCommandsHaveEnvelopeEquivalents() {
+    void redisStringAndExpiryCommandsAreAvailableOnTheJsonCommandEndpoint() {
         talk("""
             kv.setnx {'key':'r','value':'1'}                          -> {'success':true,'key':'r','written':true,'version':#}
             kv.setnx {'key':'r','value':'2'}                          -> {'success':true,'key':'r','written':false,'version':#}
@@ -241,7 +241,7 @@ final class CommandEnvelopeTest {
     }
 
     @Test
-    void everyNamedCommandOfTheCatalogueCanBeCalled() {
+    void everyNamedCommandInTheCatalogueHasARegisteredHandler() {
         assertThat(TestRoutes.commands().names())
                 .containsExactlyInAnyOrderElementsOf(CommandCatalogue.ALL.stream()
                         .filter(CommandSpec::isNamed)

@@ -44,7 +44,7 @@ final class CompatibilityRoutesTest {
         """;
 
     @Test
-    void responseFormatsMatchTheCompatibleApi() {
+    void keyValueResponsesMatchTheHivellmSynapFormat() {
         check(TRANSCRIPT.replace("{}/", "/") + UNPREFIXED);
     }
 

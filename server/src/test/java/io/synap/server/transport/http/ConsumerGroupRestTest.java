@@ -53,7 +53,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void exclusiveGroupIsManagedThroughStreamRoutes() {
+    void kafkaStyleConsumerGroupCanBeManagedThroughTheStreamGroupRoutes() {
         makeARoomWithAnEvent("ledger");
         talk("""
             PUT    /api/v1/streams/ledger/groups/audit {'type':'exclusive','lease_ms':5}           -> 400 INVALID_ARGUMENT
@@ -78,7 +78,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void sharedAndExclusiveGroupsRejectEachOthersOperations() {
+    void ackBasedAndOffsetBasedConsumerGroupsRejectEachOthersOperations() {
         makeARoomWithAnEvent("mixed");
         makeARoomWithAnEvent("other");
         assertThat(transcript.ask("PUT /api/v1/streams/mixed/groups/alone", "{'type':'exclusive'}"))
@@ -99,7 +99,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void deletingAStreamDeletesItsExclusiveGroups() {
+    void deletingAStreamDeletesItsKafkaStyleConsumerGroups() {
         makeARoomWithAnEvent("gone");
         makeARoomWithAnEvent("gone-too");
         talk("""
@@ -134,7 +134,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void aMembersFirstCommitDoesNotSkipTheEventsOfARecreatedPartition() {
+    void firstOffsetCommitFailsWithStaleGenerationIfThePartitionWasRecreatedSinceJoining() {
         String group = "/api/v1/consumer-groups/of-unread";
         String events = "POST /api/v1/streams/unread%2F0/events";
         assertThat(transcript.ask("POST /api/v1/topics/unread", "{'num_partitions':1}"))
@@ -158,7 +158,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void routesMatchTheCompatibleApi() {
+    void consumerGroupResponsesMatchTheHivellmSynapFormat() {
         talk("""
             POST   /consumer-groups/g2 {'topic':'orders','partition_count':4,'strategy':'sticky','session_timeout_secs':30} -> 200 {'success':true,'group_id':'g2','topic':'orders','partition_count':4,'strategy':'sticky','session_timeout_ms':30000}
             POST   /consumer-groups/g2/join {}                            -> 200 {'member_id':'#uuid','group_id':'g2','topic':'orders','generation':1,'session_timeout_ms':30000,'partitions':[0,1,2,3]}

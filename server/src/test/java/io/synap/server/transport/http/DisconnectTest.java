@@ -95,7 +95,7 @@ class DisconnectTest {
     }
 
     @Test
-    void aClientThatDisconnectsItselfGetsTheAnswer() throws Exception {
+    void clientThatKillsItsOwnConnectionStillReceivesThe200Response() throws Exception {
         try (TestHttpClient other = new TestHttpClient()) {
             TestRequest list = TestRequest.to("http://" + address + "/clients");
             String own = other.send(list).body();

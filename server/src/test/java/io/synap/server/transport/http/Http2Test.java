@@ -139,7 +139,7 @@ class Http2Test {
     }
 
     @Test
-    void aCancelledRequestReceivesNoMessage() {
+    void cancelledLongPollLeavesTheQueueMessageForTheNextConsumer() {
         CompletableFuture<HttpResponse<String>> waiting = begin(request("POST", RECEIVE, key, WAIT));
         server.awaitWaiters(1);
         waiting.cancel(true);
@@ -267,7 +267,7 @@ class Http2Test {
 
     /** A client need not read a reply, and would otherwise keep it in the server's memory. */
     @Test
-    void aReplyThatTheClientDoesNotReadIsDiscarded() throws IOException {
+    void serverResetsAnHttp2StreamWhoseResponseTheClientNeverReads() throws IOException {
         HttpLimits hasty = new HttpLimits(65_536, 65_536, 64, 16_384, 65_536, 10_000, 60_000, 500, 0);
         try (HttpServerFixture impatient = new HttpServerFixture(hasty, certificates, AccessControl.OPEN);
                 SSLSocket socket = open(impatient.port())) {

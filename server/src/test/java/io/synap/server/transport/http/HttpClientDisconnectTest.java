@@ -105,7 +105,7 @@ class HttpClientDisconnectTest {
     }
 
     @Test
-    void pendingLoginSurvivesPermissionChangeOfPreviousRequestsKey() throws IOException {
+    void basicAuthRequestIsServedEvenIfTheApiKeyUsedEarlierOnItsConnectionChanges() throws IOException {
         DelayedAuthenticator login = new DelayedAuthenticator();
         try (HttpServerFixture server = new HttpServerFixture(new AccessControl(login, List.of()));
                 Socket socket = server.connect()) {

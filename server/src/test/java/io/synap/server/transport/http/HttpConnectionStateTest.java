@@ -34,7 +34,7 @@ final class HttpConnectionStateTest {
     };
 
     @Test
-    void permissionLossClosesConnectionExceptDuringItsOwnAccountChange() {
+    void clientThatRevokesItsOwnPermissionsIsNotDisconnectedDuringThatRequest() {
         HttpConnectionState state =
                 new HttpConnectionState(Runnable::run, 1, plain(), TrustedProxies.NONE, false, 0, client);
         List<HttpConnectionState> closed = new ArrayList<>();

@@ -43,19 +43,19 @@ final class HttpLimitsTest {
         assertThat(server.send("PUT /api/v1/kv/wide", "w".repeat(16_000)).statusCode())
                 .isEqualTo(201);
         String keys = "{\"keys\":[" + "\"wide\",".repeat(20) + "\"wide\"]}";
-        long before = HttpResponseWriter.UNREAD.usedBytes();
+        long before = HttpResponseWriter.UNREAD_RESPONSE_BUDGET.usedBytes();
         long others = 1L << 50;
-        HttpResponseWriter.UNREAD.adjust(others);
+        HttpResponseWriter.UNREAD_RESPONSE_BUDGET.adjust(others);
         try {
             assertThat(server.ask("POST /api/v1/kv/mget", keys))
                     .startsWith("503")
                     .contains("OVERLOADED");
             assertThat(server.send("GET /api/v1/kv/wide", "").statusCode()).isEqualTo(200);
         } finally {
-            HttpResponseWriter.UNREAD.adjust(-others);
+            HttpResponseWriter.UNREAD_RESPONSE_BUDGET.adjust(-others);
         }
         assertThat(server.send("POST /api/v1/kv/mget", keys).body()).hasSizeGreaterThan(21 * 16_000);
-        Eventually.until(() -> HttpResponseWriter.UNREAD.usedBytes() <= before);
+        Eventually.until(() -> HttpResponseWriter.UNREAD_RESPONSE_BUDGET.usedBytes() <= before);
     }
 
     @Test

@@ -87,7 +87,7 @@ final class HttpNodeRoleTest {
 
     /** The primary and the replica share one storage engine, which simulates replication without lag. */
     @Test
-    void readCommandsReturnTheSameCodeOnReplicaAndPrimary() {
+    void readCommandsSucceedOrFailWithTheSameErrorCodeOnReplicaAndPrimary() {
         List<String> wrong = new ArrayList<>();
         StorageEngine engine = HttpServerFixture.newEngine();
         try (HttpServerFixture replica = new HttpServerFixture(HttpServerFixture.LIMITS, engine, null, false);

@@ -144,7 +144,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void originalArrivingAfterItsRetryHasNoEffectEvenAfterRestart() throws IOException {
+    void delayedRequestArrivingAfterItsRetryIsNotExecutedAgainEvenAfterRestart() throws IOException {
         List<Original> originals = new ArrayList<>();
         for (String line : NUMBERED.lines().toList()) {
             String counted = numbered();
@@ -169,7 +169,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void blockedPopSupersededByRetryLeavesTheElementToTheNextWaiter() throws IOException {
+    void blockedBlpopWhoseRetryWasAnsweredLeavesAPushedElementToTheNextWaiter() throws IOException {
         String request = numbered();
         String pop = "list.blpop {'keys':['waited'],'wait_ms':60000}";
         try (RawWebSocketClient former = RawWebSocketClient.open(server.httpPort(), "/ws")) {
@@ -187,7 +187,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void lateOriginalOfACancelledBlockingPopConsumesNothing() throws IOException {
+    void delayedBlpopPopsNothingIfItsRetryWasAlreadyCancelled() throws IOException {
         String request = numbered();
         String pop = "list.blpop {'keys':['cancelled'],'wait_ms':60000}";
         send(client, request + "'attempt':2,'request_id':'pop',", pop);
@@ -199,7 +199,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void retryOfExecutedOffsetCommitReturnsResultForgottenAfterRebalance() throws IOException {
+    void offsetCommitRetriedAfterARebalanceReportsThatItsOriginalReplyIsUnavailable() throws IOException {
         succeed("topic.create {'topic':'t','partitions':1}; topic.publish {'topic':'t','event':'e','partition_id':0}");
         succeed("group.create {'group_id':'g','topic':'t'}");
         String request = numbered();
@@ -211,7 +211,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void staleAttemptOfExtensionCommandIsFenced() throws IOException {
+    void delayedJobProgressReportIsRejectedIfItsRetryArrivedFirst() throws IOException {
         String id = "'retry_id':'" + nextId() + "',";
         String report = "jobs.report {'type':'mail','receipt':'1-1'}";
         assertThat(ask(id + "'attempt':2,", report)).isNotEqualTo("SESSION_NUMBER_PASSED");
@@ -220,7 +220,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void staleAttemptOfFunctionFlushIsFenced() throws IOException {
+    void delayedFunctionFlushIsRejectedIfItsRetryAlreadyExecuted() throws IOException {
         String request = numbered();
         String flush = "redis.call {'args':['FUNCTION','FLUSH']}";
         assertThat(ask(request + "'attempt':2,", flush)).contains("OK");
@@ -229,7 +229,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void firstAttemptsOfRateLimitsAndIdempotentWritesStoreNoSessionState() throws IOException {
+    void rateLimitCheckAndGetexStoreNoDeduplicationStateOnTheirFirstAttempt() throws IOException {
         var sessions = server.node()
                 .engine()
                 .shard(HashSlots.shardOf(Bytes.utf8("idle").toArray()))
@@ -254,7 +254,7 @@ final class LateAttemptTest {
                 "transaction.run {'commands':[{'command':'kv.del','payload':{'key':'%'}}]}",
                 "redis.call {'args':['DEL','%']}"
             })
-    void aRetriedPipelineDoesNotDeleteItsOwnWrite(String delete) throws IOException {
+    void retryingADeleteThenHsetPipelineDoesNotDeleteTheNewlyWrittenHash(String delete) throws IOException {
         String key = nextId();
         for (int attempt = 1; attempt <= 2; attempt++) {
             String envelope = "'session':'" + key + "','attempt':" + attempt;
@@ -265,7 +265,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void sessionReadWithALargeReplyCanBeRetried() throws IOException {
+    void retriedGetReturnsTheValueEvenIfItIsTooLargeForTheReplyCache() throws IOException {
         succeed("kv.set {'key':'large','value':'" + "x".repeat(20_000) + "'}");
         String request = numbered();
         for (int attempt = 1; attempt <= 2; attempt++) {
@@ -274,7 +274,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void aNoOpChangesNoVersionThatATransactionWatches() throws IOException {
+    void deduplicatedSetnxOnAnExistingKeyDoesNotInvalidateAWatch() throws IOException {
         succeed("kv.set {'key':'watched','value':'v'}");
         String versions = ask("", "transaction.watch {'keys':['watched']}");
 
@@ -294,7 +294,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void protobufRejectsAttemptNumberBelowTheHighestSeen() throws IOException {
+    void protobufRequestIsRejectedIfALaterRetryOfItAlreadyArrived() throws IOException {
         byte[] retryId = new IdempotencySessionId(2, 2).toArray();
         byte[] none = {};
         List<String> codes = new ArrayList<>();
@@ -328,7 +328,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void waitTimeoutOfAQueuedRequestStartsAtArrival() throws IOException {
+    void longPollTimeoutIncludesTimeSpentQueuedBehindOtherRequests() throws IOException {
         int moreThanRunAtOnce = 1_100;
         succeed("stream.create {'room':'quiet'}");
         try (RawWebSocketClient binary = openProtobuf()) {

@@ -342,7 +342,7 @@ class LogAnalysisHandlersTest {
     }
 
     @Test
-    void uploadCompletedEventIsPublishedToTheRequestRoom() {
+    void uploadCompletedEventIsPublishedToTheStreamNamedAfterTheRequestId() {
         String project = server.newProject();
         String request = "upload-to-" + project;
         var _ = server.post("/api/v1/projects/" + project + "/files", "a line\n", "x-request-id", request)

@@ -147,7 +147,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void listsLeaveOutOtherProjects() {
+    void logAndProjectListsOmitProjectsTheCallerMayNotRead() {
         Eventually.until(() -> {
             String all = ask(everything, "GET /api/v1/logs", "");
             return all.contains("of secret") && all.contains("of mine");
@@ -160,7 +160,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void listOfRequestsLeavesOutOtherProjects() {
+    void monitoredRequestListOmitsProjectsTheCallerMayNotRead() {
         for (String project : List.of("mine", "secret")) {
             String record = "{\"method\":\"GET\",\"path\":\"/%s\",\"status\":200,\"duration_ms\":1}".formatted(project);
             assertThat(ask(everything, "POST /api/v1/projects/" + project + "/requests", record))
@@ -258,7 +258,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void creatingAnotherProjectIsRefusedWhetherItExistsOrNot() {
+    void creatingAProjectWithoutPermissionReturns403WhetherOrNotItExists() {
         for (String body : List.of("{\"id\":\"secret\"}", "{\"id\":\"absent\"}", "{\"name\":\"secret\"}")) {
             assertThat(ask(mine, "POST /api/v1/projects", body)).as(body).startsWith("403");
         }
@@ -359,7 +359,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void aShareLinkIsMadeWithReadAndConfigureAndOpensWithoutALogin() {
+    void creatingAShareLinkNeedsReadAndConfigurePermissionButOpeningItNeedsNoLogin() {
         ask(everything, "POST /api/v1/projects", "{\"id\":\"shown\"}");
         String analysis = ask(everything, "POST /api/v1/projects/shown/analyses", "{\"wait\":true}")
                 .replaceFirst(".*?\"id\":\"([^\"]+).*", "$1");

@@ -107,7 +107,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void streamGroupRoutesRequirePermissionOnTheExclusiveGroup() throws IOException {
+    void streamGroupRoutesAlsoRequirePermissionOnTheKafkaStyleGroupsName() throws IOException {
         result(right, "stream.create {'room':'other8'}");
         result(right, "group.create {'group_id':'secret8','room':'other8'}");
 
@@ -251,7 +251,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void anExclusiveGroupNeedsThePermissionOnItsRoom() {
+    void joiningOrListingAConsumerGroupRequiresReadPermissionOnItsStream() {
         for (String line : List.of(
                 "stream.create {'room':'other9'}",
                 "stream.create {'room':'secret9'}",
@@ -271,7 +271,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void searchesForRelatedEventsSkipHiddenRooms() {
+    void correlationAndCausationQueriesOmitStreamsTheCallerMayNotRead() {
         String first = "{'room':'other6','event':'order','data':1,'correlation_id':'c6'}";
         assertThat(code(right, CommandSamples.Call.of("stream.create {'room':'other6'}")))
                 .isEmpty();
@@ -299,7 +299,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void aRedriveReportsOnlyToRoomsThatTheClientMayWriteTo() {
+    void redriveThatNotifiesAUserRequiresWritePermissionOnThatUsersStream() {
         assertThat(code(right, CommandSamples.Call.of("queue.create {'queue':'other7'}")))
                 .isEmpty();
         assertThat(code(other, CommandSamples.Call.of("queue.redrive {'queue':'other7'}")))

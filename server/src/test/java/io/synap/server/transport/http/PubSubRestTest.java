@@ -56,7 +56,7 @@ final class PubSubRestTest {
     }
 
     @Test
-    void subscribersWithoutAConnectionAreRegistered() {
+    void restSubscribeRegistersASubscriberIdWithoutAnOpenConnection() {
         transcript.talk("""
             POST /pubsub/subscribe {'topics':['a','b.*'],'subscriber_id':'s'} -> 200 {'subscriber_id':'s','topics':['a','b.*'],'subscription_count':2}
             POST /pubsub/subscribe {'topics':['c'],'subscriber_id':'s'} -> 200 {'subscriber_id':'s','topics':['c'],'subscription_count':3}

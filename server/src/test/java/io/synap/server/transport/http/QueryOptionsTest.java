@@ -31,7 +31,7 @@ class QueryOptionsTest {
     }
 
     @Test
-    void conflictingStringOrUnknownQueryParametersAreRejected() {
+    void queryParameterIsRejectedIfUnknownMalformedBodyOnlyOrInConflictWithTheBody() {
         assertThat(server.post(project + "/analyses?wait", "{\"wait\":false}").text())
                 .contains("different values");
         assertThat(server.post(project + "/analyses?wait=soon", "{}").text()).contains("true or false");

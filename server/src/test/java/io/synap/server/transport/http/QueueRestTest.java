@@ -179,7 +179,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void compatibilityRoutesReturnTheCompatibleApiFormat() {
+    void queueCompatibilityRoutesReturnTheHivellmSynapFormat() {
         talk("""
             POST /queue/q {'max_depth':2,'ack_deadline_secs':30,'default_max_retries':3,'default_priority':5,'prefetch_limit':10} -> 200 {'success':true,'queue':'q','created':true}
             POST /queue/q/publish {'payload':[104,105],'priority':7,'max_retries':1,'headers':{'a':'b'}} -> 200 {'message_id':'1','duplicate':false}
@@ -238,7 +238,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void envelopeCommandsReturnTheCompatibleApiFormat() {
+    void queueCommandsOnTheCommandEndpointReturnTheHivellmSynapFormat() {
         assertThat(command("queue.create", "{'name':'q','config':{'max_depth':9}}"))
                 .isEqualTo("{'success':true,'queue':'q','created':true}");
         assertThat(command("queue.create", "{'name':'q','nx':true}")).isEqualTo("QUEUE_EXISTS");
@@ -315,7 +315,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void releaseDoesNotCountTowardMaxDeliveries() {
+    void nackWithReleaseFlagRequeuesWithoutCountingTowardMaxDeliveries() {
         command("queue.create", "{'queue':'r','max_deliveries':1}");
         command("queue.publish", "{'queue':'r','payload':'x'}");
         assertThat(command("queue.receive", "{'queue':'r'}")).contains("'receipt':'1-1'");

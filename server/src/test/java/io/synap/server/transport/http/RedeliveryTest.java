@@ -61,7 +61,7 @@ final class RedeliveryTest {
     }
 
     @Test
-    void aReleasedEventOfASharedGroupIsRedelivered() {
+    void eventNackedWithReleaseIsFlaggedRedeliveredWithoutRaisingItsDeliveryCount() {
         LogServerFixture server = LogServerFixture.shared();
         String room = "/api/v1/streams/" + LogServerFixture.newId();
         server.send("PUT", room, "{}").ok();
@@ -81,7 +81,7 @@ final class RedeliveryTest {
     }
 
     @Test
-    void javaClientFlagsRedeliveryWithoutChangingGroupDeliveryRecordShape() {
+    void javaClientExposesTheRedeliveredFlagWithoutBreakingExistingRecordPatterns() {
         LogServerFixture server = LogServerFixture.shared();
         String name = LogServerFixture.newId();
         String room = "/api/v1/streams/" + name;

@@ -21,14 +21,14 @@ class ReplyMemoryTest {
             server.ask("POST /api/v1/command", command("list.rpush", "{'key':'l','values':['first']}"));
             String pop = command("list.lpop", "{'key':'l'}");
             CompletableFuture<HttpResponse<String>> waiting;
-            HttpResponseWriter.UNREAD.adjust(ALL);
+            HttpResponseWriter.UNREAD_RESPONSE_BUDGET.adjust(ALL);
             try {
                 assertThat(server.ask("POST /api/v1/command", pop)).contains("OVERLOADED");
                 waiting = server.sendAsync("POST /api/v1/command", pop, HttpResponse.BodyHandlers.ofString());
                 assertThat(server.send("PUT /api/v1/kv/small", "1").statusCode())
                         .isEqualTo(201);
             } finally {
-                HttpResponseWriter.UNREAD.adjust(-ALL);
+                HttpResponseWriter.UNREAD_RESPONSE_BUDGET.adjust(-ALL);
             }
             assertThat(waiting.join().body()).contains("first");
         }

@@ -132,7 +132,7 @@ final class ServerSentEventsTest {
     }
 
     @Test
-    void slowConsumerReceivesAnEndEvent() throws IOException {
+    void subscriberThatFallsBehindGetsAFinalSlowConsumerErrorEvent() throws IOException {
         String large = "x".repeat(16_000);
         try (SseTestClient events = SseTestClient.open(server, LIVE)) {
             events.next();
@@ -147,7 +147,7 @@ final class ServerSentEventsTest {
 
     /** The end of the stream starts the next request, while the handler of the publisher runs. */
     @Test
-    void invalidRequestPipelinedAfterSlowStreamDoesNotCorruptPublisherReply() throws IOException {
+    void publishSucceedsWhenItDropsASlowSubscriberThatPipelinedAMalformedRequest() throws IOException {
         String body = "{\"command\":\"pubsub.publish\",\"payload\":{\"topic\":\"a\",\"payload\":\"" + "x".repeat(60_000)
                 + "\"}}";
         List<Socket> streams = new ArrayList<>();

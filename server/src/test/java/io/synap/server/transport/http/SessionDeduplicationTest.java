@@ -186,7 +186,7 @@ final class SessionDeduplicationTest {
     }
 
     @Test
-    void retryWithDiscardedResultFailsWithoutReexecution() throws IOException {
+    void retryWhoseReplyIsNotInTheReplyCacheFailsInsteadOfExecutingAgain() throws IOException {
         try (SessionTestClient proto = SessionTestClient.byProtobuf(server.port(), new IdempotencySessionId(7, 7))) {
             String increment = "kv.incr {'key':'passed'}";
             assertThat(proto.ask(1, 1, increment)).contains("'value':1");

@@ -59,7 +59,7 @@ final class StreamCompatibilityApiTest {
         """;
 
     @Test
-    void routesMatchTheCompatibleApi() {
+    void streamResponsesMatchTheHivellmSynapFormat() {
         checkShort(SHORT.replace("{}/", "/"));
     }
 
@@ -93,7 +93,7 @@ final class StreamCompatibilityApiTest {
 
     /** Each JSON value keeps its published type, both for clients that parse its bytes and over REST. */
     @Test
-    void eventsKeepTheTypeOfTheirData() {
+    void eventDataIsReadBackWithTheJsonTypeItWasPublishedWith() {
         String texts = "'42','true','{}','null','[1]','12345678901234567890','x','','grüße'";
         String others = "42,true,{},null,[1],1.50,{'a':'b'}";
         try (HttpServerFixture server = new HttpServerFixture()) {

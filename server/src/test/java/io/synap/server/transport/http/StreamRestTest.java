@@ -258,7 +258,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void sharedGroupLeasesAcksAndRedrivesEvents() {
+    void consumerGroupSupportsReceiveAckDeadLetteringAndRedrive() {
         publish("g1", "'event':'one','stream_id':'5-1'");
         publish("g1", "'event':'two','stream_id':'5-2'");
         publish("g1", "'event':'three','stream_id':'5-3'");

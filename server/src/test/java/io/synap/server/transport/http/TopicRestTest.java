@@ -66,7 +66,7 @@ final class TopicRestTest {
         "5-5, 0-0, 400 EVENT_ID_ZERO",
         "18446744073709551615-18446744073709551615, *, 409 EVENT_IDS_EXHAUSTED"
     })
-    void eventWithARefusedIdFailsItsWholeBatch(String last, String next, String error) {
+    void batchPublishStoresNothingIfOneEventsExplicitStreamIdIsRejected(String last, String next, String error) {
         talk("""
             POST /api/v1/topics/NAME {'num_partitions':2} -> 201 {'success':true,'topic':'NAME','num_partitions':2,'replication_factor':1}
             POST /api/v1/topics/NAME/events {'partition_id':1,'data':1,'stream_id':'LAST'} -> 201 {'partition_id':1,'offset':0,'topic':'NAME'}
@@ -81,7 +81,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void routesMatchTheCompatibleApi() {
+    void topicResponsesMatchTheHivellmSynapFormat() {
         talk("""
             POST   /topics/p {'num_partitions':1,'replication_factor':3,'retention_policy':{'type':'Combined','retention_secs':5,'max_messages':7},'segment_bytes':1} -> 200 {'success':true,'topic':'p','num_partitions':1,'replication_factor':1}
             GET    /topics/p/stats  -> 200 {'topic':'p','num_partitions':1,'created_at':#,'partitions':[{'partition_id':0,'topic':'p','room':'p/0','message_count':0,'total_bytes':0,'min_offset':0,'max_offset':0,'next_offset':0}],'retention':{'count':7,'bytes':null,'age_ms':5000},'compaction':'none'}
@@ -224,7 +224,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void topicCreationIsAtomic() {
+    void topicCreationLeavesNoPartitionsIfOnePartitionNameIsAlreadyAStream() {
         talk("""
             POST   /stream/whole%2F1 {}                -> 200 {'success':true,'room':'whole/1','created':true}
             POST   /topics/whole {'num_partitions':3}  -> 409 {'error':'the room 'whole/1' exists','code':'ROOM_EXISTS'}
@@ -240,7 +240,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void topicCreationFailsWhenPartitionsExceedTheRoomLimit() {
+    void topicCreationFailsWhenItsPartitionsWouldExceedTheMaximumStreamCount() {
         int made = 0;
         String answer = transcript.ask("POST /api/v1/topics/many0", "{'num_partitions':64}");
         while (answer.startsWith("201")) {

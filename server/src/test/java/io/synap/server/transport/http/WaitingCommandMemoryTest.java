@@ -38,7 +38,7 @@ final class WaitingCommandMemoryTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("nightly")
-    void extensionCommandsHoldHeapBudgetUntilTheirHandlersFinish(boolean areSmall) throws IOException {
+    void logCommandMemoryStaysReservedAfterDisconnectUntilItsHandlerFinishes(boolean areSmall) throws IOException {
         CompletableFuture<Boolean> began = new CompletableFuture<>();
         CompletableFuture<Boolean> ends = new CompletableFuture<>();
         try (LogServerFixture server = LogServerFixture.start()) {
@@ -67,7 +67,7 @@ final class WaitingCommandMemoryTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void smallLongPollsHoldHeapBudgetOnlyIfLargeWhenParsed(boolean needMuch) throws IOException {
+    void shortLongPollRequestsReserveHeapOnlyIfTheirParsedJsonIsLarge(boolean needMuch) throws IOException {
         try (HttpServerFixture server = new HttpServerFixture();
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.ask("queue.create", "{'name':'q'}")).contains("'success':true");
@@ -83,7 +83,8 @@ final class WaitingCommandMemoryTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void writeBlockedByAScriptHoldsHeapBudget(boolean serverStops) throws IOException {
+    void memoryOfAWriteWaitingBehindALuaScriptStaysReservedAfterItsClientDisconnects(boolean serverStops)
+            throws IOException {
         try (HttpServerFixture server = new HttpServerFixture()) {
             DataNode node = server.node();
             node.longScriptLocks().setBusyTimeoutMillis(HttpServerFixture.NEVER_MILLIS);

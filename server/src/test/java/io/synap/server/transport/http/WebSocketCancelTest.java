@@ -91,7 +91,7 @@ final class WebSocketCancelTest {
     }
 
     @Test
-    void answeredRequestAndRequestOfAnotherConnectionAreNotCancelled() throws IOException {
+    void cancelReturnsFalseForACompletedRequestOrARequestOfAnotherConnection() throws IOException {
         try (RawWebSocketClient other = RawWebSocketClient.open(server, "/ws")) {
             other.command("list.blpop", POP);
             server.awaitWaiters(1);
@@ -155,7 +155,7 @@ final class WebSocketCancelTest {
     }
 
     @Test
-    void cancelNeedsAnIdAndAWebSocket() throws IOException {
+    void cancelIsRejectedWithoutAValidRequestIdOrOverPlainHttp() throws IOException {
         assertThat(client.ask("connection.cancel", "{}")).contains("INVALID_ARGUMENT", "request_id");
         assertThat(client.ask("connection.cancel", "{'request_id':[1]}")).contains("INVALID_ARGUMENT");
         assertThat(server.ask("POST /api/v1/command", "{'command':'connection.cancel','payload':{'request_id':1}}"))

@@ -48,7 +48,7 @@ final class WebSocketInputMemoryTest {
     }
 
     @Test
-    void smallIncompleteMessagesOfManyConnectionsAreLimitedTogether() throws IOException {
+    void connectionIsClosedWhenPartialMessagesOfAllClientsExceedTheSharedBufferLimit() throws IOException {
         List<RawWebSocketClient> clients = new ArrayList<>();
         HttpServerFixture server = start(256 << 10);
         try {
@@ -105,7 +105,8 @@ final class WebSocketInputMemoryTest {
                 "permessage-deflate; client_max_window_bits=9 | " + LARGE_WINDOW + "; client_max_window_bits=9",
                 "permessage-deflate; client_no_context_takeover | " + LARGE_WINDOW + "; client_no_context_takeover"
             })
-    void theCompressionWindowsOfIdleClientsDoNotUseUpTheBudget(String offer, String lastAnswer) throws IOException {
+    void deflateIsDowngradedForNewClientsSoIdleClientsCannotExhaustBufferMemory(String offer, String lastAnswer)
+            throws IOException {
         List<RawWebSocketClient> clients = new ArrayList<>();
         HttpServerFixture server = start(512 << 10);
         try {

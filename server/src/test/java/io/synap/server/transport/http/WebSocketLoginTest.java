@@ -184,7 +184,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void grantAddedAndRevokedBetweenChecksStillEndsBlockedCommand() throws IOException {
+    void revokingAJustGrantedPermissionClosesTheConnectionOfABlockedReceive() throws IOException {
         var _ = lab.user("xia", PermissionGrant.of("kv", List.of("*")));
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", basic("xia"))) {
             grant("xia", "kv", "queue");
@@ -220,7 +220,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void pendingLoginSurvivesPermissionChangeOfPreviousCredentials() throws IOException {
+    void passwordLoginSucceedsEvenIfTheConnectionsPreviousApiKeyChangesMeanwhile() throws IOException {
         DelayedAuthenticator login = new DelayedAuthenticator();
         try (HttpServerFixture slow = new HttpServerFixture(new AccessControl(login, List.of()));
                 RawWebSocketClient client = RawWebSocketClient.open(slow, "/ws", "Authorization: Bearer key")) {
@@ -231,7 +231,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void aPathWithASubscriptionNeedsCredentials() throws IOException {
+    void sseSubscriptionWithoutCredentialsGets401() throws IOException {
         assertThat(server.send("GET /api/v1/kv/live?keys=a", "", "accept", "text/event-stream")
                         .statusCode())
                 .isEqualTo(401);

@@ -125,7 +125,7 @@ final class WebSocketSubscriptionsTest {
     }
 
     @Test
-    void failedPathSubscriptionClosesWith4000PlusHttpStatus() throws IOException {
+    void invalidSubscriptionUrlClosesTheSocketWithCode4000PlusTheHttpStatus() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS)) {
             try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws/streams/none")) {
                 assertThat(client.status()).isEqualTo("101");

@@ -88,7 +88,7 @@ final class McpAccessControlTest {
     }
 
     @Test
-    void wildcardReadGrantExcludesTheProjectMetadataRoom() {
+    void wildcardReadPermissionDoesNotCoverTheInternalProjectMetadataStream() {
         String project = server.newProject();
         McpClient reader = granted("*", "read");
         assertThat(reader.error("room_read", "room", ProjectMetadataStore.ROOM)).contains("NO_PERMISSION");

@@ -182,7 +182,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void aReceiverCanWaitForAMessage() {
+    void queueReceiveToolLongPollsUntilADelayedMessageIsReady() {
         String queue = created("queue");
         MCP.call("queue_publish", "queue", queue, "payload", List.of(1, 2), "delay_ms", 100);
 
@@ -271,7 +271,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void aPageOfLargeEventsEndsEarly() {
+    void streamReadToolTruncatesALargeEventAndEndsThePageAfterIt() {
         String room = created("room");
         for (int i = 0; i < 3; i++) {
             MCP.call("room_publish", "room", room, "event", "e", "text", "x".repeat(300_000));

@@ -41,7 +41,7 @@ final class McpLogToolsTest {
     }
 
     @Test
-    void toolsChainFromLogContextToTicketCreation() {
+    void patternIdFromTheLogCorrelationToolCanBeLinkedToANewIssueTicket() {
         String project = LargeProjectFixtures.many();
         JsonNode context = mcp.call("log_context", "project", project, "tier", "minimal");
         JsonNode cause = mcp.call("log_correlate", "project", project).at("/data/correlations/0");
@@ -207,7 +207,7 @@ final class McpLogToolsTest {
     }
 
     @Test
-    void secretValueIsRedactedEvenWhereItsFieldNameIsAbsent() {
+    void valueOfASecretFieldIsAlsoRedactedWhereItAppearsInTheMessageText() {
         String revoked = "{\"level\":\"error\",\"msg\":\"key kQzVxWy is revoked\",\"api_key\":\"kQzVxWy\"}\n";
         String codes = IntStream.range(0, 200)
                 .mapToObj(i ->

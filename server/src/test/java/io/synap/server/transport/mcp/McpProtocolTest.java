@@ -192,7 +192,7 @@ final class McpProtocolTest {
     }
 
     @Test
-    void callsAndTokensAreCounted() {
+    void metricsCountToolCallsAndResponseTokensPerTool() {
         MCP.error("room_get_event", "room", "mcp-none", "event_offset", 0, "tier", "full");
 
         assertThat(SERVER.get("/metrics").text())
@@ -213,7 +213,7 @@ final class McpProtocolTest {
     }
 
     @Test
-    void everyArraySchemaHasItems() {
+    void everyArrayArgumentInToolSchemasDeclaresItsItemType() {
         assertThat(MCP.ask("tools/list", Map.of())
                         .at("/result/tools")
                         .valueStream()

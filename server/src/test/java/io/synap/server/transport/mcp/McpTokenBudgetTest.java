@@ -84,7 +84,7 @@ final class McpTokenBudgetTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"minimal", "standard", "full"})
-    void everyToolAndResourceStaysWithinTheTierTokenBudget(String tier) {
+    void everyToolAndResourceResponseFitsTheTokenBudgetOfItsDetailLevel(String tier) {
         Map<String, Object> values = values(LargeProjectFixtures.wide());
         CALLS.forEach(call -> run(call, tier, values));
 

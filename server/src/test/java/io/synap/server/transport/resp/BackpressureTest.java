@@ -44,7 +44,7 @@ class BackpressureTest {
             "SET K V -> EVAL return(redis.call('getdel',KEYS[1])) 1 K");
 
     @Test
-    void everyRemovedItemIsDeliveredWhenBufferBudgetIsExhausted() throws Exception {
+    void popAndGetdelRepliesAreNeverLostWhenOutputBufferMemoryIsExhausted() throws Exception {
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 4 * BUFFERS_BYTES));
                 ExecutorService threads = Executors.newFixedThreadPool(CLIENTS)) {
             List<Callable<Integer>> clients = IntStream.range(0, CLIENTS)

@@ -84,7 +84,7 @@ class ClientDisconnectTest {
     }
 
     @Test
-    void pendingAuthSurvivesPermissionChangeOfPreviousCredentials() throws IOException {
+    void passwordAuthSucceedsEvenIfTheConnectionsPreviousApiKeyChangesMeanwhile() throws IOException {
         DelayedAuthenticator login = new DelayedAuthenticator();
         try (RespTestServer slow = RespTestServer.with(new AccessControl(login, List.of()));
                 RawRespConnection client = new RawRespConnection(slow.port())) {

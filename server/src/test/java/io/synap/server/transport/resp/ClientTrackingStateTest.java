@@ -56,7 +56,7 @@ class ClientTrackingStateTest {
     }
 
     @Test
-    void timeSlicedReadTracksEachKeyOnce() throws IOException {
+    void existsWith150000KeysAddsEachKeyToTheTrackingTableOnlyOnce() throws IOException {
         int keys = 150_000;
         long evictedBefore = LimitHitCounter.TRACKED_KEYS.count();
         try (RawRespConnection client = connect(2)) {
@@ -138,7 +138,7 @@ class ClientTrackingStateTest {
     }
 
     @Test
-    void fullTableInvalidatesOldKeys() throws IOException {
+    void fullTrackingTableSendsInvalidationsForEvictedKeys() throws IOException {
         try (RawRespConnection cache = connect(3)) {
             cache.call("CLIENT", "TRACKING", "ON");
             String name = "k".repeat(60_000);

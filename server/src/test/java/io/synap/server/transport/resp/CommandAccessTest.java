@@ -100,7 +100,7 @@ final class CommandAccessTest {
     }
 
     @Test
-    void everyCommandOnDataHasASample() throws IOException {
+    void everyWriteOrKeyedCommandHasASampleRequestForThePermissionTests() throws IOException {
         List<String> sampled = samples().stream().map(List::getFirst).toList();
 
         assertThat(redisCommands()
@@ -143,7 +143,7 @@ final class CommandAccessTest {
     }
 
     @Test
-    void readerCanOnlyReadAndConsume() throws IOException {
+    void readPermissionAllowsReadsAndMessageConsumptionButNoOtherWrites() throws IOException {
         RawRespConnection reader = connect(READER);
         for (List<String> sample : samples()) {
             Result result = run(reader, sample);
@@ -188,7 +188,7 @@ final class CommandAccessTest {
         "stream:*, pubsub:k:*, SPUBLISH foreign job",
         "stream:*, pubsub:k:*, PUBLISH foreign job"
     })
-    void transactionRemovesNothingIfItsPublishLacksAPermission(String rooms, String channels, String publish)
+    void lpopInMultiIsNotExecutedIfALaterPublishIsRejectedWithNoperm(String rooms, String channels, String publish)
             throws IOException {
         var grants = Stream.of("kv:*", rooms, channels)
                 .map(names -> AccountFixture.grant(names, "read", "write"))

@@ -70,7 +70,7 @@ final class CommandEdgeCasesTest {
     }
 
     @Test
-    void anExpiredKeyBlocksNeitherRandomkeyDuringAPauseNorALaterWatch() throws IOException {
+    void expiredKeyNeitherHangsRandomkeyDuringClientPauseNorAbortsALaterWatchedExec() throws IOException {
         talk("""
             SELECT 1 -> OK
             SET k v PX 1 -> OK
@@ -100,7 +100,7 @@ final class CommandEdgeCasesTest {
     }
 
     @Test
-    void aFeedCursorInsideAnMsetLosesNoKey() throws IOException {
+    void changeFeedReturnsEveryKeyOfAnMsetThatSpansSeveralPages() throws IOException {
         String path = "/api/v1/changes?match=feed*&limit=1&cursor=";
         String cursor =
                 server.get("/api/v1/changes").ok().at("/metadata/cursor").asText();

@@ -41,7 +41,7 @@ class CompatRespCommandsTest {
 
     /** QCREATE name depth seconds: 0 means the default. */
     @Test
-    void queuesAreCreatedWithDepthAndLease() throws IOException {
+    void qcreateSetsMaxDepthAndAckTimeoutAndRejectsInvalidValues() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("QCREATE", "q", "0", "30")).isEqualTo("+OK\r\n");

@@ -127,7 +127,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void largeReadsAndBlockingCommandsDoNotSuspendInsideMulti() throws IOException {
+    void execReturnsLargeRepliesInFullAndDoesNotWaitOnXreadBlock() throws IOException {
         try (RawRespConnection client = connect()) {
             List<String> adds = new ArrayList<>();
             for (int i = 1; i <= 2000; i++) {
@@ -177,7 +177,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void deleteIsSkippedAfterRepliesExceedTheTransactionLimit() throws IOException {
+    void delInMultiIsNotExecutedIfAnEarlierReplyExceedsTheTransactionSizeLimit() throws IOException {
         try (RespTestServer server = RespTestServer.start(
                         settings -> RespTestServer.withLimits(settings, settings.limits(), 10, 0, 100_000));
                 RawRespConnection client = new RawRespConnection(server.port());

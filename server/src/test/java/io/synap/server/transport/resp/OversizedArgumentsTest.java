@@ -51,7 +51,7 @@ final class OversizedArgumentsTest {
     }
 
     @Test
-    void configGetHasALimitOfPatterns() throws IOException {
+    void configGetRejectsTooManyOrTooLongPatterns() throws IOException {
         assertThat(call("CONFIG GET", Collections.nCopies(1000, "maxclients"))).startsWith("*2\r\n");
         assertThat(call("CONFIG GET", Collections.nCopies(1001, "*"))).startsWith("-LIMITREACHED CONFIG GET");
         assertThat(call("CONFIG GET", List.of("*[" + "x".repeat(1 << 16)))).startsWith("-LIMITREACHED CONFIG GET");
@@ -81,7 +81,7 @@ final class OversizedArgumentsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {" flags=no-writes", ",no-writes"})
-    void shebangWithManyWordsIsRefused(String word) throws IOException {
+    void evalRejectsAScriptWhoseShebangLineHasTooManyFlags(String word) throws IOException {
         String script = "#!lua flags=no-writes%s\nreturn 1";
         assertThat(call("EVAL", List.of(script.formatted(word.repeat(10)), "0")))
                 .isEqualTo(":1\r\n");

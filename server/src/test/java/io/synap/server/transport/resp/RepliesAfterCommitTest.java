@@ -110,7 +110,7 @@ class RepliesAfterCommitTest {
     }
 
     @Test
-    void aReadOfAKeyDoesNotWaitForOtherKeysOfItsShard() throws IOException {
+    void readDoesNotWaitForUncommittedWritesToOtherKeysInTheSameShard() throws IOException {
         try (RespTestServer server = RespTestServer.ofMajority()) {
             // On a slow machine the lease can end before the read, which then waits for a proof.
             assertThat(IntStream.range(0, 20).anyMatch(attempt -> isReadAtOnce(server, "SET {a}other 2")))

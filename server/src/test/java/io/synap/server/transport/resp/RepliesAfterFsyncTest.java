@@ -67,7 +67,7 @@ class RepliesAfterFsyncTest {
     }
 
     @Test
-    void pipelinedRepliesKeepTheirOrderWhileTheyWait() throws IOException {
+    void pipelinedRepliesStayInOrderWhileWaitingForFsync() throws IOException {
         String large = "x".repeat(100_000);
         StringBuilder requests = new StringBuilder();
         StringBuilder replies = new StringBuilder();
@@ -93,7 +93,7 @@ class RepliesAfterFsyncTest {
     }
 
     @Test
-    void timeSlicedReadWaitsForFsyncOfWriteSeenInItsFirstSlice() throws IOException {
+    void longMultiKeyExistsRepliesOnlyAfterAWriteItObservedIsFsynced() throws IOException {
         StringBuilder keys = new StringBuilder("EXISTS a");
         for (int i = 0; i < 150_000; i++) {
             keys.append(" {b}").append(i);
@@ -236,7 +236,7 @@ class RepliesAfterFsyncTest {
     }
 
     @Test
-    void aFullLogDelaysRequestsAndLosesNone() throws Exception {
+    void fullWalBufferDelaysWritesWithoutLosingAny() throws Exception {
         try (RespTestServer server = start(64 << 10, 4 << 10)) {
             List<CompletableFuture<Void>> clients = new ArrayList<>();
             for (int i = 0; i < 4; i++) {

@@ -139,7 +139,7 @@ final class ReusedBufferTest {
     }
 
     @Test
-    void noReplyHasTheDataOfAnEarlierRequest() throws IOException {
+    void reusedReplyBuffersNeverLeakOneClientsDataToAnotherClient() throws IOException {
         List<String> leaks = new ArrayList<>();
         Set<String> withoutData = new TreeSet<>();
         TestServer server = TestServer.start("persistence.enabled=false", "server.event_loops=1");

@@ -21,13 +21,13 @@ class SlowClientTest {
     private static final int REQUESTS = 500;
 
     @Test
-    void unreadLargeValuesTakeBoundedMemoryAndArriveWholeInTheEnd() throws Exception {
+    void slowReaderOfLargeValuesUsesBoundedMemoryAndGetsCompleteReplies() throws Exception {
         String value = "v".repeat(VALUE_BYTES);
         unreadValues(value);
     }
 
     @Test
-    void unreadSmallValuesTakeBoundedMemoryAndArriveWholeInTheEnd() throws Exception {
+    void slowReaderOfSmallValuesUsesBoundedMemoryAndGetsCompleteReplies() throws Exception {
         unreadValues("v".repeat(10_000));
     }
 
@@ -49,7 +49,7 @@ class SlowClientTest {
     }
 
     @Test
-    void aLargeRequestMayFollowManyUnreadReplies() throws Exception {
+    void largeSetPipelinedBehindManyUnreadRepliesDoesNotDeadlock() throws Exception {
         String value = "v".repeat(1_000);
         int requests = 7_500;
         try (RespTestServer server = RespTestServer.waitingAt(8_000_000);
@@ -66,7 +66,7 @@ class SlowClientTest {
     }
 
     @Test
-    void startedQreceiveReplyCompletesDespiteTheBufferLimit() throws Exception {
+    void largeQueueReceiveReplyIsSentInFullEvenIfItExceedsTheSharedBufferLimit() throws Exception {
         int messages = 20_000;
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 1_024));
                 RawRespConnection client = new RawRespConnection(server.port())) {

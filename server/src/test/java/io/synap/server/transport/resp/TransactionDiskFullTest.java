@@ -86,7 +86,7 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void scriptIsRejectedBeforeItPopsAnElement() throws IOException {
+    void lpopThenRpushScriptFailsWithMisconfAndLeavesTheSourceListIntact() throws IOException {
         assertThat(client.call("EVAL", "return redis.call('RPUSH', 'active', redis.call('LPOP', 'pending'))", "0"))
                 .startsWith("-MISCONF");
         assertThat(client.call("EVAL", "return redis.call('LLEN', 'pending')", "0"))
@@ -114,7 +114,7 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void largeItemIsNotLostWhileTheDiskTakesOnlySmallRecords() throws IOException {
+    void scriptFinishesMovingALargeListElementEvenIfTheDiskOnlyAdmitsSmallWrites() throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.call("RPUSH", "large", "x".repeat(100_000));
         recordBytesMax = 64 << 10;
@@ -125,7 +125,7 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void transactionRemovesNothingAfterARefusedMove() throws IOException {
+    void delInMultiIsNotExecutedAfterAnEarlierRenameFailsWithMisconf() throws IOException {
         assertThat(exec(client, "RENAME pending active", "DEL pending")).contains("MISCONF");
         assertThat(client.call("DEL", "pending")).isEqualTo(":1\r\n");
     }
@@ -139,7 +139,7 @@ final class TransactionDiskFullTest {
                 "SMOVE next pending job",
                 "XGROUP CREATE pending group 0 MKSTREAM"
             })
-    void transactionRemovesNothingBeforeARefusedMove(String move) throws IOException {
+    void execAbortsWithoutRunningItsDelIfALaterCommandNeedsDiskSpace(String move) throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.call("SADD", "next", "job");
         client.call("SCREATE", "room");
@@ -150,7 +150,7 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void refusedRestoreKeepsTheRoomThatItWouldReplace() throws IOException {
+    void restoreReplaceRejectedOnAFullDiskKeepsTheExistingStream() throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.call("SELECT", "1");
         client.call("XADD", "room", "1-1", "field", "value");
@@ -165,14 +165,14 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void transactionWithWritingScriptIsAbortedBeforeItsPop() throws IOException {
+    void multiWithLpopAndAWritingScriptGetsExecabortAndLeavesTheListIntact() throws IOException {
         assertThat(exec(client, "LPOP pending", "EVAL redis.call(unpack(ARGV)) 0 RPUSH active job"))
                 .startsWith("-EXECABORT");
         assertThat(exec(client, "LPOP pending")).isEqualTo("*1\r\n$3\r\njob\r\n");
     }
 
     @Test
-    void transactionWithRejectedStreamAppendDeletesNothing() throws IOException {
+    void multiWithDelAndAStreamAppendGetsExecabortAndKeepsTheKey() throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.call("SCREATE", "room");
         client.call("MULTI");
@@ -191,7 +191,7 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void transactionLosesNoElementWhileAScriptLocksItsTargetStream() throws IOException {
+    void multiMovingAListElementToAStreamLockedByAScriptDoesNotLoseTheElement() throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.call("SCREATE", "room");
         try (RawRespConnection script = new RawRespConnection(server.port());

@@ -40,7 +40,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void admittedTransactionCompletesEvenIfItExceedsMaxmemory() throws IOException {
+    void transactionStartedBelowMaxmemoryMayExceedItAndTheNextTransactionIsAborted() throws IOException {
         client.call("RPUSH", "pending", "job");
         leaveFree(60);
 
@@ -49,7 +49,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void transactionIsAbortedAtTheMessageMemoryLimit() throws IOException {
+    void multiWithXaddGetsExecabortWhenStreamsExceedTheirShareOfMaxmemory() throws IOException {
         client.call("XADD", "room", "*", "f", "x".repeat(100_000));
         budget.change(MIB, EvictionPolicy.NOEVICTION);
         budget.setMessagingPercentMax(5);
@@ -61,7 +61,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void scriptThatBeginsWithAnOverwriteIsRefusedAboveTheMaximum() throws IOException {
+    void scriptWhoseFirstWriteOverwritesAKeyGetsOomAboveMaxmemoryUnlessAllowOomIsSet() throws IOException {
         String enqueue = "redis.call('SET', 'last', ARGV[1]) return redis.call('SETRANGE', ARGV[1], 1999, 'x')";
         client.call("SET", "last", "a");
         leaveFree(1000);
@@ -73,7 +73,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void scriptsThatBeginWithARemovalShareOneOvercommitLimit() throws IOException {
+    void repeatedPopThenWriteScriptsExceedMaxmemoryByAtMost64MbInTotal() throws IOException {
         client.call("RPUSH", "list", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12");
         leaveFree(0);
 
@@ -84,7 +84,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void scriptAtOvercommitLimitIsRejectedBeforeItDeletes() throws IOException {
+    void popThenWriteScriptFarAboveMaxmemoryGetsOomWithoutLosingAListElement() throws IOException {
         eval("for i = 1, 20 do redis.call('RPUSH', 'list', i) end", "");
         leaveFree(0);
 
@@ -109,7 +109,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void transactionRemovesNothingAfterARefusedCopy() throws IOException {
+    void delInMultiIsNotExecutedAfterAnEarlierCopyFailsWithOom() throws IOException {
         eval("local item = ('x'):rep(ARGV[1]) for i = 1, 70 do redis.call('RPUSH', 'large', item) end", MIB);
         leaveFree(MIB);
 
@@ -137,7 +137,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void smoveRejectedAtOvercommitLimitLosesNoMember() throws IOException {
+    void smoveThatRunsOutOfMemoryInsideAScriptLosesNoSetMember() throws IOException {
         eval("for i = 1, 400 do redis.call('SADD', 'from', ('m'):rep(i)) end", "");
         client.call("SET", "first", "1");
         leaveFree(0);
@@ -155,7 +155,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void scriptOvercommitLimitAlsoAppliesWithLruEviction() throws IOException {
+    void scriptWritingFarBeyondMaxmemoryGetsOomEvenWithAllkeysLru() throws IOException {
         server.node().limit(new TransactionSizeLimit(MIB));
         budget.change(16 * MIB, EvictionPolicy.ALLKEYS_LRU);
 
@@ -175,7 +175,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void scriptAtMessageMemoryLimitIsRejectedBeforeItsFirstKeyWrite() throws IOException {
+    void incrThenXaddScriptRunsFullyOrNotAtAllWhenStreamsReachTheirMemoryLimit() throws IOException {
         budget.change(1000L * MIB, EvictionPolicy.NOEVICTION);
         budget.setMessagingPercentMax(1);
         String send = "redis.call('INCR', 'sent') local text = ('x'):rep(ARGV[1])"
@@ -191,7 +191,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void transactionWithScriptAtOvercommitLimitIsAbortedBeforeItsPop() throws IOException {
+    void multiWithLpopAndAWritingScriptLosesNoListElementFarAboveMaxmemory() throws IOException {
         eval("for i = 1, 20 do redis.call('RPUSH', 'list', i) end", "");
         leaveFree(0);
 
@@ -217,7 +217,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void transactionIsAbortedBeforeItsPopIfStreamAppendExceedsMemory() throws IOException {
+    void multiWithLpopAndAStreamAppendAbortsAndKeepsTheListWhenStreamMemoryIsFull() throws IOException {
         client.call("RPUSH", "pending", "job");
         client.call("XADD", "room", "*", "f", "x".repeat(100_000));
         budget.change(MIB, EvictionPolicy.NOEVICTION);

@@ -44,7 +44,7 @@ final class TransactionRefusalTest {
         SETRANGE result 20000000 job                        | -ERR string exceeds
         EVAL redis.call(unpack(ARGV)) 0 QPUBLISH full job   | -QUEUEFULL
         """)
-    void capacityErrorFailsTheRemainingWritesOfATransaction(String refused, String error) throws IOException {
+    void queueFullOrSizeLimitErrorInExecFailsLaterWritesButNotReads(String refused, String error) throws IOException {
         client.call("MULTI");
         client.call(refused.replace("LARGE", "x".repeat(2 << 20)).split(" ", -1));
         client.call("LPOP", "pending");

@@ -26,7 +26,7 @@ final class SseLimitsTest {
     }
 
     @Test
-    void theSharedLimitNeverRaisesTheLimitOfOneStream() {
+    void lowMemoryBufferLimitNeverExceedsTheConfiguredPerStreamLimit() {
         shared.adjust(SHARED);
         assertThat(new SseLimits(4096, 0, 0, SHARED).streamBytesMax(shared)).isEqualTo(4096);
     }

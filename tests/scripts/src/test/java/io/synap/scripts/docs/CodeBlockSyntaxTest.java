@@ -39,7 +39,7 @@ final class CodeBlockSyntaxTest {
     }
 
     @Test
-    void codeBlocksUseOnlyKnownMarkers() {
+    void markdownCodeFencesUseOnlySupportedDocTestAnnotations() {
         Set<String> known = Set.of(
                 MarkdownCodeBlock.FRAGMENT,
                 MarkdownCodeBlock.MANUAL,

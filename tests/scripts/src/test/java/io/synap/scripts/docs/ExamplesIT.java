@@ -184,7 +184,7 @@ final class ExamplesIT {
     }
 
     @Test
-    void routesCommandsAndSettingsOfAllPagesExist() {
+    void everyRouteCommandAndSettingUsedInDocExamplesExists() {
         CheckoutProcessRunner.require("redis-cli");
         KnownApiNames names = new KnownApiNames(server, new BashRunner(folder));
         assertThat(MarkdownPage.all().stream()

@@ -20,6 +20,9 @@ import java.util.stream.Stream;
  * server's process and share its cores.
  */
 final class AiCacheMain {
+    /** Repeats the 120 sample lines to about 50,000 lines. */
+    private static final int LOG_REPEATS = 417;
+
     private static final int CLIENTS = 4;
     private static final int SECONDS = 4;
     private static final String LOG = AnalysisFixture.log(120, i -> switch (i % 12) {
@@ -39,7 +42,7 @@ final class AiCacheMain {
     }
 
     private static void measureOverHttp(LogServerFixture server) {
-        AssistantFixture assistant = AssistantFixture.about(server, LOG.repeat(417));
+        AssistantFixture assistant = AssistantFixture.about(server, LOG.repeat(LOG_REPEATS));
         FakeAiProvider.Model model = assistant.newModel("openai");
         String pattern = assistant.pattern("space");
         Map<String, Supplier<JsonNode>> requestsByKind = new LinkedHashMap<>();
@@ -69,7 +72,7 @@ final class AiCacheMain {
         String project = server.newProject();
         var _ = FakeAiProvider.choose(server, project, "openai");
         List<AiGateway.Message> prompt = List.of(AiGateway.Message.user("0123456789abcdef".repeat(1000)));
-        AiGateway.Options options = new AiGateway.Options(100, false, () -> false);
+        AiGateway.Options options = new AiGateway.Options(100, /* fresh= */ false, () -> false);
         server.ai().generate(project, "", prompt, options, null);
         int requestCount = 10_000;
         long start = System.nanoTime();

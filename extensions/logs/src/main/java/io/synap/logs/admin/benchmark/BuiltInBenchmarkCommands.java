@@ -26,6 +26,9 @@ import org.slf4j.LoggerFactory;
 
 /** The commands of the built-in benchmark. Thread-safe. */
 public final class BuiltInBenchmarkCommands {
+    /** A run id is the last 12 hex digits of a random UUID. */
+    private static final int UUID_LAST_GROUP_START = 24;
+
     private static final Logger LOG = LoggerFactory.getLogger(BuiltInBenchmarkCommands.class);
 
     private final LogProjectStore store;
@@ -67,7 +70,7 @@ public final class BuiltInBenchmarkCommands {
 
     private ExtensionReply startRun(ExtensionRequest request) {
         BuiltInBenchmarkRun run = new BuiltInBenchmarkRun(
-                UUID.randomUUID().toString().substring(24),
+                UUID.randomUUID().toString().substring(UUID_LAST_GROUP_START),
                 BuiltInBenchmarkRun.RUNNING,
                 store.nowMillis(),
                 families(request),

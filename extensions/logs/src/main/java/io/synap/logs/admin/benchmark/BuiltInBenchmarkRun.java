@@ -48,6 +48,7 @@ record BuiltInBenchmarkRun(
             @Nullable Double slowerPercent,
             @Nullable String verdict) {
         Result comparedTo(String run, Result earlier) {
+            // Compute the slowdown in percent, rounded to one decimal.
             double slower = Math.round(1000.0 * earlier.perSecond / perSecond - 1000) / 10.0;
             String newVerdict =
                     slower >= 50 ? "critical" : slower >= 25 ? "regression" : slower >= 20 ? "warning" : "ok";

@@ -105,9 +105,9 @@ final class BuiltInBenchmarkTimer {
                 rounded(merged.percentile(50)),
                 rounded(merged.percentile(99)),
                 rounded(merged.max()),
-                null,
-                null,
-                null);
+                /* comparedWith= */ null,
+                /* slowerPercent= */ null,
+                /* verdict= */ null);
     }
 
     private static double rounded(double millis) {

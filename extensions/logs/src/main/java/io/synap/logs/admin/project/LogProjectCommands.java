@@ -130,7 +130,7 @@ public final class LogProjectCommands {
                 .filter(isDue)
                 .isPresent();
         if (shouldRemove) {
-            var _ = delete(id, true);
+            var _ = delete(id, /* hard= */ true);
         }
         return shouldRemove;
     }

@@ -17,14 +17,14 @@ import java.util.Map;
 
 /** A project's ingest counts, backlog and storage usage. Stateless. */
 final class LogProjectStatistics {
-    /** Those that were active last. */
+    /** Only this many of the most recently active sources are listed. */
     private static final int SOURCES_MAX = 1000;
 
     private LogProjectStatistics() {}
 
     static ObjectNode of(LogProjectStore store, String project) {
         LogProjectRooms rooms = store.rooms(project);
-        // The input first: what leaves it meanwhile is in the checkpoint then.
+        // Read the backlog before the checkpoint, so that lines processed in between are not missing from both.
         RoomInfo input = rooms.backlog();
         MiningCheckpoint checkpoint = rooms.checkpoint();
         RoomInfo records = rooms.records().info();

@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** Reports an incident once, even if several patterns and detectors show it. Stateless. */
+/**
+ * Merges anomaly findings that describe the same event. A finding concerns either one log pattern (message template)
+ * or, if its pattern id is null, a whole log source. Stateless.
+ */
 final class AnomalyDeduplicator {
     static final int RELATED_MAX = 100;
 
@@ -17,7 +20,11 @@ final class AnomalyDeduplicator {
 
     private AnomalyDeduplicator() {}
 
-    /** Attributes a rate change to the source if all its patterns changed, and otherwise to the pattern. */
+    /**
+     * Attributes each rate change to either a source or its patterns. A source finding is dropped if one pattern
+     * explains at least half of its change. Otherwise its pattern findings are dropped, unless their relative change is
+     * at least e times that of the source.
+     */
     static List<AnomalyFinding> deduplicate(List<AnomalyFinding> findings) {
         List<AnomalyFinding> patternFindings = findings.stream()
                 .filter(candidate -> candidate.patternId() != null)
@@ -36,6 +43,7 @@ final class AnomalyDeduplicator {
         return deduplicated;
     }
 
+    /** Whether both findings are rate changes of the same source, at the same time and in the same direction. */
     private static boolean isPartOf(AnomalyFinding pattern, AnomalyFinding source) {
         return pattern.kind() == Kind.FREQUENCY
                 && source.kind() == Kind.FREQUENCY
@@ -48,6 +56,7 @@ final class AnomalyDeduplicator {
         return finding.observed() - finding.expected();
     }
 
+    /** Returns the absolute log ratio of observed to expected records. Adding 0.5 keeps it finite for zero counts. */
     private static double logRatio(AnomalyFinding finding) {
         return Math.abs(Math.log((finding.observed() + 0.5) / (finding.expected() + 0.5)));
     }

@@ -178,6 +178,10 @@ public final class AnomalyDetector {
                 List.copyOf(limitsReached));
     }
 
+    /**
+     * Returns the findings of incidents (groups of concurrent changes across services), then the pattern findings that
+     * neither an incident nor routine behavior explains.
+     */
     private List<AnomalyFinding> findingsWithIncidents(AnomalyTimeWindows windows, Progress progress) {
         ChangeBaseline baseline = new ChangeBaseline(signals, patternLookup, classifier, options);
         List<LogIncident> incidents = new IncidentDetector(baseline)
@@ -186,6 +190,8 @@ public final class AnomalyDetector {
                         .toList();
         long width = windows.widthMillis();
         RoutineFindingFilter routineFilter = new RoutineFindingFilter(baseline);
+        // During warm-up, findings outside incidents are suppressed, unless the caller asked for high sensitivity or
+        // specific kinds.
         boolean isLearning = baseline.endMillis - baseline.startMillis < LEARNING_MILLIS
                 && options.sensitivity() != AnomalySensitivity.HIGH
                 && options.kinds().size() == Kind.values().length;

@@ -38,7 +38,11 @@ record AnomalyEpisode(int first, int last, int peak) {
         return episodes;
     }
 
-    /** The size that an episode must have to stand out from the others; 0 if they do not recur. */
+    /**
+     * Returns the peak size that an episode needs to stand out from recurring ones, or 0 if there are too few episodes.
+     * On a log scale, it is the median peak plus {@code deviations} robust standard deviations, and at least
+     * {@link #FACTOR_MIN} times the median.
+     */
     static double recurrenceThreshold(List<AnomalyEpisode> episodes, IntToDoubleFunction size, double deviations) {
         return recurrenceThreshold(
                 episodes.stream()

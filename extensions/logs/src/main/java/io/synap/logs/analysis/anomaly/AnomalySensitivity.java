@@ -5,9 +5,9 @@ import io.synap.extension.text.LowerCaseEnum;
 
 /** The detection thresholds. */
 public enum AnomalySensitivity implements LowerCaseEnum {
-    LOW(0.0001, 0.002, 2),
-    MEDIUM(0.05, 0.01, 5),
-    HIGH(2, 0.05, 50);
+    LOW(/* falsePositivesMax= */ 0.0001, /* rareShareMax= */ 0.002, /* rareCountMax= */ 2),
+    MEDIUM(/* falsePositivesMax= */ 0.05, /* rareShareMax= */ 0.01, /* rareCountMax= */ 5),
+    HIGH(/* falsePositivesMax= */ 2, /* rareShareMax= */ 0.05, /* rareCountMax= */ 50);
 
     /** The false positives allowed across all tests of one kind. */
     final double falsePositivesMax;

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param endMillis the end of the observed period, in or after the last window
  */
 record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long endMillis, ZoneId zone) {
+    private static final int HOUR_MILLIS = 3_600_000;
     static final long DAY_MILLIS = 86_400_000;
     /** The supported window widths. Each divides the next. */
     static final List<Long> WIDTHS_MILLIS = LongStream.of(
@@ -25,8 +26,9 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
 
     private static final int COUNT_MAX = 4100;
     private static final int TARGET_COUNT = 400;
+
     /** The fraction of records at each end of the range that may have outlier timestamps. */
-    private static final double STRAY_FRACTION = 0.01;
+    private static final double OUTLIER_FRACTION = 0.01;
 
     /**
      * Chooses windows that cover the records, excluding timestamp outliers. Requires at least one record.
@@ -42,11 +44,13 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
         List<LogCountBucket> buckets = counts.total.values().stream()
                 .sorted(Comparator.comparingLong(bucket -> bucket.firstMillis))
                 .toList();
-        long stray = (long) (STRAY_FRACTION
+        // Take the range between the 1st and 99th percentile of record times, and extend it on both sides by its own
+        // length, at least an hour.
+        long outlierRecords = (long) (OUTLIER_FRACTION
                 * (double) buckets.stream().mapToLong(bucket -> bucket.count).sum());
-        long low = bucketAfterSkipping(buckets, stray).firstMillis;
-        long high = bucketAfterSkipping(buckets.reversed(), stray).lastMillis;
-        long marginMillis = Math.max(high - low, 3_600_000);
+        long low = bucketAfterSkipping(buckets, outlierRecords).firstMillis;
+        long high = bucketAfterSkipping(buckets.reversed(), outlierRecords).lastMillis;
+        long marginMillis = Math.max(high - low, HOUR_MILLIS);
         List<LogCountBucket> inRange = buckets.stream()
                 .filter(bucket -> bucket.lastMillis >= low - marginMillis && bucket.firstMillis <= high + marginMillis)
                 .toList();
@@ -56,7 +60,8 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
         }
         long first = inRange.getFirst().firstMillis;
         long end = inRange.getLast().lastMillis + 1;
-        // Tolerate a small overlap, which also occurs when records were ingested in time order.
+        // Exclude the period with incomplete counts, unless it is at most 5% of the range. Such a small overlap also
+        // occurs with records ingested in time order.
         if (completeFromMillis > first + (end - first) / 20) {
             limitsReached.add(
                     "A source was read only in part, so earlier times were not examined for frequency and silence.");
@@ -66,9 +71,11 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
         // A long silence at the end must not make the windows too wide for the records.
         end = Math.min(observedEnd, end + marginMillis);
         long examinedMillis = end - Math.clamp(options.fromMillis(), first, end);
+        // Aim for TARGET_COUNT windows of at most an hour, but widen them until the range fits into COUNT_MAX,
+        // including a partial window at each end.
         long targetWidth = options.windowMillis() > 0
                 ? options.windowMillis()
-                : Math.max(Math.min(examinedMillis / TARGET_COUNT, 3_600_000), (end - first) / (COUNT_MAX - 2));
+                : Math.max(Math.min(examinedMillis / TARGET_COUNT, HOUR_MILLIS), (end - first) / (COUNT_MAX - 2));
         long widthMin = Math.max(Math.max(targetWidth, resolutionMillis), counts.bucketWidthMillis);
         long width = WIDTHS_MILLIS.stream()
                 .filter(candidate -> candidate >= widthMin)
@@ -91,7 +98,7 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
         return buckets.get(next);
     }
 
-    /** Returns windows that are about ten times as wide, up to one day. */
+    /** Returns windows of the next supported width that is at least eight times as wide, up to one day. */
     AnomalyTimeWindows wider() {
         long width = WIDTHS_MILLIS.stream()
                 .filter(candidate -> candidate >= 8 * widthMillis)

@@ -69,10 +69,16 @@ enum CausalRole {
             + " failed|aborterror|deadline exceeded|unavailable|retries|(?:re)?connect(?:ing|ion)?(?:error)?|shutting"
             + " down|circuit|(?:status|code|http|error|returned|answered|responded)\\W{1,3}(?:with )?5\\d\\d");
     private static final Pattern HARMLESS = wholeWordPattern("deprecat\\w+");
+
+    /** The ids of the classification rules that indicate a failed call to another service. */
     private static final Set<String> CALL_RULES = Set.of("unreachable", "connection", "gateway");
+
     private static final Set<String> CLIENT_RULES = Set.of("unknown-page", "scan", "client-left", "client-connection");
+
+    /** A classification rule with at least this weight identifies a specific cause. */
     private static final double CAUSE_WEIGHT = 5.5;
 
+    /** The heuristic base score in root cause ranking. A higher value means a more likely cause. */
     final double weight;
 
     CausalRole(double weight) {

@@ -14,11 +14,17 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** The baseline of all change detectors in one evaluation: the observed time, the traffic, and the restarts. Confined to one thread. */
+/**
+ * The context that all change detectors of one log analysis share: the observed time range, the traffic and the service
+ * restarts. A <em>rise</em> is an interval in which a message occurs significantly more often than before. Errors
+ * during a clean restart are expected, so they are excluded when searching for rises. The thresholds are heuristics.
+ * Confined to one thread.
+ */
 final class ChangeBaseline {
     /** Downtime up to this length counts as a restart, not as an outage. */
     static final long RESTART_MILLIS_MAX = 30_000;
 
+    /** A restart is considered to last this long after the service's start message. */
     static final long SETTLING_MILLIS = 5000;
     /** More starts than this within five minutes of a start count as a crash loop. */
     private static final int RESTARTS_MAX = 3;
@@ -29,7 +35,16 @@ final class ChangeBaseline {
     /** A rise with this many records is reported regardless of its duration. */
     private static final int MASSIVE_RECORDS = 500;
 
+    /**
+     * A sustained rise needs this many separate bursts of records. The burst count is an estimate and can be
+     * fractional.
+     */
     private static final double BURSTS_MIN = 3.5;
+
+    /**
+     * Up to this many time buckets, the assumed number of statistical tests grows linearly with the log's length;
+     * beyond it, cubically.
+     */
     private static final int SHORT_LOG_STEPS = 300;
 
     final Collection<ServiceSignals.Service> services;
@@ -62,6 +77,7 @@ final class ChangeBaseline {
         if (options.sensitivity() != AnomalySensitivity.HIGH) {
             TreeMap<Long, Long> detected = new TreeMap<>();
             services.forEach(service -> findRestarts(service, detected));
+            // Merge overlapping restart intervals.
             detected.forEach((from, to) ->
                     restarts.merge(isWithinRestart(from, from) ? restarts.lastKey() : from, to, Math::max));
             // Drop long merged intervals, so that a rollout's consecutive restarts cannot mask an outage.
@@ -85,6 +101,10 @@ final class ChangeBaseline {
                 .toList());
     }
 
+    /**
+     * Adds the service's clean restarts as start and end times. Each begins a second before the stop message, or 10
+     * seconds before the start message if no stop was logged.
+     */
     private void findRestarts(ServiceSignals.Service service, Map<Long, Long> detected) {
         SignalTimeline stops = messages(service, CausalRole.STOP);
         SignalTimeline crashes = SignalSeries.union(service.seriesOf(Signal.MESSAGE).stream()
@@ -106,6 +126,8 @@ final class ChangeBaseline {
                 long otherStarts = Arrays.stream(nearbyStarts.pauses())
                         .filter(pauseMillis -> pauseMillis > SETTLING_MILLIS)
                         .count();
+                // A restart is clean if no crash precedes it and it is not part of a crash loop. Without a stop
+                // message, one start fewer is tolerated.
                 if (otherStarts < (precedingStops.count() == 0 ? RESTARTS_MAX - 1 : RESTARTS_MAX)
                         && nearbyStarts.buckets.size() <= 4 * RESTARTS_MAX
                         && crashes.countBetween(startedMillis - RESTART_MILLIS_MAX, startedMillis + SETTLING_MILLIS)
@@ -132,7 +154,12 @@ final class ChangeBaseline {
                 events.buckets.stream().filter(bucket -> !isWithinRestart(bucket.first(), bucket.last())));
     }
 
-    /** The significant, sustained rises. Failures that outlast a restart count from their first record. */
+    /**
+     * Returns the significant, sustained rises, merging those that are close together. Failures that outlast a restart
+     * count from their first record.
+     *
+     * @param isShare whether the events are a subset of the traffic, such as failed requests
+     */
     List<Rise> rises(SignalTimeline events, long fromMillis, List<SignalTimeline> traffic, boolean isShare) {
         List<Rise> detected = new ArrayList<>();
         List<SignalTimeline> steadyTraffic = restarts.isEmpty() || !isShare
@@ -164,6 +191,8 @@ final class ChangeBaseline {
         double gapMillisMax = Math.max(SETTLING_MILLIS, 5 * rise.events().typicalPauseMillis());
         long from = rise.from();
         long to = rise.to();
+        // If the message never occurred earlier and exceeds ten times its expected count, adjacent records also belong
+        // to the rise.
         boolean isNew = events.countBefore(from - RESTART_MILLIS_MAX) == 0
                 && 10 * rise.expected() < (double) rise.events().count();
         for (Bucket bucket :
@@ -212,6 +241,7 @@ final class ChangeBaseline {
                 && around.typicalPauseMillis() <= 2 * RESTART_MILLIS_MAX;
     }
 
+    /** Whether the events continue to the end of the log, within three times their typical interval. */
     boolean isOngoing(SignalTimeline events) {
         return (double) (endMillis - events.last()) <= Math.max(SETTLING_MILLIS, 3 * events.typicalPauseMillis());
     }

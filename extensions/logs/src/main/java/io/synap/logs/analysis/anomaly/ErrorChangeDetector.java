@@ -9,19 +9,30 @@ import io.synap.logs.parse.LogEntryLevel;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds the errors and warnings of a service that are new or more frequent than before, and crash loops. Confined to one thread. */
+/**
+ * Finds crash loops, and the errors and warnings of a service that are new or more frequent than before. Frequent
+ * messages are tested for a statistically significant rate increase (a rise). Messages too rare for that test go
+ * through the heuristics of {@link #isRareButNew}. A burst is a cluster of records close in time; burst counts are
+ * estimates and can be fractional. Confined to one thread.
+ */
 final class ErrorChangeDetector {
+    /** The estimated burst count that corresponds to three separate crashes. */
+    private static final double CRASH_BURSTS_MIN = 2.5;
+
     /** How far around the onset of an incident to search for its cause. */
     static final long LEAD_MILLIS = 30_000;
     /**
-     * The largest trailing fraction of the log that a new error may span. A rare, steady error can miss a shorter
-     * prefix by chance.
+     * A rare error counts as new only if all its records lie within this final fraction of the log. If it began
+     * earlier, its absence at the start may be chance.
      */
     private static final double LATE_SHARE_MAX = 0.6;
+
     /** A new error with this many records is reported regardless of its duration. */
     private static final int BURST_RECORDS = 30;
+
     /** The number of routine records after which an error that ends a file is significant. */
     private static final int ROUTINE_RECORDS_MIN = 100;
+
     /** A message that recurs within this interval can coincide with an incident by chance. */
     private static final double STEADY_PAUSE_MILLIS_MAX = 300_000;
 
@@ -53,7 +64,7 @@ final class ErrorChangeDetector {
         }
         // Also test the total error rate, because each individual error may be too rare.
         for (SignalSeries errors : hasMostlyBenignErrors ? List.<SignalSeries>of() : service.seriesOf(Signal.ERRORS)) {
-            for (Rise rise : baseline.rises(errors.timeline(), startMillis, traffic, false)) {
+            for (Rise rise : baseline.rises(errors.timeline(), startMillis, traffic, /* isShare= */ false)) {
                 SignalChange change = newChange(errors, CausalRole.RELAYED_FAILURE, rise);
                 if (changes.stream().noneMatch(other -> isError(other.series) && other.overlaps(change))) {
                     changes.add(change);
@@ -70,7 +81,7 @@ final class ErrorChangeDetector {
     private List<SignalChange> changes(SignalSeries series, CausalRole role) {
         SignalTimeline events = series.timeline();
         List<SignalChange> changes = new ArrayList<>();
-        for (Rise rise : baseline.rises(events, startMillis, traffic, false)) {
+        for (Rise rise : baseline.rises(events, startMillis, traffic, /* isShare= */ false)) {
             SignalChange change = newChange(series, role, rise);
             change.startsIncident = isError(series) || role == CausalRole.FATAL_FAULT || baseline.persists(rise);
             // In a bursty log, another burst of an INFO message is not significant.
@@ -94,6 +105,7 @@ final class ErrorChangeDetector {
      */
     private boolean isRareButNew(SignalSeries series, CausalRole role, SignalTimeline events) {
         double errorFreeMillis = (double) (events.first() - startMillis);
+        // The error must have been absent for at least three of its typical intervals.
         if (errorFreeMillis < Math.max(RateRiseScan.BASELINE_MILLIS_MIN, 3 * events.typicalPauseMillis())) {
             return false;
         }
@@ -108,7 +120,7 @@ final class ErrorChangeDetector {
                     && baseline.isContinuous(new Rise(events, 0, 0));
         }
         if (role.isCrash()
-                && events.bursts() >= 2.5
+                && events.bursts() >= CRASH_BURSTS_MIN
                 && events.last() - events.first() >= RateRiseScan.SUSTAINED_MILLIS) {
             return true;
         }
@@ -121,6 +133,8 @@ final class ErrorChangeDetector {
                                 - baseline.routineRecords.countBefore(events.first())
                                         / (double) baseline.routineRecords.count());
         double chance = Math.pow(lateShare, Math.min((double) events.count(), 2 * events.bursts() - 2));
+        // Report a lasting, ongoing failure if it is periodic or its late start is unlikely to be chance. Levels below
+        // ERROR need stronger evidence.
         return events.last() - events.first() >= 2 * RateRiseScan.SUSTAINED_MILLIS
                 && baseline.isOngoing(events)
                 && (events.isPeriodic(isError(series) ? 2 : 3)
@@ -129,6 +143,10 @@ final class ErrorChangeDetector {
                                 && chance <= baseline.options.sensitivity().rareShareMax / (isError(series) ? 2 : 20)));
     }
 
+    /**
+     * Whether an uploaded file has no routine records after this fatal error or exception, which suggests that the
+     * program died.
+     */
     private boolean endsFile(SignalSeries error) {
         if (!service.isUploaded || (error.level != LogEntryLevel.FATAL && error.exception == null)) {
             return false;
@@ -148,7 +166,7 @@ final class ErrorChangeDetector {
                 continue;
             }
             SignalTimeline events = baseline.withoutRestarts(series.timeline());
-            SignalTimeline nearOnset = candidates(series, role)
+            SignalTimeline nearOnset = recordsNotExplainedByRestart(series, role)
                     .slice(
                             from,
                             role == CausalRole.STOP || role == CausalRole.RECONFIGURATION
@@ -157,9 +175,11 @@ final class ErrorChangeDetector {
             if (nearOnset.count() > 0
                     && nearOnset.first() <= onsetMillis + 2 * LEAD_MILLIS
                     && !isIncidental(series, nearOnset, endMillis)) {
+                // Extrapolate the message's earlier rate to the period around the onset.
                 double expected = events.countBetween(baseline.startMillis + RateRiseScan.SUSTAINED_MILLIS, from)
                         * (double) Math.max(2 * LEAD_MILLIS, nearOnset.last() - from)
                         / (double) (from - baseline.startMillis);
+                // Require ten times as many records as expected, and three times as many bursts.
                 if (expected * 10 <= (double) nearOnset.count()
                         && (expected == 0 || expected * 3 <= nearOnset.bursts())) {
                     SignalChange change = newChange(series, role, new Rise(nearOnset, expected, 0));
@@ -198,7 +218,7 @@ final class ErrorChangeDetector {
      * Returns the records that no restart explains. A restart explains its own shutdown and failed client calls, but
      * other failures may be why it did not succeed.
      */
-    private SignalTimeline candidates(SignalSeries series, CausalRole role) {
+    private SignalTimeline recordsNotExplainedByRestart(SignalSeries series, CausalRole role) {
         if (role == CausalRole.STOP) {
             SignalTimeline starts = baseline.messages(service, CausalRole.START);
             return new SignalTimeline(series.timeline().buckets.stream()
@@ -214,7 +234,7 @@ final class ErrorChangeDetector {
     }
 
     private SignalChange newChange(SignalSeries series, CausalRole role, Rise rise) {
-        boolean isOlder = series.exception == null
+        boolean predatesScannedRecords = series.exception == null
                 && baseline.patternLookup
                                 .find(series.patternId)
                                 .map(PatternSummary::firstSeenMs)
@@ -222,7 +242,7 @@ final class ErrorChangeDetector {
                         < baseline.allRecords.first();
         Kind kind = series.key.signal() == Signal.ERRORS
                 ? Kind.ERROR_RATE
-                : rise.from() <= series.total.first() && !isOlder ? Kind.NEW_PATTERN : Kind.FREQUENCY;
+                : rise.from() <= series.total.first() && !predatesScannedRecords ? Kind.NEW_PATTERN : Kind.FREQUENCY;
         SignalChange change = new SignalChange(service, series, kind, role, rise.events(), baseline);
         double threshold = RateRiseScan.FACTOR_MIN * rise.expected();
         change.measure = new Measure(

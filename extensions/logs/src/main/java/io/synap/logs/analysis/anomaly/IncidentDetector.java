@@ -21,10 +21,32 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Groups the changes of all services into incidents, and orders each from cause to symptom. Confined to one thread. */
+/**
+ * Groups the detected changes of all services (more errors, failed requests, higher latency, silences) into incidents
+ * by time, and orders each incident from likely cause to symptom. Only strong changes start an incident; weak changes
+ * and rare messages near its onset are attached afterwards. The ranking is heuristic: see {@link #rootCauseScore}.
+ * Confined to one thread.
+ */
 final class IncidentDetector {
+    /** Errors and silences count this many times toward an incident's size. */
+    private static final int ERROR_MAGNITUDE_FACTOR = 3;
+
+    private static final double SAME_SERVICE_PENALTY = 0.5;
+    private static final double SAME_ROLE_PENALTY = 0.7;
+    private static final double SAME_ERROR_PENALTY = 1.5;
+    private static final double LATE_START_PENALTY_MAX = 1.5;
+    private static final double EVIDENCE_BONUS_MAX = 0.3;
+
+    /** The bonus for a change in a frequent periodic signal, such as a heartbeat. */
+    private static final double HEARTBEAT_BONUS = 0.6;
+
+    /** Added to the score of a service that a failed call points to, and subtracted from that of the call. */
+    private static final double BLAME_WEIGHT = 0.6;
+
+    private static final double SLOWDOWN_BONUS_MAX = 0.6;
     private static final int INCIDENTS_MAX = 50;
     private static final int CHANGES_MAX = 100;
+
     /**
      * A change that begins this long after the previous one starts a separate incident, even if the first is ongoing.
      */
@@ -112,7 +134,9 @@ final class IncidentDetector {
 
     private static double magnitude(SignalChange change) {
         return change.measure.score()
-                * (change.kind == Kind.SILENCE || change.level.compareTo(LogEntryLevel.ERROR) >= 0 ? 3 : 1);
+                * (change.kind == Kind.SILENCE || change.level.compareTo(LogEntryLevel.ERROR) >= 0
+                        ? ERROR_MAGNITUDE_FACTOR
+                        : 1);
     }
 
     private static long end(List<SignalChange> changes) {
@@ -145,7 +169,7 @@ final class IncidentDetector {
             List<SignalChange> rare = detector.rareMessagesAround(onset, end).stream()
                     .filter(candidate -> !isIgnored(candidate)
                             && changes.stream().noneMatch(other -> other.series == candidate.series))
-                    .sorted(Comparator.comparingDouble(candidate -> -weight(candidate, onset, sustained)))
+                    .sorted(Comparator.comparingDouble(candidate -> -rootCauseScore(candidate, onset, sustained)))
                     .toList();
             rare.forEach(candidate -> rare.getFirst().patternIds.add(candidate.series.patternId));
             rare.stream().limit(1).forEach(changes::add);
@@ -201,6 +225,9 @@ final class IncidentDetector {
         }
     }
 
+    /**
+     * Whether the routine log rate of all services together fell below a third of its earlier rate during this silence.
+     */
     private boolean isGlobalPause(SignalChange change) {
         return change.kind == Kind.SILENCE
                 && 3
@@ -215,7 +242,7 @@ final class IncidentDetector {
      */
     private List<SignalChange> ranked(List<SignalChange> changes, long onset) {
         Map<SignalChange, Double> weights = new LinkedHashMap<>();
-        changes.forEach(candidate -> weights.put(candidate, weight(candidate, onset, changes)));
+        changes.forEach(candidate -> weights.put(candidate, rootCauseScore(candidate, onset, changes)));
         List<SignalChange> ranked = new ArrayList<>();
         while (!weights.isEmpty()) {
             SignalChange best = Collections.max(weights.entrySet(), Map.Entry.comparingByValue())
@@ -235,7 +262,9 @@ final class IncidentDetector {
                 && second != null
                 && first.type().equals(second.type())
                 && first.messageSignature().equals(second.messageSignature());
-        return (one.service == other.service ? 0.5 : 0) + (one.role == other.role ? 0.7 : 0) + (isSameError ? 1.5 : 0);
+        return (one.service == other.service ? SAME_SERVICE_PENALTY : 0)
+                + (one.role == other.role ? SAME_ROLE_PENALTY : 0)
+                + (isSameError ? SAME_ERROR_PENALTY : 0);
     }
 
     /**
@@ -260,10 +289,15 @@ final class IncidentDetector {
             return change.role == CausalRole.SLOW_OPERATION ? 1.5 : 0.5;
         }
         double distance = Math.min(1, (double) Math.abs(change.fromMillis - onset) / ErrorChangeDetector.LEAD_MILLIS);
+        // An isolated crash is the least likely to be a coincidence, and an isolated slow query the most likely.
         return 1.5 * distance + (change.role.isCrash() ? 0.5 : change.role == CausalRole.SLOW_OPERATION ? 2.2 : 1.2);
     }
 
-    private double weight(SignalChange change, long onset, List<SignalChange> allChanges) {
+    /**
+     * Scores how likely a change is the incident's cause. Starts from the weight of its {@link CausalRole}, between 1.5
+     * and 6, and applies heuristic bonuses and penalties on the same scale.
+     */
+    private double rootCauseScore(SignalChange change, long onset, List<SignalChange> allChanges) {
         double weight = change.role.weight;
         // A server often slows down its callers before it hangs.
         long first = isSilentServer(change)
@@ -275,8 +309,9 @@ final class IncidentDetector {
                 : onset;
         // Penalize a late start only beyond the uncertainty from timestamp resolution and message rate.
         double delayMillis = (double) (change.fromMillis - first - change.resolutionMillis()) - 2 * change.pauseMillis;
-        weight -= Math.clamp(delayMillis / ErrorChangeDetector.LEAD_MILLIS, 0, 1.5);
-        weight += change.kind == Kind.LATENCY ? 0 : Math.min(0.3, Math.log(change.measure.score()) / 5);
+        weight -= Math.clamp(delayMillis / ErrorChangeDetector.LEAD_MILLIS, 0, LATE_START_PENALTY_MAX);
+        weight += change.kind == Kind.LATENCY ? 0 : Math.min(EVIDENCE_BONUS_MAX, Math.log(change.measure.score()) / 5);
+        // A known message that rose less than tenfold is a less likely cause.
         if (change.kind == Kind.FREQUENCY && change.measure.observed() < 10 * change.measure.expected()) {
             weight -= 1;
         }
@@ -284,13 +319,14 @@ final class IncidentDetector {
             weight -= coincidencePenalty(change, onset, allChanges);
         }
         if (change.kind == Kind.SILENCE || change.kind == Kind.LATENCY || change.kind == Kind.STATUS) {
-            weight += (change.isPeriodic && change.pauseMillis <= RateRiseScan.SUSTAINED_MILLIS ? 0.6 : 0)
-                    + (allChanges.stream().anyMatch(other -> blames(other, change)) ? 0.6 : 0);
+            weight += (change.isPeriodic && change.pauseMillis <= RateRiseScan.SUSTAINED_MILLIS ? HEARTBEAT_BONUS : 0)
+                    + (allChanges.stream().anyMatch(other -> blames(other, change)) ? BLAME_WEIGHT : 0);
         }
         if (change.kind == Kind.LATENCY) {
             // Callers add their own latency, so the relative slowdown is greatest at the origin.
-            weight +=
-                    Math.min(0.6, Math.log(change.measure.observed() / Math.max(0.1, change.measure.expected())) / 15);
+            weight += Math.min(
+                    SLOWDOWN_BONUS_MAX,
+                    Math.log(change.measure.observed() / Math.max(0.1, change.measure.expected())) / 15);
         }
         if ((change.kind == Kind.LATENCY || change.kind == Kind.STATUS)
                 && allChanges.stream()
@@ -301,7 +337,9 @@ final class IncidentDetector {
             weight -= 1;
         }
         return weight
-                - (allChanges.stream().anyMatch(other -> other.startsIncident && blames(change, other)) ? 0.6 : 0);
+                - (allChanges.stream().anyMatch(other -> other.startsIncident && blames(change, other))
+                        ? BLAME_WEIGHT
+                        : 0);
     }
 
     private static boolean isSilentServer(SignalChange change) {
@@ -338,6 +376,7 @@ final class IncidentDetector {
                 .find();
     }
 
+    /** Matches the service's name or a port from its startup messages, except as a segment of a URL path. */
     private Pattern addressPattern(ServiceSignals.Service service) {
         Stream<String> ports = service.seriesOf(Signal.MESSAGE).stream()
                 .filter(candidate -> baseline.role(candidate) == CausalRole.START)

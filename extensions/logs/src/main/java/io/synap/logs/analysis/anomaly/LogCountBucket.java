@@ -34,6 +34,8 @@ final class LogCountBucket {
     private void add(long records, long first, long last, String exampleBatch, int exampleIndex) {
         count += records;
         lastMillis = Math.max(lastMillis, last);
+        // The earliest record is the example. Ties are broken by record id, so that the result does not depend on input
+        // order.
         if (first < firstMillis
                 || (first == firstMillis
                         && (exampleBatch.equals(batch) ? exampleIndex < index : exampleBatch.compareTo(batch) < 0))) {

@@ -5,6 +5,7 @@ import java.util.List;
 
 /** A group of changes that began together. Immutable. @param findings never empty, with the probable cause first */
 public record LogIncident(long fromMillis, long toMillis, List<AnomalyFinding> findings) {
+    /** A new error pattern belongs to the incident only if it appears within this time of the incident's start. */
     private static final long ONSET_MILLIS = 120_000;
     /** Anomalies that start later than this into an incident may be unrelated to it. */
     private static final long EXCLUSIVE_MILLIS = 3_600_000;
@@ -17,6 +18,8 @@ public record LogIncident(long fromMillis, long toMillis, List<AnomalyFinding> f
         }
         String pattern = other.patternId();
         boolean isNewError = other.kind() == Kind.NEW_PATTERN && other.concernsErrorPattern();
+        // An overlapping finding is a duplicate if it concerns a whole source or one of the incident's patterns, starts
+        // with the recovery, or starts soon after the onset.
         return pattern == null
                 || hasPattern(pattern)
                 || (!isNewError && other.fromMs() >= toMillis - margin)

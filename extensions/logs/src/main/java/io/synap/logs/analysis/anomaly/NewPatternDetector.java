@@ -20,7 +20,7 @@ final class NewPatternDetector {
     private static final int RECORDS_MIN = 30;
 
     /** A recurring pattern is not new if it first appears within this many of its average gaps. */
-    private static final int LATE_PAUSES = 6;
+    private static final int AVERAGE_GAPS_MIN = 6;
 
     private NewPatternDetector() {}
 
@@ -58,15 +58,17 @@ final class NewPatternDetector {
                     .find(pattern.id)
                     .map(PatternSummary::firstSeenMs)
                     .orElse(Long.MAX_VALUE);
+            // Measure how rare new patterns were in the more recent half of the preceding records.
             double recordsPerNewPattern = (double) recordsSeen / 2 / (Math.max(0, earlierPatterns - halfwayIndex) + 1);
             double threshold = threshold(pattern.level, options.sensitivity());
-            // A rare pattern that recurs can start late by chance.
-            boolean isRare = !hasRange
+            // An infrequent but recurring pattern can be absent from the start of the log by chance. Skip it if it
+            // appears in the first third, and its later rate predicts fewer than AVERAGE_GAPS_MIN earlier records.
+            boolean mayBeLateByChance = !hasRange
                     && recordsSeen < records / 3
                     && pattern.total.count > 2
-                    && pattern.total.count * recordsSeen < LATE_PAUSES * (records - recordsSeen);
+                    && pattern.total.count * recordsSeen < AVERAGE_GAPS_MIN * (records - recordsSeen);
             if ((double) recordsSeen >= warmUpRecords
-                    && !isRare
+                    && !mayBeLateByChance
                     && pattern.total.firstMillis >= options.fromMillis()
                     && recordsPerNewPattern >= threshold
                     && seenMillis >= pattern.total.firstMillis) {

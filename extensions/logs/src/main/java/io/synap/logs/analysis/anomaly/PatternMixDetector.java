@@ -22,7 +22,10 @@ final class PatternMixDetector {
     private final AnomalyTimeWindows windows;
     private final double[] records;
     private final double[] expected;
+
+    /** The sum of {@code count * ln(count / expected)} over all patterns, per window. */
     private final double[] logRatios;
+
     private final @Nullable TopPattern[] topPatterns;
 
     PatternMixDetector(AnomalyTimeWindows windows) {
@@ -67,6 +70,8 @@ final class PatternMixDetector {
                 .mapToDouble(window -> Math.cbrt(distances[window]))
                 .toArray();
         double median = RobustStatistics.median(roots);
+        // This is the cube root's standard deviation from sampling noise alone, which bounds the measured spread from
+        // below.
         double samplingSpread = Math.sqrt(2.0 / 9 / Math.max(1, median));
         double deviations = sensitivity.deviations(busyWindows.length) + 1;
         double thresholdRoot =

@@ -15,7 +15,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Finds rate changes, silences and anomalous pattern mixes in the time series. Confined to one thread. */
+/**
+ * Finds rate changes, silences and anomalous pattern mixes in the record counts of log patterns and sources. Each
+ * window's count is compared with a {@link SeasonalBaseline}. Its score is its z-score divided by the threshold, so 1
+ * or more is anomalous. Adjacent anomalous windows form one episode, which yields one finding. Confined to one thread.
+ */
 final class RateAnomalyDetector {
     private static final int SERIES_MAX = 1000;
     static final int RECORDS_MIN = 4;
@@ -33,7 +37,7 @@ final class RateAnomalyDetector {
     private final double[] totalCounts;
     private final Map<LogCountSeries, double[]> countsBySource = new HashMap<>();
     private final List<LogCountSeries> examined;
-    private final double deviations;
+    private final double zScoreThreshold;
 
     RateAnomalyDetector(
             TimeBucketCounts counts,
@@ -60,7 +64,7 @@ final class RateAnomalyDetector {
                     + " most frequent.");
         }
         examined = candidates.subList(0, Math.min(candidates.size(), SERIES_MAX));
-        deviations = sensitivity.deviations((double) examined.size() * windows.count());
+        zScoreThreshold = sensitivity.deviations((double) examined.size() * windows.count());
     }
 
     private static double[] counts(LogCountBucket[] buckets) {
@@ -111,7 +115,7 @@ final class RateAnomalyDetector {
                 .stream()
                 .mapToDouble(peak -> peak)
                 .toArray();
-        double recurrenceThreshold = AnomalyEpisode.recurrenceThreshold(peaks, deviations / 2);
+        double recurrenceThreshold = AnomalyEpisode.recurrenceThreshold(peaks, zScoreThreshold / 2);
         return findings.stream()
                 .filter(finding -> !isHarmlessBurst(finding) || finding.observed() >= recurrenceThreshold)
                 .toList();
@@ -141,7 +145,7 @@ final class RateAnomalyDetector {
                     && window < buckets.length - 1
                     && buckets[window - 1].count > 0
                     && buckets[window + 1].count > 0;
-            double score = sign * baseline.deviations(count, baseline.expected[window]) / deviations;
+            double score = sign * baseline.zScore(count, baseline.expected[window]) / zScoreThreshold;
             if (score >= AnomalyEpisode.CONTINUATION_SCORE
                     && count > 0
                     && (sign > 0 || canDrop)
@@ -150,20 +154,21 @@ final class RateAnomalyDetector {
             }
         }
         List<AnomalyEpisode> episodes = AnomalyEpisode.of(scores);
+        // For drops, the exponent -1 inverts the counts, so that a larger value is more extreme in both directions.
         double recurrenceThreshold = AnomalyEpisode.recurrenceThreshold(
-                episodes, window -> Math.pow(baseline.counts[window], sign), deviations / 2);
+                episodes, window -> Math.pow(baseline.counts[window], sign), zScoreThreshold / 2);
         for (AnomalyEpisode episode : episodes) {
             double count = baseline.counts[episode.peak()];
             if (Math.pow(count, sign) < recurrenceThreshold) {
                 continue;
             }
             double expected = baseline.expected[episode.peak()];
-            double statisticalThreshold = baseline.threshold(expected, deviations, count);
+            double statisticalThreshold = baseline.threshold(expected, zScoreThreshold, count);
             boolean usesRecurrenceThreshold = recurrenceThreshold > Math.pow(statisticalThreshold, sign);
             double threshold = usesRecurrenceThreshold ? Math.pow(recurrenceThreshold, sign) : statisticalThreshold;
             String reason = usesRecurrenceThreshold
                     ? "which is well beyond its other " + (episodes.size() - 1) + (sign > 0 ? " bursts" : " drops")
-                    : "which is " + AnomalyTextFormat.number(deviations)
+                    : "which is " + AnomalyTextFormat.number(zScoreThreshold)
                             + " standard deviations of its usual variation away";
             findings.add(series.finding(
                     Kind.FREQUENCY,
@@ -179,9 +184,12 @@ final class RateAnomalyDetector {
         }
     }
 
+    /**
+     * Whether the count is within 75% of the z-score threshold of the count at the same time on another day or week.
+     */
     private boolean isSeasonal(SeasonalBaseline baseline, int window, int sign) {
         return Arrays.stream(baseline.seasonalCounts(window))
-                .anyMatch(peer -> sign * baseline.deviations(baseline.counts[window], peer + 0.5) < deviations * 0.75);
+                .anyMatch(peer -> sign * baseline.zScore(baseline.counts[window], peer + 0.5) < zScoreThreshold * 0.75);
     }
 
     /** Returns the per-window counts of a pattern's source. A pattern is not reported as silent while its source is. */
@@ -200,6 +208,7 @@ final class RateAnomalyDetector {
         return Math.max((double) pauses[pauses.length - 3], (double) windows.widthMillis() / 2);
     }
 
+    /** Reports gaps in which significantly many records were expected. Gap length is measured in missing records. */
     private void addSilences(
             LogCountSeries series, LogCountBucket[] buckets, SeasonalBaseline baseline, List<AnomalyFinding> findings) {
         int[] active = IntStream.range(0, buckets.length)
@@ -212,6 +221,7 @@ final class RateAnomalyDetector {
         boolean hasEnded = series.isFile();
         double[] missingRecords = new double[active.length];
         for (int i = 0; i < active.length; i++) {
+            // There is no gap after the end of an uploaded file, so 0 skips the loop.
             int next = i + 1 < active.length ? active[i + 1] : hasEnded ? 0 : buckets.length - 1;
             for (int window = active[i] + 1; window < next; window++) {
                 double usual =
@@ -222,14 +232,17 @@ final class RateAnomalyDetector {
         double[] sorted = missingRecords.clone();
         Arrays.sort(sorted);
         // Skip the longest gaps, which may be silences themselves.
-        double pause = sorted[sorted.length - (active.length < 50 ? 2 : 3)];
+        double usualMissingRecords = sorted[sorted.length - (active.length < 50 ? 2 : 3)];
         double extremePauseMillis = EXTREME_PAUSE_FACTOR * longPauseMillis(buckets, active);
         for (int i = WINDOWS_MIN - 1; i < active.length; i++) {
             LogCountBucket before = buckets[active[i]];
             long end = i + 1 < active.length ? buckets[active[i + 1]].firstMillis : windows.endMillis();
             // The burst size is only estimated from the variance, so ignore it for an extreme gap.
             double burstSize = (double) (end - before.lastMillis) >= extremePauseMillis ? 1 : baseline.burstSize();
-            double threshold = Math.max(deviations * deviations * 0.75 * burstSize, PAUSE_FACTOR * pause);
+            // An empty Poisson gap reaches the z-score z at z * z / 2 missing records. Require 1.5 times as many,
+            // counted in bursts.
+            double threshold =
+                    Math.max(zScoreThreshold * zScoreThreshold * 0.75 * burstSize, PAUSE_FACTOR * usualMissingRecords);
             if (missingRecords[i] >= threshold
                     && isReportableSilence(series, i + 1 == active.length, active, buckets.length)) {
                 findings.add(series.finding(
@@ -243,7 +256,7 @@ final class RateAnomalyDetector {
                                 + AnomalyTextFormat.number(missingRecords[i]) + " were expected; the threshold is "
                                 + AnomalyTextFormat.number(threshold)
                                 + " missing records, which "
-                                + (threshold > PAUSE_FACTOR * pause
+                                + (threshold > PAUSE_FACTOR * usualMissingRecords
                                         ? "chance does not explain."
                                         : "is three times its usual long pause.")));
             }

@@ -8,12 +8,15 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Finds intervals in which the event rate is much higher than before. Uses a scan statistic: the Poisson likelihood
- * ratio of an interval against all earlier time, maximized over intervals. Later time is not part of the baseline, so a
+ * Finds rises: intervals in which the event rate is much higher than before. Uses a scan statistic: the Poisson
+ * log-likelihood ratio (the evidence) of an interval against all earlier time, maximized over intervals. Rates are
+ * measured per unit of exposure, which is elapsed time or traffic volume. Later time is not part of the baseline, so a
  * lasting change stays one interval. Confined to one thread.
  */
 final class RateRiseScan {
+    /** A rise must have at least this multiple of the baseline rate. */
     static final double FACTOR_MIN = 3;
+
     static final long SUSTAINED_MILLIS = 15_000;
     static final long BASELINE_MILLIS_MIN = 30_000;
 
@@ -62,8 +65,11 @@ final class RateRiseScan {
 
     // The cumulative exposure before each bucket, excluding detected intervals.
     private final double[][] baselineExposure;
+
+    /** Prefix sums of the event counts, excluding detected intervals. */
     private final double[] baselineCounts;
 
+    /** Prefix sums of the excluded buckets. Equal values at both ends mean that a range has no excluded bucket. */
     private final int[] excludedCounts;
 
     /**
@@ -112,6 +118,7 @@ final class RateRiseScan {
         intervals.sort(Comparator.comparingInt(Interval::first));
         List<Interval> joined = new ArrayList<>();
         for (Interval interval : intervals) {
+            // Join two intervals if the gap is no longer than the shorter one, or than SUSTAINED_MILLIS.
             boolean continues = !joined.isEmpty()
                     && exposureAtStart[0][interval.first] - exposureAtEnd[0][joined.getLast().last]
                             <= Math.max(SUSTAINED_MILLIS, Math.min(millis(interval), millis(joined.getLast())));
@@ -143,7 +150,7 @@ final class RateRiseScan {
 
     /** Tries lengths that are powers of two, and then moves each end of the best interval. */
     private Interval findBestInterval() {
-        Interval best = new Interval(0, 0, 0);
+        Interval best = new Interval(/* first= */ 0, /* last= */ 0, /* evidence= */ 0);
         for (int length = 1; length < 2 * bucketCount; length *= 2) {
             for (int first = 0; first < bucketCount; first += Math.max(1, length / 4)) {
                 best = betterOf(best, first, Math.min(bucketCount, first + length) - 1);
@@ -217,7 +224,8 @@ final class RateRiseScan {
         SignalTimeline inside = new SignalTimeline(events.buckets.subList(interval.first, interval.last + 1).stream());
         double count = (double) inside.count();
         double exposure = exposure(interval.first, interval.last, count);
-        // Independent events have half as many bursts as records.
+        // Discount the evidence of clustered events. For independent (Poisson) arrivals, bursts() is about half the
+        // count, which gives a factor of 1.
         double independent = Math.min(1, (2 * inside.bursts() - 1) / count);
         return new Rise(
                 inside,
@@ -251,6 +259,7 @@ final class RateRiseScan {
                         >= 2.0 * (double) before.count() / (double) (rise.from() - startMillis);
     }
 
+    /** Whether the rise has at least 1.5 times the events of every earlier baseline period of the same length. */
     private static boolean exceedsEarlierPeaks(Rise rise, SignalTimeline baselineEvents) {
         return baselineEvents.buckets.stream()
                 .filter(bucket -> bucket.first() < rise.from())

@@ -21,14 +21,19 @@ import java.util.stream.Stream;
  * thread.
  */
 final class RequestChangeDetector {
+    private static final double CLEAR_SHARE_MIN = 0.8;
+
     /** A change is attributed to a single route if that route has this fraction of the failures. */
     private static final double ROUTE_SHARE = 0.85;
 
     private static final double AFFECTED_SHARE_MIN = 0.2;
+
     /** Smaller slowdowns can come from a busy machine, so they need further evidence, such as a long duration. */
     private static final double NOTICEABLE_MILLIS = 200;
 
     private static final long LASTING_MILLIS = 300_000;
+
+    /** A slowdown by this factor that affects most requests is reported even below {@link #NOTICEABLE_MILLIS}. */
     private static final double CLEAR_FACTOR = 10;
 
     private record StatusRise(SignalSeries series, Rise rise) {}
@@ -59,7 +64,7 @@ final class RequestChangeDetector {
         for (SignalSeries series : statusSeries) {
             SignalTimeline requests = service.timeline(Signal.REQUESTS, series.key.route());
             if (requests.count() > 0) {
-                baseline.rises(series.timeline(), requests.first(), List.of(requests), true).stream()
+                baseline.rises(series.timeline(), requests.first(), List.of(requests), /* isShare= */ true).stream()
                         .filter(candidate -> statusClass == 5
                                 || (baseline.persists(candidate) && displacesSuccesses(candidate, requests)))
                         .forEach(candidate -> rises.add(new StatusRise(series, candidate)));
@@ -100,6 +105,8 @@ final class RequestChangeDetector {
         Map<String, Double> failures = new TreeMap<>();
         Map<String, Double> earlierFailures = new HashMap<>();
         boolean isServerError = codes.first() >= 500;
+        // The nginx status 499 (client disconnected) ranks like a 5xx. Other 4xx statuses use the ranking weight of
+        // LATENCY.
         SignalChange change = new SignalChange(
                 service,
                 first.series,
@@ -121,6 +128,7 @@ final class RequestChangeDetector {
                                         candidate.series.key.route().isEmpty())
                         || failures.getOrDefault(routes.getFirst(), 0.0)
                                 >= ROUTE_SHARE * failures.getOrDefault("", 0.0));
+        // The empty route stands for all requests of the service.
         change.route = isSingleRoute ? routes.getFirst() : "";
         SignalTimeline requests = service.timeline(Signal.REQUESTS, change.route);
         double failed = failures.getOrDefault(change.route, 0.0);
@@ -202,14 +210,19 @@ final class RequestChangeDetector {
         return changes;
     }
 
-    /** Tests the share of values above each power of two. Unlike a mean, that also shows one slow replica of several. */
+    /**
+     * Tests for a rising share of durations above each power of two. Unlike a mean, this also detects one slow replica
+     * among several.
+     *
+     * @param bands the duration histogram, as one series per power of two in ascending order
+     */
     private List<SignalChange> slowdowns(List<SignalSeries> bands) {
         SignalTimeline all = SignalSeries.union(bands);
         List<SignalChange> changes = new ArrayList<>();
         for (int i = 1; i < bands.size(); i++) {
             List<SignalSeries> slow = bands.subList(i, bands.size());
             SignalSeries.Key key = slow.getFirst().key;
-            for (Rise rise : baseline.rises(SignalSeries.union(slow), all.first(), List.of(all), true)) {
+            for (Rise rise : baseline.rises(SignalSeries.union(slow), all.first(), List.of(all), /* isShare= */ true)) {
                 double usual = median(bands, Long.MIN_VALUE, rise.from());
                 double typical = median(slow, rise.from(), rise.to());
                 double share = Math.min(
@@ -221,7 +234,7 @@ final class RequestChangeDetector {
                 SignalChange change = new SignalChange(
                         service, slow.getFirst(), Kind.LATENCY, CausalRole.LATENCY, rise.events(), baseline);
                 boolean isClear = typical >= CLEAR_FACTOR * usual
-                        && share >= 0.8
+                        && share >= CLEAR_SHARE_MIN
                         && (!hasUnit || typical >= NOTICEABLE_MILLIS / 3);
                 boolean isNoticeable =
                         isClear || (hasUnit && typical - usual >= NOTICEABLE_MILLIS) || rise.millis() >= LASTING_MILLIS;

@@ -8,17 +8,24 @@ import java.util.stream.IntStream;
  * window's peers: the same time in other weeks, or else on other days, or else all windows. Immutable.
  */
 final class SeasonalBaseline {
+    private static final int BISECTION_STEPS = 40;
     private static final int PEERS_MIN = 3;
+
     /** The number of periods on each side that provide peers. More distant periods are less representative. */
     private static final int PEER_PERIODS = 7;
+
     /** A series with a shorter lifetime also uses the empty windows around it as its baseline. */
     private static final int LIFETIME_WINDOWS_MIN = 12;
+
     /** Below this count, the median is too coarse an estimate. */
     private static final double SMALL_COUNT = 5;
+
     /** The minimum relative variation that is always tolerated. */
     private static final double SPREAD_MIN = 0.1;
 
     private static final double BURST_SIZE_MAX = 10;
+
+    /** Its multiples modulo 1 are evenly distributed, which gives deterministic dithering. */
     private static final double GOLDEN_RATIO_CONJUGATE = 0.618034;
 
     final double[] counts;
@@ -46,13 +53,17 @@ final class SeasonalBaseline {
                 .toArray();
         windowsPerDay = AnomalyTimeWindows.DAY_MILLIS / widthMillis;
         int lifetimeWindows = active.length == 0 ? 0 : active[active.length - 1] - active[0] + 1;
-        // A rare pattern starts late by chance, and a daily one in the morning.
+        // Restrict the baseline to the series' lifetime, from its first to its last record, unless the empty windows
+        // outside it are normal. They are normal for a sparse series, and for one that spans all but two days of the
+        // range, such as a daytime-only message.
         boolean limitToLifetime = lifetimeWindows >= LIFETIME_WINDOWS_MIN
                 && active.length >= LIFETIME_WINDOWS_MIN
                 && (lifetimeWindows < windowsPerDay || lifetimeWindows < counts.length - 2 * windowsPerDay);
         first = limitToLifetime ? active[0] : 0;
         last = limitToLifetime ? active[active.length - 1] : counts.length - 1;
         int span = last - first + 1;
+        // Use weekly seasonality if the span provides about PEERS_MIN other weeks, or else daily seasonality if it
+        // provides that many days.
         period = span >= 7 * windowsPerDay * (PEERS_MIN + 1) - windowsPerDay
                 ? 7 * windowsPerDay
                 : windowsPerDay > 1 && span > windowsPerDay * PEERS_MIN ? windowsPerDay : 0;
@@ -72,7 +83,8 @@ final class SeasonalBaseline {
             // Outside the series' lifetime, extrapolate from its nearest periods.
             long outside = (window - Math.clamp(window, first, last)) / period;
             double[] peers = peers(window, period, -outside, first, last);
-            // A few small counts are often all zero by chance.
+            // The few peers of a sparse series may all be zero by chance, so apply a lower bound that shrinks as the
+            // number of peers grows.
             expected[window] = Math.max(centre(peers), Math.min(overallCentre, SMALL_COUNT / peers.length));
         }
     }
@@ -88,6 +100,7 @@ final class SeasonalBaseline {
                 periodOffset <= periodShift + PEER_PERIODS;
                 periodOffset++) {
             long unadjusted = window + periodOffset * season;
+            // Correct the index for a daylight saving change between the two windows. -1 means out of range.
             long peer = unadjusted < from || unadjusted > to
                     ? -1
                     : unadjusted
@@ -107,8 +120,11 @@ final class SeasonalBaseline {
         if (median >= SMALL_COUNT) {
             return median;
         }
+        // A pseudo-count of 1 keeps the result positive.
         double sum = 1;
         for (double value : values) {
+            // Cap each count, so that a spike cannot inflate the mean. The constant term lets small counts through when
+            // the median is 0.
             sum += Math.min(value, 2 * median + 3);
         }
         return sum / (values.length + 1);
@@ -129,17 +145,20 @@ final class SeasonalBaseline {
         double poissonVariance = RobustStatistics.median(Arrays.stream(busyWindows)
                 .mapToDouble(window -> 1 / (expected[window] + 0.5))
                 .toArray());
-        double error = 1 + 2 / Math.sqrt(busyWindows.length + 1.0);
-        return Math.sqrt(Math.max(SPREAD_MIN * SPREAD_MIN, observedSpread * observedSpread - poissonVariance * error))
-                * error;
+        double smallSampleFactor = 1 + 2 / Math.sqrt(busyWindows.length + 1.0);
+        // Subtract the variance that Poisson noise explains, and widen the result if it rests on few windows.
+        return Math.sqrt(Math.max(
+                        SPREAD_MIN * SPREAD_MIN, observedSpread * observedSpread - poissonVariance * smallSampleFactor))
+                * smallSampleFactor;
     }
 
+    /** Returns the log ratio of a count to its mean, smoothed to stay finite for zero counts. */
     private static double logRatio(double count, double mean) {
         return Math.log(Math.max(0.25, count + 0.5) / (mean + 0.5));
     }
 
     /** A count's z-score, with random noise and the usual variation combined. */
-    double deviations(double count, double mean) {
+    double zScore(double count, double mean) {
         double poissonZSquared = 2 * RobustStatistics.surprise(count, mean) / uncertainty;
         double variationZSquared = Math.pow(logRatio(count, mean) / spread, 2);
         return poissonZSquared == 0 || variationZSquared == 0
@@ -150,9 +169,9 @@ final class SeasonalBaseline {
     /** Finds by bisection the count between {@code mean} and {@code beyond} that has the given z-score. */
     double threshold(double mean, double deviations, double beyond) {
         double within = mean;
-        for (int i = 0; i < 40; i++) {
+        for (int i = 0; i < BISECTION_STEPS; i++) {
             double middle = (within + beyond) / 2;
-            if (Math.abs(deviations(middle, mean)) < deviations) {
+            if (Math.abs(zScore(middle, mean)) < deviations) {
                 within = middle;
             } else {
                 beyond = middle;

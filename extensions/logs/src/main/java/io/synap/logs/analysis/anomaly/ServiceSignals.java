@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * time.
  */
 final class ServiceSignals {
+    /** The assumed number of series per service, from which the service limit is derived. */
+    private static final int SERIES_PER_SERVICE = 20;
+
     /** The name prefix of durations with an unknown unit. */
     static final String UNITLESS = "?";
 
@@ -38,7 +41,13 @@ final class ServiceSignals {
     private static final int BUCKETS_MIN = 2;
     private static final int BYTES_PER_SERIES = 2500;
     private static final int ROUTES_MAX = 60;
+
+    /**
+     * The number of distinct error texts per pattern or exception that get their own series. Further texts share one.
+     */
     private static final int WORDINGS_MAX = 8;
+
+    /** Records with at least this duration keep an excerpt, which findings can quote. */
     private static final double EVIDENCE_DURATION_MILLIS_MIN = 64;
 
     /** A log record with the request and exception extracted from it. */
@@ -115,7 +124,7 @@ final class ServiceSignals {
 
     void add(Found record, String serviceName, long millis) {
         ParsedLogEntry entry = record.entry();
-        if (services.size() >= seriesMax / 20 && !services.containsKey(serviceName)) {
+        if (services.size() >= seriesMax / SERIES_PER_SERVICE && !services.containsKey(serviceName)) {
             limitsReached.add("Only " + services.size() + " services were examined for incidents.");
             return;
         }
@@ -137,11 +146,11 @@ final class ServiceSignals {
         LogEntryLevel level = observation.record.entry().level();
         boolean isProblem = level.compareTo(LogEntryLevel.WARN) >= 0 || observation.exception != null;
         boolean hasFailed = request != null && request.status() >= 400;
-        count(service, SignalSeries.Key.of(Signal.ALL, ""), observation, 0, false);
+        count(service, SignalSeries.Key.of(Signal.ALL, ""), observation, 0, /* isEvidence= */ false);
         if (!isProblem && !hasFailed) {
-            count(service, SignalSeries.Key.of(Signal.ROUTINE, ""), observation, 0, false);
+            count(service, SignalSeries.Key.of(Signal.ROUTINE, ""), observation, 0, /* isEvidence= */ false);
         } else if (request == null && level.compareTo(LogEntryLevel.ERROR) >= 0) {
-            count(service, SignalSeries.Key.of(Signal.ERRORS, ""), observation, 0, true);
+            count(service, SignalSeries.Key.of(Signal.ERRORS, ""), observation, 0, /* isEvidence= */ true);
         }
         Map<String, Double> durationsByName = durations(observation.record.entry());
         if (request == null || observation.exception != null || (isProblem && request.hasOwnMessage())) {
@@ -151,18 +160,20 @@ final class ServiceSignals {
         }
         for (String route : request == null ? List.of("") : routes(service, request)) {
             if (request != null) {
-                count(service, SignalSeries.Key.of(Signal.REQUESTS, route), observation, 0, false);
+                count(service, SignalSeries.Key.of(Signal.REQUESTS, route), observation, 0, /* isEvidence= */ false);
                 if (hasFailed) {
                     count(
                             service,
                             new SignalSeries.Key(Signal.STATUS, route, "", "", request.status()),
                             observation,
                             0,
-                            true);
+                            /* isEvidence= */ true);
                 }
             }
             String pattern = request == null ? observation.record.patternId() : "";
             durationsByName.forEach((name, value) -> {
+                // The histogram band is the value's binary exponent. Unitless values may be seconds, so their bands
+                // extend down to about 0.001.
                 int band = Math.max(name.startsWith(UNITLESS) ? -10 : 0, Math.getExponent(value));
                 count(
                         service,
@@ -258,11 +269,13 @@ final class ServiceSignals {
         };
     }
 
+    /** Halves the bucket limit per series until the buckets use at most three quarters of the memory budget. */
     private void shrink() {
         long target = (long) seriesMax * BYTES_PER_SERIES * 3 / 4;
         for (bytes = downsampleAll(); bytes > target && bucketsMax > BUCKETS_MIN; bytes = downsampleAll()) {
             bucketsMax /= 2;
         }
+        // If the target is unreachable, cap the estimate so that not every later record triggers another pass.
         bytes = Math.min(bytes, target);
     }
 

@@ -12,10 +12,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects anomalous sessions: a usual step is missing, two mutually exclusive steps both occur, or the record count is
- * an outlier. Beyond the limit, sessions are sampled by the hash of their name. Confined to one thread.
+ * Detects anomalous sessions. A session is the set of log records with the same trace id, thread or attribute value;
+ * its steps are the common log patterns in it. It is anomalous if a usual step is missing, two mutually exclusive steps
+ * both occur, or its record count is an outlier. Beyond the limit, sessions are sampled by the hash of their name.
+ * Confined to one thread.
  */
 final class SessionAnomalyDetector {
+    private static final long FIBONACCI_HASH_MULTIPLIER = 0x9E3779B97F4A7C15L;
     private static final int SESSIONS_MAX = 30_000;
     private static final int PATTERNS_MAX = 32;
     private static final int SESSIONS_MIN = 30;
@@ -68,14 +71,15 @@ final class SessionAnomalyDetector {
     }
 
     private boolean isSampled(String name) {
-        return Long.numberOfLeadingZeros(name.hashCode() * 0x9E3779B97F4A7C15L) >= leadingZerosMin;
+        return Long.numberOfLeadingZeros(name.hashCode() * FIBONACCI_HASH_MULTIPLIER) >= leadingZerosMin;
     }
 
     List<AnomalyFinding> findings(long startMillis, long endMillis) {
         if (sessions.size() < SESSIONS_MIN) {
             return List.of();
         }
-        // A session at either end of the records can be incomplete.
+        // Sessions near either end of the log may be truncated. Exclude those within twice the 95th percentile of
+        // session duration.
         long[] lengths = sessions.values().stream()
                 .mapToLong(session -> session.records.lastMillis - session.records.firstMillis)
                 .sorted()
@@ -120,6 +124,7 @@ final class SessionAnomalyDetector {
 
     private void checkCooccurrence(List<Session> examined, Map<String, AnomalyFinding> findings) {
         List<LogCountSeries> steps = markSteps(examined);
+        // Count the sessions that contain each pair of steps. The diagonal counts the sessions per step.
         int[][] cooccurrences = new int[steps.size()][steps.size()];
         for (Session session : examined) {
             for (long one = session.steps; one != 0; one &= one - 1) {

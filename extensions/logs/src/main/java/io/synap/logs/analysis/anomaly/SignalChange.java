@@ -28,7 +28,7 @@ final class SignalChange {
 
     Bucket example;
     LogEntryLevel level;
-    Measure measure = new Measure(1, 0, 0, 0);
+    Measure measure = new Measure(/* score= */ 1, /* observed= */ 0, /* expected= */ 0, /* threshold= */ 0);
     String explanation = "";
     String route = "";
     boolean isOngoing;

@@ -11,14 +11,21 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the silences of a service, of its routes, and of its periodic or main messages. Confined to one thread. */
+/**
+ * Finds silences: unusually long gaps in the log of a service, of one of its routes, or of one of its periodic or
+ * frequent messages. Each gap is compared with the ordinary gaps (pauses) of the same series. The thresholds are
+ * heuristics. Confined to one thread.
+ */
 final class SilenceChangeDetector {
     private static final long SILENCE_MILLIS_MIN = 30_000;
     /** In live logs, shorter gaps are attributed to log shipper lag. */
     private static final long SHIPPER_LAG_MILLIS_MAX = 180_000;
 
     private static final int PAUSES_MIN = 3;
-    /** A restart can delay a timer by a whole period. */
+    /**
+     * A silence must be this many times as long as an ordinary gap. It exceeds 2, because a restart can make a timer
+     * skip one period.
+     */
     private static final double PAUSE_FACTOR = 2.4;
     /** Files are copied one after another, so their ends can differ by this share of their length. */
     private static final double FILE_END_SHARE = 0.02;
@@ -26,7 +33,9 @@ final class SilenceChangeDetector {
     private final ChangeBaseline baseline;
     private final ServiceSignals.Service service;
     private final SignalTimeline serviceRecords;
-    private @Nullable Boolean isOutlived;
+
+    /** The result of {@link #stoppedBeforeOtherServices}, or null until it is computed. */
+    private @Nullable Boolean cachedStoppedEarly;
 
     SilenceChangeDetector(ChangeBaseline baseline, ServiceSignals.Service service) {
         this.baseline = baseline;
@@ -37,6 +46,7 @@ final class SilenceChangeDetector {
     /** Returns the silences, with overlapping ones merged. An error that stops does not count. */
     List<SignalChange> changes() {
         List<SignalSeries> examined = new ArrayList<>();
+        // Examine the total only if most records are routine. Silence in an error-only log is normal.
         if (2 * service.timeline(Signal.ROUTINE, "").count() > serviceRecords.count()) {
             examined.addAll(service.seriesOf(Signal.ALL));
         }
@@ -74,7 +84,7 @@ final class SilenceChangeDetector {
         if (pauses.length < PAUSES_MIN) {
             return changes;
         }
-        // The two longest pauses can be silences themselves.
+        // Use the third-longest gap as the ordinary one, because the two longest may be silences themselves.
         double longPause = (double) Math.max(
                 pauses[pauses.length - 3], Math.max(series.bucketWidthMillis() / 2, service.resolution.millis()));
         boolean isLive = baseline.options.toMillis() != Long.MAX_VALUE && !service.isUploaded;
@@ -82,16 +92,18 @@ final class SilenceChangeDetector {
             long from = events.buckets.get(i).last() + 1;
             boolean isOngoing = i == pauses.length;
             boolean isWholeService = series.key.signal() == Signal.ALL;
+            // A trailing gap extends to the present for a live service, otherwise to the end of the log. For a route or
+            // message, it ends with the service's last record unless the service stopped early.
             long end = isLive && isWholeService
                     ? baseline.options.toMillis()
-                    : isWholeService || isOutlived() ? baseline.endMillis : serviceRecords.last();
+                    : isWholeService || stoppedBeforeOtherServices() ? baseline.endMillis : serviceRecords.last();
             long to = isOngoing ? end : events.buckets.get(i + 1).first();
             if ((double) (to - from)
                             >= Math.max(
                                     (double) (isLive ? SHIPPER_LAG_MILLIS_MAX : SILENCE_MILLIS_MIN),
                                     PAUSE_FACTOR * longPause)
                     && !isSeasonal(events, from, to)
-                    && !(isOngoing && isWholeService && !isLive && !isOutlived())) {
+                    && !(isOngoing && isWholeService && !isLive && !stoppedBeforeOtherServices())) {
                 evaluateGap(series, events.slice(baseline.allRecords.first(), from), to, isOngoing)
                         .ifPresent(changes::add);
             }
@@ -99,16 +111,19 @@ final class SilenceChangeDetector {
         return changes;
     }
 
-    /** Whether concurrent services kept logging after this one stopped, and no successor replaced it. */
-    private boolean isOutlived() {
-        if (isOutlived == null) {
+    /**
+     * Whether concurrent services kept logging after this one stopped, and no successor replaced it. A successor starts
+     * within a minute of this service's end and has at least a tenth of its records.
+     */
+    private boolean stoppedBeforeOtherServices() {
+        if (cachedStoppedEarly == null) {
             long lifetimeMillis = serviceRecords.last() - serviceRecords.first();
             List<SignalTimeline> others = baseline.services.stream()
                     .filter(other -> other != service)
                     .map(other -> other.timeline(Signal.ROUTINE, ""))
                     .filter(other -> other.count() > 0)
                     .toList();
-            isOutlived = (!service.isUploaded
+            cachedStoppedEarly = (!service.isUploaded
                             || (double) (baseline.endMillis - serviceRecords.last())
                                     >= FILE_END_SHARE * (double) lifetimeMillis)
                     && others.stream().anyMatch(other -> other.first() < serviceRecords.last() - lifetimeMillis / 2)
@@ -121,7 +136,7 @@ final class SilenceChangeDetector {
                                             && other.first() > serviceRecords.last() - lifetimeMillis / 2
                                             && other.count() >= serviceRecords.count() / 10);
         }
-        return isOutlived;
+        return cachedStoppedEarly;
     }
 
     /** Whether the same time of another day or week is quiet too. */
@@ -166,7 +181,9 @@ final class SilenceChangeDetector {
                 isWholeService ? CausalRole.SILENT_SERVICE : CausalRole.MISSING_MESSAGE,
                 before,
                 baseline);
-        // Less traffic explains a missing route or message, unless that was most of what the service did.
+        // A missing route or message may only reflect lower traffic. It starts an incident if it is periodic, if it
+        // made up a quarter of the service's records and the total fell accordingly, or if requests stopped while the
+        // service kept logging.
         change.startsIncident = isWholeService
                 || isPeriodic
                 || (missingRecords >= expectedServiceRecords / 4

@@ -21,8 +21,14 @@ import org.jspecify.annotations.Nullable;
  * fields. Confined to one thread.
  */
 final class ValueOutlierDetector {
+    /** The memory overhead of a tracked variable, expressed in counters. */
+    private static final int COUNTERS_PER_VARIABLE = 3;
+
     private static final String PLACEHOLDER = "<*>";
+
+    /** A dummy value that is passed through the redactor to test whether a variable holds secrets. */
     private static final String PROBE = "a1Probe9";
+
     private static final int COUNTERS_MAX = 60_000;
     private static final int PER_RECORD_MAX = 16;
     private static final int DISTINCT_VALUES_MAX = 8;
@@ -30,6 +36,7 @@ final class ValueOutlierDetector {
     static final int VALUES_MIN = 30;
     /** An outlier must exceed the largest normal values by at least this factor. */
     private static final double FACTOR_MIN = 3;
+
     /** The width of a logarithmic histogram bucket. */
     private static final double LOG_BUCKET_RATIO = Math.log(1.25);
     /** Values form an episode if they all occur within this fraction of the variable's lifetime. */
@@ -124,7 +131,7 @@ final class ValueOutlierDetector {
         if (variable == null) {
             variable = new Variable();
             variables.put(key, variable);
-            counterCount += 3;
+            counterCount += COUNTERS_PER_VARIABLE;
         }
         variable.all.add(record);
         if (variable.texts != null) {
@@ -201,6 +208,7 @@ final class ValueOutlierDetector {
             }
             return descending.get(next).max;
         };
+        // Fit the tail without the top 10% of the values, and then without only the top 1%.
         for (long outliers : new long[] {count / 10, Math.max(3, count / 100)}) {
             double threshold = upperFence(byRank, count, outliers, logOdds);
             List<ValueCounter> above =
@@ -237,6 +245,7 @@ final class ValueOutlierDetector {
 
     /** Whether the values are rare or confined to one episode. Recurring values are normal, however extreme. */
     private boolean isExceptional(Variable variable, long count, LogCountBucket examined) {
+        // At least 90% of the occurrences must lie in the examined range, and close together.
         boolean isEpisode = examined.count * 10 >= count * 9
                 && (double) (examined.lastMillis - examined.firstMillis)
                         <= EPISODE_TIME_SHARE_MAX * (double) (variable.all.lastMillis - variable.all.firstMillis);

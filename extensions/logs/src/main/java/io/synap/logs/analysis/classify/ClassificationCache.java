@@ -37,6 +37,7 @@ final class ClassificationCache {
 
     PatternClassification get(long key, Supplier<PatternClassification> classifier) {
         int first = (int) key & (SLOTS - 1);
+        // If all probed slots are occupied, other bits of the key select the one to evict.
         int insertSlot = (first + (int) (key >>> 32 & (PROBES_MAX - 1))) % SLOTS;
         for (int i = 0; i < PROBES_MAX; i++) {
             int slot = (first + i) % SLOTS;

@@ -66,7 +66,7 @@ public final class ClassificationCommands {
                             : correction.severity().text())
             .time("corrected_ms", ClassificationCorrection::correctedMs)
             .searching("template")
-            .orderedBy("corrected_ms", true);
+            .orderedBy("corrected_ms", /* descending= */ true);
 
     private final LogProjectStore store;
 

@@ -11,10 +11,18 @@ import org.jspecify.annotations.Nullable;
  */
 record ClockSkew(
         @Nullable Long offsetMs, @Nullable Long uncertaintyMs, String method, int matches, String explanation) {
-    static final ClockSkew REFERENCE =
-            new ClockSkew(0L, 0L, "reference", 0, "The other clocks are compared with this one.");
-    static final ClockSkew NONE =
-            new ClockSkew(null, null, "none", 0, "It shares too few ids and events with the other sources.");
+    static final ClockSkew REFERENCE = new ClockSkew(
+            /* offsetMs= */ 0L,
+            /* uncertaintyMs= */ 0L,
+            "reference",
+            /* matches= */ 0,
+            "The other clocks are compared with this one.");
+    static final ClockSkew NONE = new ClockSkew(
+            /* offsetMs= */ null,
+            /* uncertaintyMs= */ null,
+            "none",
+            /* matches= */ 0,
+            "It shares too few ids and events with the other sources.");
 
     long offset() {
         return offsetMs == null ? 0 : offsetMs;

@@ -50,10 +50,10 @@ public final class CorrelationCommands {
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(
                 LogFindingDescriptors.FIND_CORRELATIONS,
-                scanExecutor.handler((request, timeout) -> find(request, timeout, false)));
+                scanExecutor.handler((request, timeout) -> find(request, timeout, /* errors= */ false)));
         handlers.add(
                 LogFindingDescriptors.FIND_ERROR_CORRELATIONS,
-                scanExecutor.handler((request, timeout) -> find(request, timeout, true)));
+                scanExecutor.handler((request, timeout) -> find(request, timeout, /* errors= */ true)));
         handlers.add(LogFindingDescriptors.MULTI_LOG, scanExecutor.handler(this::multiLog));
     }
 

@@ -44,12 +44,24 @@ public final class CorrelationDetector {
             boolean across,
             int limit) {
         /** Correlates all pairs of patterns. */
-        public static final Options DEFAULT =
-                new Options(Dimension.PATTERN, 60_000, 3, AnomalySensitivity.MEDIUM, false, false, 100);
+        public static final Options DEFAULT = new Options(
+                Dimension.PATTERN,
+                /* lagMillis= */ 60_000,
+                /* supportMin= */ 3,
+                AnomalySensitivity.MEDIUM,
+                /* errors= */ false,
+                /* across= */ false,
+                /* limit= */ 100);
 
         /** Correlates only pairs that include an error pattern. */
-        public static final Options ERRORS =
-                new Options(Dimension.PATTERN, 60_000, 3, AnomalySensitivity.MEDIUM, true, false, 100);
+        public static final Options ERRORS = new Options(
+                Dimension.PATTERN,
+                /* lagMillis= */ 60_000,
+                /* supportMin= */ 3,
+                AnomalySensitivity.MEDIUM,
+                /* errors= */ true,
+                /* across= */ false,
+                /* limit= */ 100);
     }
 
     /**

@@ -11,10 +11,14 @@ import org.jspecify.annotations.Nullable;
  * two logs. Broad peaks from shared load cycles and repeated peaks from timers are rejected. Immutable.
  */
 final class CorrelationSkewEstimator {
+    private static final double WIDER_PEAK_FACTOR_MIN = 1.3;
+    private static final double BACKGROUND_FACTOR_MIN = 1.2;
     private static final int DIFFERENCES_MAX = 400_000;
     private static final int MATCHES_MIN = 5;
+
     /** The background rate is measured over this many peak widths on each side. */
     private static final int BACKGROUND_WIDTHS = 8;
+
     /** The false positive rate for two unrelated logs. */
     private static final double FALSE_POSITIVE_RATE = 1e-4;
 
@@ -24,7 +28,8 @@ final class CorrelationSkewEstimator {
     /** @param score at least 1 if the peak is statistically significant */
     private record Peak(long offsetMillis, long widthMillis, int count, double background, double score) {}
 
-    private static final Peak NO_PEAK = new Peak(0, 0, 0, 0, 0);
+    private static final Peak NO_PEAK =
+            new Peak(/* offsetMillis= */ 0, /* widthMillis= */ 0, /* count= */ 0, /* background= */ 0, /* score= */ 0);
 
     private final long skewMillisMax;
 
@@ -32,7 +37,11 @@ final class CorrelationSkewEstimator {
         this.skewMillisMax = skewMillisMax;
     }
 
-    /** @param resolutionMillis the precision of the times */
+    /**
+     * Returns the target's skew relative to the base, or null if there is no unique peak.
+     *
+     * @param resolutionMillis the precision of the timestamps
+     */
     @Nullable
     ClockSkew estimate(long[] base, long[] target, long resolutionMillis) {
         Peak best = NO_PEAK;
@@ -44,8 +53,11 @@ final class CorrelationSkewEstimator {
                     skewMillisMax + (BACKGROUND_WIDTHS + 1) * width);
             Peak peak = findPeak(differences, width, NO_PEAK);
             // A wider peak is less precise, so it must explain clearly more events.
-            if (peak.score() > Math.max(1, best.score()) && peak.count() - peak.background() > 1.3 * best.count()) {
+            if (peak.score() > Math.max(1, best.score())
+                    && peak.count() - peak.background() > WIDER_PEAK_FACTOR_MIN * best.count()) {
                 Peak runnerUp = findPeak(differences, width, peak);
+                // Accept the peak only if it is unique: the runner-up must be less than half as high, or far from
+                // significant.
                 best = runnerUp.count() - runnerUp.background() < (peak.count() - peak.background()) / 2
                                 || runnerUp.score() < 0.5
                         ? peak
@@ -85,8 +97,11 @@ final class CorrelationSkewEstimator {
 
     /** Returns the highest-scoring peak that is not near {@code excluded}. */
     private Peak findPeak(long[] differences, long width, Peak excluded) {
+        // The significance threshold is Bonferroni-corrected for the number of candidate offsets.
         double logOdds = Math.log(Math.max(1, 4.0 * (double) skewMillisMax / (double) width) / FALSE_POSITIVE_RATE);
         Peak best = NO_PEAK;
+        // Slide a window [from, to) over the differences. The denser of its flanks, [before, from) and [to, after),
+        // gives the background rate.
         for (int from = 0, to = 0, before = 0, after = 0; from < differences.length; from++) {
             long start = differences[from];
             to = advance(differences, to, start + width);
@@ -96,7 +111,10 @@ final class CorrelationSkewEstimator {
             long middle = differences[from + count / 2];
             double background = (Math.max(from - before, after - to) + 1.0) / BACKGROUND_WIDTHS;
             boolean isNear = excluded.count() > 0 && Math.abs(middle - excluded.offsetMillis()) <= 3 * width;
-            if (count >= MATCHES_MIN && count > 1.2 * background && Math.abs(middle) <= skewMillisMax && !isNear) {
+            if (count >= MATCHES_MIN
+                    && count > BACKGROUND_FACTOR_MIN * background
+                    && Math.abs(middle) <= skewMillisMax
+                    && !isNear) {
                 // Use a two-sample test, because the background rate is also an estimate.
                 double mean = (count + BACKGROUND_WIDTHS * background) / (BACKGROUND_WIDTHS + 1);
                 double score = (RobustStatistics.surprise(count, mean)

@@ -68,7 +68,10 @@ final class MultiSourceTimeline {
 
     record Result(long startMs, long bucketMs, boolean skewApplied, List<Lane> sources, List<Entry> entries) {}
 
-    /** Warnings and errors have an entry for each bucket, and other patterns only one. */
+    /**
+     * Identifies a timeline entry. Warnings and errors have one entry per bucket; other patterns have a single entry
+     * with the bucket -1.
+     */
     private record Key(Origin origin, String patternId, LogEntryLevel level, long bucket) {}
 
     private static final class Counts {
@@ -167,6 +170,8 @@ final class MultiSourceTimeline {
         for (Map.Entry<Key, Entry> entry : entries) {
             Key key = entry.getKey();
             boolean isFirst = seen.add(new Key(key.origin(), key.patternId(), key.level(), 0));
+            // Lower ranks come first: -4 for a first error, -3 for a first warning, -2 and -1 for their repeats, and
+            // the record count for other patterns.
             ranks.put(
                     key,
                     key.bucket() < 0

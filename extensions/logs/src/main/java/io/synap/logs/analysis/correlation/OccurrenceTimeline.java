@@ -4,7 +4,11 @@ import io.synap.logs.analysis.anomaly.RobustStatistics;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
-/** A subject's timestamps, preprocessed for correlation tests at one lag. Immutable. */
+/**
+ * The record timestamps of one log pattern, source or project, preprocessed for correlation tests. The lag is the
+ * maximum delay between two related records. Records at most one lag apart form an episode. An instant is covered if a
+ * record follows within the lag, so the covered fraction of a period is the probability of a chance match. Immutable.
+ */
 final class OccurrenceTimeline {
     private static final long DAY_MILLIS = 86_400_000;
     private static final int COMPARED_DAYS = 3;

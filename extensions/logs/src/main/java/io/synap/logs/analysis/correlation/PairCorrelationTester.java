@@ -7,14 +7,27 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tests whether one subject precedes another. Immutable.
+ * Tests whether the records of one subject (a log pattern, source or project) are followed by those of another more
+ * often than by chance. An episode is a run of closely spaced records, and its onset is its first timestamp. The test
+ * counts the first subject's onsets that the second follows within the maximum lag, and compares that with the highest
+ * of three chance estimates. Immutable.
  *
  * @param startMillis the time of the earliest record overall
+ * @param supportMin the minimum number of co-occurrences
  * @param logOdds the significance threshold
  */
 record PairCorrelationTester(long startMillis, long endMillis, int supportMin, double logOdds) {
+    /** Lower than {@link #LIFT_MIN}, because the prefilter sees only a sample. */
+    private static final double PREFILTER_LIFT_MIN = 1.5;
+
+    /** Keeps ratios and logarithms of the expected count finite. */
+    private static final double EXPECTED_MIN = 1e-3;
+
     private static final int SAMPLE_MAX = 200;
+
+    /** The minimum ratio of observed to expected co-occurrences. */
     private static final double LIFT_MIN = 2;
+
     /** The fraction of cases that must agree on the order to report a direction. */
     private static final double LEADING_FRACTION_MIN = 0.75;
 
@@ -117,7 +130,7 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
             return false;
         }
         long[] subsample = TimestampBuffer.sample(sample, 0, SAMPLE_MAX / 8);
-        return hits >= 1.5 * expected(subsample, secondTimes) * sample.length / subsample.length;
+        return hits >= PREFILTER_LIFT_MIN * expected(subsample, secondTimes) * sample.length / subsample.length;
     }
 
     private static long[] followed(long[] onsets, OccurrenceTimeline secondTimes) {
@@ -131,7 +144,7 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
         for (long onset : onsets) {
             sum += secondTimes.chanceAround(onset, startMillis, endMillis);
         }
-        return Math.max(sum, 1e-3);
+        return Math.max(sum, EXPECTED_MIN);
     }
 
     /** Returns the Chernoff exponent: the probability of this many hits is at most exp(-result). */

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 /**
  * A mergeable histogram of durations with logarithmic buckets. Each bucket is 1.5 % wider than the previous one, so
  * percentiles have a relative error of at most 0.75 %. 2,400 buckets cover one nanosecond to
- * {@link DurationExtractor#MILLIS_MAX}. Confined to one thread.
+ * 30 days. Confined to one thread.
  */
 public final class DurationHistogram {
     private static final double LOG_GROWTH = Math.log(1.015);

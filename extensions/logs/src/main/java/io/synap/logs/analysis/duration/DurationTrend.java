@@ -51,6 +51,7 @@ final class DurationTrend {
         }
         Arrays.sort(slopes);
         double change = slopes[pairs / 2] * (size - 1);
+        // Without a trend, the variance of the Mann-Kendall statistic is n(n - 1)(2n + 5) / 18.
         double deviations = Math.abs(signs) / Math.sqrt(size * (size - 1.0) * (2.0 * size + 5) / 18);
         boolean hasTrend = deviations >= TREND_DEVIATIONS && Math.abs(change) >= Math.log(TREND_FACTOR_MIN);
         return new BottleneckDetector.Trend(
@@ -80,6 +81,7 @@ final class DurationTrend {
         int best = -1;
         double explained = 0;
         for (int splitIndex = from + SEGMENT_BUCKETS_MIN; splitIndex <= to - SEGMENT_BUCKETS_MIN; splitIndex++) {
+            // This is the sum of squares that a split at this index explains.
             double squares = Math.pow(mean(splitIndex, to) - mean(from, splitIndex), 2)
                     * (splitIndex - from)
                     * (to - splitIndex)

@@ -60,7 +60,7 @@ public final class KnowledgeCommands {
             .integer("unhelpful_votes", row -> row.entry().countVotes(false))
             .time("updated_ms", row -> row.summary.updatedMs)
             .searching("title", "template", "example", "cause", "solution", "tags")
-            .orderedBy("updated_ms", true);
+            .orderedBy("updated_ms", /* descending= */ true);
     private static final ListQuerySchema<Row> FIELDS = PUBLIC_FIELDS
             .text("pattern_ids", row -> String.join(" ", row.summary.patternIds))
             .text("visibility", row -> row.summary.isPublic ? KnowledgeContent.PUBLIC : KnowledgeContent.PRIVATE)
@@ -74,7 +74,7 @@ public final class KnowledgeCommands {
             .text("updated_by", KnowledgeEntry::updatedBy)
             .time("updated_ms", KnowledgeEntry::updatedMs)
             .searching("title", "updated_by")
-            .orderedBy("version", true);
+            .orderedBy("version", /* descending= */ true);
 
     private final LogProjectStore store;
     private final KnowledgeSuggester suggester;

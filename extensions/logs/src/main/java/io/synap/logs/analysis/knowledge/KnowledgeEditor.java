@@ -103,7 +103,7 @@ final class KnowledgeEditor {
     }
 
     JsonNode update(ExtensionRequest request) {
-        return edit(request, getForUpdate(request, false));
+        return edit(request, getForUpdate(request, /* includeDeleted= */ false));
     }
 
     /**
@@ -128,7 +128,7 @@ final class KnowledgeEditor {
 
     /** Restores a deleted entry or an earlier version, keeping the current visibility. */
     JsonNode restore(ExtensionRequest request) {
-        KnowledgeEntry before = getForUpdate(request, true);
+        KnowledgeEntry before = getForUpdate(request, /* includeDeleted= */ true);
         ObjectNode former =
                 (request.has(VERSION) ? version(request) : before).content().json();
         return save(request, before, before.content().with(former.without("visibility")));

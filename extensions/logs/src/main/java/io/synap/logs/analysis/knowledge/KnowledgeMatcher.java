@@ -11,7 +11,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Matches entries against a pattern or a text. An entry's score does not depend on other entries. Immutable. */
+/**
+ * Scores knowledge base entries against a log pattern or a text. From strongest to weakest, an entry matches by pattern
+ * id, by message template, or by shared words or meaning. An entry's score does not depend on other entries. Immutable.
+ */
 final class KnowledgeMatcher {
     /** The minimum score of a relevant entry. */
     private static final double RELEVANCE_MIN = 0.35;
@@ -106,6 +109,7 @@ final class KnowledgeMatcher {
             LogMessageTerms.Overlap queryCoverage = query.overlapWith(entryTerms);
             for (LogMessageTerms part : parts) {
                 LogMessageTerms.Overlap partCoverage = part.overlapWith(query);
+                // Use the geometric mean of the word overlap in both directions.
                 double literal = TEXT_SCORE_MAX * Math.sqrt(queryCoverage.literal() * partCoverage.literal());
                 if (literal > words.score()) {
                     words = new Reason("words", literal, String.join(", ", query.sharedWith(entryTerms)));
@@ -117,6 +121,8 @@ final class KnowledgeMatcher {
             }
         }
         reasons.add(words);
+        // Report the better of the model and synonym scores. The temporary Reason rounds the synonym score like the
+        // word score.
         if (TEXT_SCORE_MAX * similarity > synonyms) {
             reasons.add(new Reason("meaning", TEXT_SCORE_MAX * similarity, "the model finds the texts similar"));
         } else if (new Reason("", synonyms, "").score() > words.score()) {

@@ -247,6 +247,8 @@ final class KnowledgeStore {
         KnowledgeEntry entry = entryOf(event);
         String key = entry.project() + "/" + entry.id();
         KnowledgeEntrySummary before = summaries.get(key);
+        // The last array slot holds this event. A higher version appends a slot, dropping the oldest at the limit; the
+        // same version overwrites it.
         long[] offsets = {0};
         int[] sizes = {0};
         if (before != null && before.publicId.equals(entry.publicId())) {

@@ -106,11 +106,11 @@ public final class KnowledgeSuggester implements AutoCloseable {
      * sharing outside the server.
      */
     public List<Suggestion> suggestPublic(String project, String patternId, String text, int limit) {
-        return find(project, patternId, text, limit, true).suggestions();
+        return find(project, patternId, text, limit, /* onlyPublic= */ true).suggestions();
     }
 
     Result find(String project, String patternId, String text, int limit) {
-        return find(project, patternId, text, limit, false);
+        return find(project, patternId, text, limit, /* onlyPublic= */ false);
     }
 
     private Result find(String project, String patternId, String text, int limit, boolean onlyPublic) {
@@ -175,7 +175,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
         Optional<PatternWithExample> storedPattern =
                 patternId.isEmpty() ? Optional.empty() : new StoredPatternReader(rooms).find(patternId);
         if (storedPattern.isEmpty()) {
-            return new KnowledgeMatcher(Set.of(patternId), List.of(text), "", false);
+            return new KnowledgeMatcher(Set.of(patternId), List.of(text), "", /* isRoutine= */ false);
         }
         PatternWithExample pattern = storedPattern.get();
         Set<String> ids = new HashSet<>(pattern.ids());

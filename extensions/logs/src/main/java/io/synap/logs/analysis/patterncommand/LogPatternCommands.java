@@ -34,7 +34,10 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Lists, shows and edits patterns. The worker applies each edit, in order with the lines. Thread-safe. */
+/**
+ * Lists, shows and edits log patterns (message templates). An edit is appended to the project's input as a control
+ * message, so the mining worker applies it in order with the log lines. Thread-safe.
+ */
 public final class LogPatternCommands {
     /** How long to wait for the worker to apply an edit before responding with 202. */
     private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(3);
@@ -71,7 +74,7 @@ public final class LogPatternCommands {
                     pattern -> pattern.withoutEvidence().severity().text())
             .share("confidence", pattern -> pattern.withoutEvidence().confidence())
             .searching("template", "name")
-            .orderedBy("count", true);
+            .orderedBy("count", /* descending= */ true);
 
     private final LogProjectStore store;
     private final CachingPatternClassifier classifier;

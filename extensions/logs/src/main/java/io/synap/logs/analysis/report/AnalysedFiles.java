@@ -35,27 +35,30 @@ final class AnalysedFiles {
         linesRead.computeIfPresent(source, (_, before) -> before + lines);
     }
 
-    /** The result after all stored records were read. */
+    /**
+     * Builds the result after a complete scan. Marks it as partial if an upload failed or retention has removed lines
+     * of a file in scope.
+     */
     LogAnalysisAttempt.Result result(AnalysisReportBuilder report) {
         long retentionMillis = store.metadata().project(rooms.project()).retentionMillis();
         long expiredMillis = retentionMillis == 0 ? 0 : store.nowMillis() - retentionMillis;
         UploadedFileWarnings warnings = new UploadedFileWarnings(rooms);
         List<String> fileWarnings = new ArrayList<>();
         List<String> reasons = new ArrayList<>();
-        long missing = 0;
+        long missingLines = 0;
         for (UploadedFileMetadata file : files) {
             long read = linesRead.getOrDefault(file.id(), 0L);
-            boolean isNamed = file.id().equals(scope.file())
+            boolean isExplicitlySelected = file.id().equals(scope.file())
                     || file.id().equals(scope.filters().path("source").asText());
-            boolean isExpected =
+            boolean isImplicitlyInScope =
                     scope.file().isEmpty() && scope.filters().isEmpty() && file.createdMillis() > expiredMillis;
             if (read > 0) {
                 warnings.parsingWarnings(file).forEach(warning -> fileWarnings.add(file.name() + ": " + warning));
             }
-            if ((read > 0 || isNamed || isExpected) && warnings.hasLostRecords(file)) {
-                missing += scope.filters().isEmpty() ? Math.max(0, file.lines() - read) : 0;
+            if ((read > 0 || isExplicitlySelected || isImplicitlyInScope) && warnings.hasLostRecords(file)) {
+                missingLines += scope.filters().isEmpty() ? Math.max(0, file.lines() - read) : 0;
                 reasons.add("the retention has removed lines of the file " + file.name());
-            } else if ((read > 0 || isNamed) && !file.error().isEmpty()) {
+            } else if ((read > 0 || isExplicitlySelected) && !file.error().isEmpty()) {
                 reasons.add("the upload has failed: " + file.error() + " (" + file.name() + ")");
             }
         }
@@ -66,7 +69,7 @@ final class AnalysedFiles {
         String partial = reasons.stream().limit(NAMED_FILES_MAX).collect(Collectors.joining("; "))
                 + (reasons.size() > NAMED_FILES_MAX ? "; further files are incomplete" : "");
         return report.result(
-                missing == 0 ? 1 : report.lines() / (double) (report.lines() + missing),
+                missingLines == 0 ? 1 : report.lines() / (double) (report.lines() + missingLines),
                 reasons.isEmpty() ? null : partial);
     }
 }

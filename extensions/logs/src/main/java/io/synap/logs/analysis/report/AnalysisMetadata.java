@@ -36,7 +36,7 @@ record AnalysisMetadata(
             .time("created_ms", AnalysisMetadata::createdMs)
             .time("ended_ms", row -> row.state().endedMs())
             .searching("name", "file", "room")
-            .orderedBy("created_ms", true);
+            .orderedBy("created_ms", /* descending= */ true);
 
     /**
      * @param attempts the number of times the analysis was started
@@ -49,7 +49,8 @@ record AnalysisMetadata(
             long endedMs,
             String error,
             @Nullable Outcome outcome) {
-        static final State NEW = new State(QUEUED, 0, 0, 0, "", null);
+        static final State NEW =
+                new State(QUEUED, /* attempts= */ 0, /* startedMs= */ 0, /* endedMs= */ 0, "", /* outcome= */ null);
     }
 
     /**

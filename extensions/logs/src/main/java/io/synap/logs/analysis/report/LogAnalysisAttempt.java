@@ -61,7 +61,8 @@ final class LogAnalysisAttempt {
             return OptionalLong.empty();
         }
         long committed = rooms.checkpoint().inputOffset();
-        // Offsets jump after a crash, so the last one that is committed can stay below the end.
+        // Also accept an empty backlog: offsets skip ahead after a crash, so the committed offset may never reach
+        // inputEnd.
         boolean isProcessed =
                 committed >= analysis.inputEnd() || rooms.backlog().length() == 0;
         if (scope.file().isEmpty()) {

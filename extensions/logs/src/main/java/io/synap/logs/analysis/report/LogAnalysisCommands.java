@@ -131,7 +131,8 @@ public final class LogAnalysisCommands {
         boolean waits = request.flag(LogAnalysisDescriptors.WAIT);
         LogAnalysisScope scope = LogAnalysisScope.of(request, store);
         RoomInfo backlog = rooms.backlog();
-        // A project without lines has no checkpoint that reaches the end of its input.
+        // With an empty backlog, use the checkpoint's offset. No further checkpoint would be written, so the analysis
+        // could not wait for a later one.
         long inputEnd = backlog.length() == 0 ? rooms.checkpoint().inputOffset() : backlog.nextOffset();
         String fingerprint = scope.fingerprint(store, rooms, inputEnd);
         LogAnalysisStore analysisStore = new LogAnalysisStore(store, rooms.project());

@@ -99,7 +99,8 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
         } else {
             UploadedFileMetadata stored = storedFile(store, rooms.project());
             MiningCheckpoint checkpoint = rooms.checkpoint();
-            // The retention removes the oldest records, so it has not reached the file while older ones are there.
+            // Retention removes the oldest records first, so the file is intact while an older record exists. Otherwise
+            // the first retained offset becomes part of the key.
             boolean isFileIntact = inputRoom
                     .oldest()
                     .filter(oldest -> oldest.toEpochMilli() < stored.createdMillis())

@@ -113,7 +113,7 @@ final class LogAnalysisStore {
             if (from >= end) {
                 return Optional.empty();
             }
-            Optional<RoomEvent<byte[]>> matchingEvent = events(From.offset(from), false)
+            Optional<RoomEvent<byte[]>> matchingEvent = events(From.offset(from), /* backwards= */ false)
                     .filter(event -> event.key().orElse("").equals(id.text()))
                     .findFirst();
             if (matchingEvent.isPresent()) {
@@ -126,14 +126,14 @@ final class LogAnalysisStore {
 
     /** Streams the events, most recently updated first. A concurrently updated analysis may be missed. */
     private Stream<RoomEvent<byte[]>> latestEvents() {
-        return events(From.last(), true);
+        return events(From.last(), /* backwards= */ true);
     }
 
     /**
      * Streams the analyses from an offset. A concurrently updated analysis can appear twice; the later version wins.
      */
     Stream<AnalysisMetadata> scanFrom(long offset) {
-        return events(From.offset(offset), false).map(LogAnalysisStore::read);
+        return events(From.offset(offset), /* backwards= */ false).map(LogAnalysisStore::read);
     }
 
     long endOffset() {

@@ -113,6 +113,6 @@ final class RoomPatternMiner {
                 "",
                 0,
                 event.type().map(type -> Map.of("event", type)).orElse(Map.of()),
-                true);
+                /* whole= */ true);
     }
 }

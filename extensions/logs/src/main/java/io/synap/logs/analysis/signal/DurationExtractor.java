@@ -37,7 +37,13 @@ public final class DurationExtractor {
     /** @param unitMillis the unit implied by the field name in milliseconds, or 0 if there is none */
     private record Name(boolean isElapsedTime, double unitMillis) {}
 
-    /** @param millis NaN if the number has no unit */
+    /**
+     * A parsed number.
+     *
+     * @param number the raw value; used only if there is no unit
+     * @param millis the duration, or NaN if the number has no unit
+     * @param end the index after the value
+     */
     private record Value(double number, double millis, int end) {}
 
     private final Map<String, Name> names = new HashMap<>();
@@ -83,6 +89,7 @@ public final class DurationExtractor {
             if (value == null) {
                 continue;
             }
+            // Step back over up to four separator characters to the word that names the value.
             int wordEnd = index;
             while (wordEnd > 0 && index - wordEnd < 4 && " \":=".indexOf(text.charAt(wordEnd - 1)) >= 0) {
                 wordEnd--;
@@ -90,6 +97,7 @@ public final class DurationExtractor {
             boolean isKey = text.indexOf('=', wordEnd, index) >= 0 || text.indexOf(':', wordEnd, index) >= 0;
             if (isKey || !Double.isNaN(value.millis())) {
                 String word = wordBefore(text, wordEnd);
+                // In a phrase such as "timeout of 5s", the name is the word before "of".
                 Name name = parseName(word.equals("of") && wordEnd > 3 ? wordBefore(text, wordEnd - 3) : word);
                 if (isKey && !word.isEmpty() && (name.unitMillis() > 0 || !Double.isNaN(value.millis()))) {
                     add(word, name, value, durations);
@@ -206,6 +214,7 @@ public final class DurationExtractor {
 
     private static double parseNumber(String text, int from, int to) {
         double digits = 0;
+        // The divisor stays 0 until the decimal point. Thousands separators are skipped.
         double divisor = 0;
         for (int index = from; index < to; index++) {
             if (isDigit(text, index)) {

@@ -61,10 +61,22 @@ public record LoggedException(String type, String message, String origin, String
     /** The start of a stack from the PostgreSQL driver of Node.js. */
     private static final String PLAIN_ERROR = "error: ";
 
+    /** Matches a quoted logfmt value that is not closed on its line. */
     private static final Pattern OPEN_VALUE = Pattern.compile("=\"[^\"]++$");
+
     private static final Pattern RUBY = Pattern.compile(":in [`'][^']++': (.*) \\(([A-Z][\\w:]++)\\)$");
+
+    /**
+     * Matches a stack frame. Group 1 is the location in an indented frame (Java, Node.js, Python, Go), group 2 in a
+     * numbered PHP frame, and group 3 in an unindented Ruby frame.
+     */
     private static final Pattern FRAME =
             Pattern.compile("\\s++(?:at |from |File (?=\")|(?=/))(.+)|#\\d++ (.+)|(\\S+:\\d++:in [`'][^']++').*");
+
+    /**
+     * Matches frames of runtimes and third-party libraries, which are used as the origin only if there is no
+     * application frame.
+     */
     private static final Pattern LIBRARY =
             Pattern.compile("-packages/|/lib/python|<frozen|node_modules|node:|/usr/(?:share|lib)/|/gems/|/vendor/"
                 + "|/src/(?:runtime|net)/|/pkg/mod/|<anonymous>\\)|^(?:javax?|jakarta|jdk|sun|com\\.(?:sun|zaxxer|mysql|fasterxml)|kotlin|scala|System|Microsoft"
@@ -128,26 +140,27 @@ public record LoggedException(String type, String message, String origin, String
         LoggedException lastHeader = new LoggedException("", "", "");
         String origin = "";
         String chainStart = "";
-        boolean inTraceback = false;
-        boolean wantsFrame = true;
+        boolean inPythonTraceback = false;
+        boolean needsApplicationFrame = true;
         for (String line :
                 text.lines().limit(LINES_MAX).map(LoggedException::firstLine).toList()) {
             Matcher frame = FRAME.matcher(line);
             boolean isIndented = line.startsWith(" ") || line.startsWith("\t");
             boolean isFrame = frame.matches();
             // Python prints source lines between its frames, and the innermost frame last.
-            LoggedException header = isIndented && (isFrame || inTraceback) ? null : parseHeader(line, inTraceback);
+            LoggedException header =
+                    isIndented && (isFrame || inPythonTraceback) ? null : parseHeader(line, inPythonTraceback);
             if (header != null) {
                 lastHeader = header;
                 chainStart = chainStart.isEmpty() ? header.headline() : chainStart;
-                wantsFrame = true;
-                inTraceback = false;
+                needsApplicationFrame = true;
+                inPythonTraceback = false;
             }
-            inTraceback |= isFrame && line.contains("File \"");
-            if (isFrame && (wantsFrame || inTraceback)) {
+            inPythonTraceback |= isFrame && line.contains("File \"");
+            if (isFrame && (needsApplicationFrame || inPythonTraceback)) {
                 String location = frame.group(frame.group(1) != null ? 1 : frame.group(2) != null ? 2 : 3);
-                wantsFrame = LIBRARY.matcher(location).find();
-                origin = wantsFrame && !origin.isEmpty() ? origin : location;
+                needsApplicationFrame = LIBRARY.matcher(location).find();
+                origin = needsApplicationFrame && !origin.isEmpty() ? origin : location;
             }
         }
         return lastHeader.type.isEmpty() && origin.isEmpty()

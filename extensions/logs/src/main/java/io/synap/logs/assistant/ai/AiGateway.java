@@ -28,7 +28,7 @@ public final class AiGateway {
     /** A turn of a conversation. The last one is the user's. */
     public record Message(boolean fromUser, String text) {
         public static Message user(String text) {
-            return new Message(true, text);
+            return new Message(/* fromUser= */ true, text);
         }
     }
 
@@ -59,7 +59,7 @@ public final class AiGateway {
             boolean cached,
             boolean truncated) {
         Answer asCached() {
-            return new Answer(text, provider, model, inputTokens, outputTokens, 0.0, true, truncated);
+            return new Answer(text, provider, model, inputTokens, outputTokens, 0.0, /* cached= */ true, truncated);
         }
     }
 

@@ -57,7 +57,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         /**
          * Returns whether the answer has ended with this event.
          *
-         * @param name empty if the event has none
+         * @param eventName empty if the event has none
          * @param json the parsed data; missing for {@link ChatModelCall#DONE}
          */
         boolean accept(String eventName, String data, JsonNode json) throws IOException;

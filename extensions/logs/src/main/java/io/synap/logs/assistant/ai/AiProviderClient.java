@@ -143,6 +143,8 @@ final class AiProviderClient {
                         || retryAtNanos - deadline >= 0) {
                     throw e;
                 }
+                // Waiting on a future that never completes sleeps until the retry, but aborts if the caller
+                // disconnects.
                 var _ = aiRequest.await(new CompletableFuture<>(), retryAtNanos);
             }
         }

@@ -67,7 +67,8 @@ record AiProviderCommands(AiGateway ai, AiProviderRegistry providerRegistry) {
     }
 
     private ExtensionReply test(ExtensionRequest request) throws IOException {
-        AiGateway.Options options = new AiGateway.Options(TEST_TOKENS, true, request.caller()::isDisconnected);
+        AiGateway.Options options =
+                new AiGateway.Options(TEST_TOKENS, /* fresh= */ true, request.caller()::isDisconnected);
         return ExtensionReply.of(ai.generate(
                 request.project(), "", List.of(AiGateway.Message.user("Answer with the word OK.")), options, null));
     }

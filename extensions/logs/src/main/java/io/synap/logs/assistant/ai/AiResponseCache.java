@@ -93,6 +93,7 @@ final class AiResponseCache {
     private static Optional<AiGateway.Answer> awaitResult(
             CompletableFuture<Optional<AiGateway.Answer>> concurrentCall, AiRequest aiRequest)
             throws IOException, InterruptedException {
+        // This means no deadline. The overflow is harmless, because deadlines are compared by subtraction.
         var _ = aiRequest.await(concurrentCall, System.nanoTime() + Long.MAX_VALUE);
         if (concurrentCall.isCompletedExceptionally()) {
             throw (SynapException) concurrentCall.exceptionNow();

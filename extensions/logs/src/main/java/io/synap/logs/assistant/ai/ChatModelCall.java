@@ -285,7 +285,14 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         }
         boolean truncated = end != null && end != FinishReason.STOP;
         return new AiGateway.Answer(
-                text.substring(answerStart), provider.name(), model, input, output, cost, false, truncated);
+                text.substring(answerStart),
+                provider.name(),
+                model,
+                input,
+                output,
+                cost,
+                /* cached= */ false,
+                truncated);
     }
 
     private static long count(@Nullable Integer tokens) {

@@ -39,6 +39,10 @@ public final class AnalysisPromptContext {
     /** The pattern limit for a project without an analysis. */
     private static final int PATTERNS_MAX = 100;
 
+    /**
+     * Each selector lists the fields of the minimal, standard and full detail tiers. {@code name=path} renames a field,
+     * and {@code name@path} also formats it as a timestamp.
+     */
     private static final PromptFieldSelector ANALYSIS = new PromptFieldSelector(
             "project analysis=id from@report/summary/first_ms to@report/summary/last_ms records=report/summary/records"
                     + " errors=report/summary/errors partial=report/summary/partial",
@@ -46,6 +50,7 @@ public final class AnalysisPromptContext {
                     + " anomaly_count=report/summary/anomalies correlation_count=report/summary/correlations"
                     + " levels=report/summary/levels classes=report/summary/classes",
             "quality=report/quality");
+
     private static final PromptFieldSelector PROBLEM = new PromptFieldSelector(
             "pattern_id severity category count template",
             "problem_count first@first_ms last@last_ms example",

@@ -38,7 +38,7 @@ public record Ticket(
             .time("created_ms", Ticket::createdMs)
             .time("updated_ms", Ticket::updatedMs)
             .searching("id", "title", "description", "patterns")
-            .orderedBy("created_ms", true);
+            .orderedBy("created_ms", /* descending= */ true);
 
     boolean isDone() {
         return status.equals("resolved") || status.equals("closed");

@@ -81,7 +81,7 @@ public final class ShareLinkCommands {
                 .time("created_ms", ShareLink::createdMs)
                 .time("expires_ms", ShareLink::expiresMs)
                 .searching("id", "name")
-                .orderedBy("created_ms", true);
+                .orderedBy("created_ms", /* descending= */ true);
     }
 
     private ExtensionReply create(ExtensionRequest request) {
@@ -108,9 +108,9 @@ public final class ShareLinkCommands {
                 now,
                 now + ttlMillis,
                 maxViews,
-                0,
-                0,
-                0);
+                /* views= */ 0,
+                /* viewedMs= */ 0,
+                /* revokedMs= */ 0);
         links.add(link);
         Map<String, String> details = new HashMap<>(auditDetails(link));
         Stream.of("expires_ms", "max_views", "has_password", "redact")

@@ -28,7 +28,10 @@ final class ShareLinkRateLimiter {
 
     private final KeyedTokenBuckets wrongPasswords;
 
-    /** Only its keys are used: the visitors that have sent the right password. */
+    /**
+     * A bounded LRU set of the visitors that have sent the right password. Taking a token adds a visitor; the token
+     * counts are unused.
+     */
     private final KeyedTokenBuckets authenticatedVisitors;
 
     /** Limits wrong passwords per link. The bucket refills faster than a single visitor can drain it. */
@@ -81,17 +84,18 @@ final class ShareLinkRateLimiter {
     boolean tryPassword(String network, ShareLink link, BooleanSupplier isCorrect) {
         String visitor = visitor(network, link.id());
         throwIfLimited(wrongPasswords.take(visitor), "too many wrong passwords were tried from your address");
-        boolean isNew = !authenticatedVisitors.containsKey(visitor);
-        long waitMillis = isNew ? wrongPasswordsPerLink.take(link.id()) : 0;
+        boolean isUnauthenticated = !authenticatedVisitors.containsKey(visitor);
+        long waitMillis = isUnauthenticated ? wrongPasswordsPerLink.take(link.id()) : 0;
         boolean isWrong = false;
         try {
             throwIfLimited(waitMillis, "too many wrong passwords were tried for this link");
             isWrong = !isCorrect.getAsBoolean();
         } finally {
             if (!isWrong) {
+                // Only a password that was checked and is wrong costs a token.
                 wrongPasswords.refund(visitor);
             }
-            if (!isWrong && isNew && waitMillis == 0) {
+            if (!isWrong && isUnauthenticated && waitMillis == 0) {
                 wrongPasswordsPerLink.refund(link.id());
             }
         }

@@ -218,7 +218,7 @@ final class ShareLinkViewHandler {
                         link.project(),
                         link.analysisId(),
                         format,
-                        new ReportExporter.Options(link.redacted(), true),
+                        new ReportExporter.Options(link.redacted(), /* shared= */ true),
                         report);
         if (request.caller().isDisconnected()) {
             throw new IOException("the client disconnected");

@@ -34,6 +34,7 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
         }
         tag = readVarint();
         try {
+            // Field number 0 is invalid, so it is mapped to the default case.
             value = switch (tag >>> 3 == 0 ? -1 : wireType()) {
                 case WireFormat.WIRETYPE_VARINT -> readVarint();
                 case WireFormat.WIRETYPE_FIXED64 -> in.readFixed64();
@@ -78,6 +79,7 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
 
     @Override
     public boolean is(int number, String name) {
+        // A tag holds the field number above its three wire type bits.
         return tag >>> 3 == number;
     }
 

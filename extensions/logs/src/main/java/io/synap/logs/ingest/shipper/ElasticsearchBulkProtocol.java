@@ -114,7 +114,7 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
             return new RawLogLine(
                     text, attributes.fingerprint(), timeNanos, attributes.map(), !text.contains("\"log\":\""));
         }
-        return new RawLogLine(text, action.index(), timeNanos, attributes.map(), true);
+        return new RawLogLine(text, action.index(), timeNanos, attributes.map(), /* whole= */ true);
     }
 
     /**

@@ -77,7 +77,7 @@ public final class GelfDecoder {
                 ? shortMessage
                 : fullMessage.startsWith(shortMessage) ? fullMessage : shortMessage + "\n" + fullMessage;
         String stream = attributes.get("host") + " " + attributes.get("container_name") + (isDocker ? " " + level : "");
-        return IngestTextDecoder.line(text, stream.strip(), timeNanos, attributes.map(), false);
+        return IngestTextDecoder.line(text, stream.strip(), timeNanos, attributes.map(), /* isCompleteEntry= */ false);
     }
 
     private static String level(String text) {

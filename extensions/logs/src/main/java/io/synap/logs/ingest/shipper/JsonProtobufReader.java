@@ -7,8 +7,13 @@ import org.jspecify.annotations.Nullable;
 /** The fields of a protobuf message in JSON, with names in camel case or snake case. Confined to one thread. */
 final class JsonProtobufReader implements ProtobufFieldReader {
     private final LazyJsonValue object;
+
+    /** The current member of the JSON object; null before the first one. */
     private @Nullable LazyJsonValue member;
+
+    /** The current field value: the member itself, or one of its elements if it is an array (a repeated field). */
     private @Nullable LazyJsonValue value;
+
     private String name = "";
 
     JsonProtobufReader(LazyJsonValue object) {

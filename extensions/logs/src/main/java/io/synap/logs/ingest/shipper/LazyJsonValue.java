@@ -197,6 +197,8 @@ public final class LazyJsonValue {
 
     long integer() {
         String text = text();
+        // Parse plain integers exactly, because a double would round nanosecond timestamps. Up to 19 digits always fit
+        // an unsigned long.
         boolean isPlain = !text.isEmpty() && text.length() < 20 && isDigits(text, text.startsWith("-") ? 1 : 0);
         return isPlain
                 ? Long.parseUnsignedLong(text.replace("-", "")) * (text.startsWith("-") ? -1 : 1)

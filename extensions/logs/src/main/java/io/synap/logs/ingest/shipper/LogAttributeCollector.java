@@ -13,6 +13,8 @@ import java.util.Map;
 public final class LogAttributeCollector {
     private static final int TEXT_CHARS_MAX = LogIngester.ATTRIBUTE_CHARS_MAX + 1;
     private static final int CHARS_MAX = 4 * TEXT_CHARS_MAX;
+
+    /** The multiplier of Fibonacci hashing: 2^64 divided by the golden ratio. */
     private static final long GOLDEN_RATIO = 0x9e3779b97f4a7c15L;
 
     private final Map<String, String> attributes = new LinkedHashMap<>();

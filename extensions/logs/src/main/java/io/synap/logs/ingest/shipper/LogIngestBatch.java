@@ -15,7 +15,10 @@ public final class LogIngestBatch {
     private static final int REASONS_MAX = 10;
     /** Rejected lines count too: they take no heap, but a small compressed body can have millions. */
     private static final int LINES_MAX = 250_000;
-    /** In OTLP each line can have a resource and a scope of its own. */
+    /**
+     * The limit on groups, which are containers of lines such as Loki streams. In OTLP each line can have two groups of
+     * its own: a resource and a scope.
+     */
     private static final int GROUPS_MAX = 2 * LINES_MAX;
 
     private final LogIngester ingester;
@@ -115,7 +118,7 @@ public final class LogIngestBatch {
         ingester.countProblem(IngestProblem.REJECTED, rejected);
         Receipt receipt =
                 new Receipt(ingester.pendingLines(), rejected, ingester.problemCount(IngestProblem.CUT), reasons);
-        ingester.commit("", false);
+        ingester.commit("", /* last= */ false);
         return receipt;
     }
 }

@@ -28,12 +28,13 @@ final class LokiPushProtocol implements IngestProtocol {
         }
 
         RawLogLine line(String text, long timeNanos, LogAttributeCollector metadata) {
+            // Keep the level exactly as the client sent it, in a separate attribute.
             metadata.put(LokiStreamLabels.SENT_LEVEL, metadata.get("level"));
             boolean shadowsLabel =
                     !Collections.disjoint(labels.map().keySet(), metadata.map().keySet());
             Map<String, String> attributes = metadata.withDefaults(labels);
             String stream = shadowsLabel ? LokiStreamLabels.stream(labels.fingerprint(), labels.map(), attributes) : id;
-            return IngestTextDecoder.line(text, stream, timeNanos, attributes, false);
+            return IngestTextDecoder.line(text, stream, timeNanos, attributes, /* isCompleteEntry= */ false);
         }
     }
 

@@ -20,6 +20,7 @@ import java.util.Set;
 
 /** OTLP/HTTP log ingestion, in protobuf and JSON. The response uses the request's encoding. Stateless. */
 public final class OtlpLogsProtocol implements IngestProtocol {
+    private static final int WIRE_TYPE_LENGTH_DELIMITED = 2;
     private static final String PROTOBUF = "application/x-protobuf";
     private static final String JSON = "application/json";
     private static final String SEVERITY_PREFIX = "SEVERITY_NUMBER_";
@@ -137,7 +138,8 @@ public final class OtlpLogsProtocol implements IngestProtocol {
         String severityText = "";
         long timeNanos = 0;
         long observedNanos = 0;
-        // The first attributes are kept if there are too many.
+        // The record's custom attributes are collected separately and added later, so that the level and the trace ids
+        // survive the attribute limit.
         LogAttributeCollector attributes = new LogAttributeCollector();
         LogAttributeCollector recordAttributes = new LogAttributeCollector();
         while (record.next()) {
@@ -225,6 +227,7 @@ public final class OtlpLogsProtocol implements IngestProtocol {
     /** A status and a partial success both have a number as field 1 and a text as field 2. */
     private static byte[] encodeNumberAndText(long number, String text) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
+        // The protobuf tag of field 1 with wire type 0 (varint).
         out.write(1 << 3);
         writeVarint(number, out);
         writeBytes(2, text.getBytes(UTF_8), out);
@@ -232,7 +235,7 @@ public final class OtlpLogsProtocol implements IngestProtocol {
     }
 
     private static void writeBytes(int field, byte[] bytes, ByteArrayOutputStream out) {
-        out.write(field << 3 | 2);
+        out.write(field << 3 | WIRE_TYPE_LENGTH_DELIMITED);
         writeVarint(bytes.length, out);
         out.writeBytes(bytes);
     }

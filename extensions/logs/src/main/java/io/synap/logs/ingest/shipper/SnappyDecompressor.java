@@ -6,9 +6,17 @@ import io.synap.protocol.error.SynapException;
 
 /** Decompresses Snappy's block format: the length, then literals and copies of earlier output. Confined to one thread. */
 final class SnappyDecompressor {
+    private static final int LITERAL = 0;
+    private static final int COPY_1_BYTE_OFFSET = 1;
+    private static final int COPY_2_BYTE_OFFSET = 2;
+
     /** The maximum compression ratio: a three-byte copy element produces at most 64 bytes. */
     private static final int EXPANSION_MAX = 22;
-    /** The length of a longer literal follows its tag. */
+
+    /**
+     * The longest literal whose length fits in the tag. The values 61 to 64 mean that the length follows in 1 to 4
+     * bytes.
+     */
     private static final int SHORT_LITERAL_MAX = 60;
 
     private final byte[] in;
@@ -46,16 +54,20 @@ final class SnappyDecompressor {
         int size = 0;
         while (position < in.length) {
             int tag = (int) readLittleEndian(1);
+            // The low two bits of the tag are the element type, and the upper six are the length minus 1. A copy with a
+            // one-byte offset instead has the length minus 4 in bits 2 to 4, and the high offset bits in bits 5 to 7.
             int kind = tag & 3;
-            long length = kind == 1 ? 4 + (tag >> 2 & 7) : 1 + (tag >> 2);
-            if (kind == 0) {
+            long length = kind == COPY_1_BYTE_OFFSET ? 4 + (tag >> 2 & 7) : 1 + (tag >> 2);
+            if (kind == LITERAL) {
                 length = length > SHORT_LITERAL_MAX ? 1 + readLittleEndian((int) length - SHORT_LITERAL_MAX) : length;
                 require(length <= in.length - position && length <= out.length - size);
                 System.arraycopy(in, position, out, size, (int) length);
                 position += (int) length;
                 size += (int) length;
             } else {
-                long distance = kind == 1 ? (tag >> 5) << 8 | readLittleEndian(1) : readLittleEndian(kind == 2 ? 2 : 4);
+                long distance = kind == COPY_1_BYTE_OFFSET
+                        ? (tag >> 5) << 8 | readLittleEndian(1)
+                        : readLittleEndian(kind == COPY_2_BYTE_OFFSET ? 2 : 4);
                 require(distance > 0 && distance <= size && length <= out.length - size);
                 // Copy byte by byte, because source and destination can overlap.
                 for (int end = size + (int) length; size < end; size++) {

@@ -54,7 +54,10 @@ final class SynapLogBatchDecoder {
         }
     }
 
-    /** A line of NDJSON is one entry, also if it looks like the envelope of an export. */
+    /**
+     * Reads NDJSON. Each line is one entry, even if it looks like an envelope: the object in which another tool's log
+     * export wraps an array of entries.
+     */
     private static void readLines(InputStream in, LogIngestBatch ingestBatch) throws IOException {
         LogLineReader lines = new LogLineReader(in);
         for (String line = lines.next(); line != null; line = lines.next()) {
@@ -83,6 +86,8 @@ final class SynapLogBatchDecoder {
             return true;
         }
         int end = LazyJsonValue.lineEnd(head, start);
+        // If the first line ends with a comma, a colon or an opening bracket, the second line continues the same JSON
+        // value.
         return end + 1 < head.length
                 && head[end + 1] == head[start]
                 && ",:[".indexOf(head[end - (head[end - 1] == '\r' ? 2 : 1)]) < 0;
@@ -103,6 +108,7 @@ final class SynapLogBatchDecoder {
                 int next = LazyJsonValue.skipBlanks(bytes, value.end(), bytes.length);
                 if (position == start && next < bytes.length) {
                     int lineEnd = LazyJsonValue.lineEnd(bytes, start);
+                    // The first value fills exactly the first line and more data follows, so the body is NDJSON.
                     if (lineEnd >= value.end() && lineEnd < next) {
                         return false;
                     }

@@ -19,6 +19,11 @@ final class GelfChunkAssembler {
 
     private static final int CHUNKS_MAX = 128;
     private static final short CHUNK_MAGIC = 0x1e0f;
+
+    /**
+     * The chunk header: two magic bytes, an eight-byte message id, the sequence number and the chunk count (one byte
+     * each).
+     */
     private static final int HEADER_BYTES = 12;
     /** The per-listener limit on incomplete messages. When it is reached, the oldest message is dropped. */
     private static final int INCOMPLETE_BYTES_MAX = 4 << 20;

@@ -12,10 +12,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A read position in a growing log, with checksums that identify the log even after a rename. Immutable.
  *
+ * <p>The caller reads the log in chunks that overlap the bytes already consumed, so that the tail checksum can be
+ * verified. A log is either line-oriented or an export: a JSON or CSV document whose entries {@link ExportSplitter}
+ * extracts.
+ *
  * @param offset the offset of the first unread byte
  * @param head the checksum of the first {@link #CHECKED_BYTES} read
  * @param tail the checksum of the last {@link #CHECKED_BYTES} read
- * @param skipping whether the offset is inside a truncated line
+ * @param skipping whether the offset is inside an overlong line whose remainder is discarded
  * @param encoding the charset name; empty if nothing has been read
  * @param export the saved {@link ExportSplitter} state; null for a line-oriented log
  */
@@ -27,7 +31,8 @@ record LogFileCursor(
         boolean skipping,
         String encoding,
         @Nullable String export) {
-    static final LogFileCursor START = new LogFileCursor(0, 0, 0, false, "", null);
+    static final LogFileCursor START = new LogFileCursor(
+            /* offset= */ 0, /* head= */ 0, /* tail= */ 0, /* skipping= */ false, "", /* export= */ null);
     static final int CHECKED_BYTES = 512;
 
     /** The most lines per commit. */
@@ -80,14 +85,18 @@ record LogFileCursor(
             return readExport(splitter, chunk, chunkOffset, charset, consumer);
         }
         byte[] lineFeed = "\n".getBytes(charset);
+        // The scan advances in code units as wide as a line feed: one byte, or two in UTF-16. Ignore an incomplete last
+        // unit.
         int limit = chunk.limit() - (int) ((chunkOffset + chunk.limit()) % lineFeed.length);
         int position = (int) (offset - chunkOffset);
         boolean isSkipping = skipping;
         for (int lines = 0; lines < LINES_MAX && position < limit; lines++) {
-            // A program that keeps its offset when its file is truncated leaves a hole of zeros.
+            // Skip NUL bytes. A writer that keeps its file offset after the file is truncated leaves a sparse hole,
+            // which reads as zeros.
             while (position < limit && bytes[position] == 0 && bytes[position + lineFeed.length - 1] == 0) {
                 position += lineFeed.length;
             }
+            // Find the end of the line: the next line feed, or the start of a sparse hole.
             int end = position;
             int zeros = 0;
             while (end < limit
@@ -99,6 +108,7 @@ record LogFileCursor(
             }
             end -= zeros == LogLineReader.HOLE_BYTES ? zeros : 0;
             boolean isTruncated = end - position > LogLineReader.LINE_BYTES_MAX;
+            // Leave an unterminated line for the next read, unless it is overlong or the log has ended.
             if (end == limit && (position == limit || !(isTruncated || isSkipping || isFinal))) {
                 break;
             }
@@ -114,9 +124,12 @@ record LogFileCursor(
         return movedTo(position, chunk, chunkOffset, isSkipping, charset, null);
     }
 
-    /** Whether at most one line is read. A header row is recognized only with a row below it. */
+    /**
+     * Whether at most one line has been consumed. Format detection is repeated until then, because a CSV header is
+     * recognized only once a data row follows it.
+     */
     private boolean needsFormatDetection(byte[] bytes, long chunkOffset) {
-        // A line feed has two bytes in UTF-16.
+        // The last two bytes are excluded, because they can be the first line's own line feed (two bytes in UTF-16).
         return chunkOffset == 0
                 && !skipping
                 && IntStream.range(0, (int) offset - 2).noneMatch(position -> bytes[position] == '\n');
@@ -142,7 +155,7 @@ record LogFileCursor(
             consumer.accept(entry, splitter.isTruncated());
             chars += entry.length();
         }
-        return movedTo(position, chunk, chunkOffset, false, charset, splitterState);
+        return movedTo(position, chunk, chunkOffset, /* isSkipping= */ false, charset, splitterState);
     }
 
     private LogFileCursor movedTo(
@@ -164,13 +177,16 @@ record LogFileCursor(
     }
 
     /**
-     * The position after the last complete line of a log.
+     * Returns the cursor after the last complete line of a log.
      *
-     * @param start its first bytes
-     * @param last its last bytes, from an even offset {@code chunkOffset} on
+     * @param start the first bytes of the log
+     * @param last the last bytes of the log
+     * @param chunkOffset the offset of {@code last} in the log; even, so that UTF-16 stays aligned
      */
     static LogFileCursor atEnd(ByteBuffer start, ByteBuffer last, long chunkOffset) {
         Charset charset = LogLineReader.charsetOf(start.array(), start.limit());
+        // A chunk from the middle of the log can start inside a line. Use its first bytes as the tail checksum, and
+        // skip to the next line feed.
         int first = chunkOffset == 0 ? 0 : CHECKED_BYTES;
         LogFileCursor cursor = chunkOffset == 0
                 ? START
@@ -178,19 +194,27 @@ record LogFileCursor(
                         chunkOffset + first,
                         checksum(start, 0, CHECKED_BYTES),
                         checksum(last, 0, first),
-                        true,
+                        /* skipping= */ true,
                         charset.name(),
                         null);
+        // Discard lines until the cursor stops advancing.
         for (LogFileCursor previous = null; !cursor.equals(previous); ) {
             previous = cursor;
-            cursor = cursor.read(last, chunkOffset, false, (text, isTruncated) -> {});
+            cursor = cursor.read(last, chunkOffset, /* isFinal= */ false, (text, isTruncated) -> {});
         }
         ExportSplitter splitter = chunkOffset == 0
                 ? null
-                : ExportSplitter.detect(new EncodedText(start.array(), start.limit(), charset, false));
+                : ExportSplitter.detect(
+                        new EncodedText(start.array(), start.limit(), charset, /* isLastChunk= */ false));
         return splitter == null
                 ? cursor
-                : new LogFileCursor(cursor.offset, cursor.head, cursor.tail, false, cursor.encoding, splitter.save());
+                : new LogFileCursor(
+                        cursor.offset,
+                        cursor.head,
+                        cursor.tail,
+                        /* skipping= */ false,
+                        cursor.encoding,
+                        splitter.save());
     }
 
     private static long checksum(ByteBuffer bytes, int from, int to) {

@@ -75,6 +75,7 @@ final class LogFileFinder {
 
         LogFileCursor endCursor() throws IOException {
             long size = channel.size();
+            // Read enough to contain the last complete line, from an even offset so that UTF-16 stays aligned.
             long base = Math.max(0, size - 2 * LogLineReader.LINE_BYTES_MAX) & ~1;
             ByteBuffer start = read(0, LogLineReader.LINE_BYTES_MAX);
             ByteBuffer last = read(base, size);
@@ -124,7 +125,10 @@ final class LogFileFinder {
         return path.getFileName().toString();
     }
 
-    /** The files with the name or the pattern, the oldest first; one more than {@link #FILES_MAX} at most. */
+    /**
+     * Lists the files that match the source's name or glob, oldest first. Returns at most the newest {@link #FILES_MAX}
+     * + 1, so that the caller can detect that the limit is exceeded.
+     */
     List<FileInfo> listCurrent() throws IOException {
         return pattern == null
                 ? stat(path).stream().toList()

@@ -27,8 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tails a source's files across rotations. Each commit stores the positions in all files, and after any failure the
- * tailer resumes from the stored positions. Confined to one thread at a time.
+ * Tails a source's files across rotations by rename or copytruncate. Each commit atomically stores the lines with the
+ * positions in all files, and after any failure the tailer resumes from the stored positions. Confined to one thread at
+ * a time.
+ *
+ * <p>A file is identified by its key (device and inode) and by the content checksums in its cursor. A blank cursor has
+ * read no content, so it cannot identify a file.
  */
 final class LogFileTailer implements LogSourceReader {
     /**
@@ -51,7 +55,11 @@ final class LogFileTailer implements LogSourceReader {
     /** @param name the file's name before rotation */
     record FilePosition(String name, String key, LogFileCursor cursor) {}
 
-    /** @param knownMillis rotated files that have not changed after this time are not read */
+    /**
+     * The persisted state of the source.
+     *
+     * @param knownMillis the rotation watermark: rotated files that were not modified after this time are not read
+     */
     record SourcePosition(long knownMillis, List<FilePosition> files) {}
 
     private final class TailedFile {
@@ -86,6 +94,10 @@ final class LogFileTailer implements LogSourceReader {
     /** The positions of files displaced by newer ones, by file name, oldest first. Not persisted. */
     private final SequencedMap<String, FilePosition> evictedPositions = new LinkedHashMap<>();
 
+    /**
+     * Rotated files last modified at or before this time are already handled or predate the source, so they are not
+     * picked up.
+     */
     private long rotationWatermarkMillis;
     /** The last committed position; null while the files are closed. */
     private @Nullable SourcePosition committed;
@@ -145,7 +157,8 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     private long increasePause() {
-        // All sources together poll about one idle file each millisecond.
+        // Back off by an eighth per idle poll. With many sources the cap grows to one millisecond per source, which
+        // limits all idle sources together to about 1,000 polls per second.
         pauseMillis =
                 Math.min(Math.max(PAUSE_MILLIS_MAX, runningSourceCount.getAsLong()), pauseMillis + pauseMillis / 8);
         return pauseMillis;
@@ -204,6 +217,8 @@ final class LogFileTailer implements LogSourceReader {
         for (FilePosition filePosition : position.files()) {
             recover(filePosition, files.size());
         }
+        // No file was open at the last commit. A placeholder position triggers the search for files that were created
+        // and rotated since.
         if (position.files().isEmpty()) {
             rotatedPositions.add(new FilePosition(finder.name(), "", LogFileCursor.START));
         }
@@ -240,6 +255,8 @@ final class LogFileTailer implements LogSourceReader {
         if (!isInPlace) {
             rotatedPositions.add(filePosition);
         }
+        // Stop at the first match: the same inode under another name, then the same content in a rotated copy, then the
+        // same content under the original name.
         var _ = isInPlace
                 || tryResumeIn(finder.findRenamed(filePosition.name(), filePosition.key()), filePosition, index)
                 || (!filePosition.cursor().isBlank()
@@ -307,7 +324,9 @@ final class LogFileTailer implements LogSourceReader {
                 return true;
             }
         }
-        // A copy ends before its position if lines were read between the copy and the truncation.
+        // With copytruncate, the tailer may have read lines between the copy and the truncation. The copy is then
+        // shorter than the saved offset and can be recognized only by its head. Each saved position accounts for one
+        // such copy, so a match removes it.
         ByteBuffer start = file.readHead();
         long size = file.channel().size();
         return rotatedPositions.removeIf(filePosition -> !filePosition.cursor().isBlank()
@@ -387,6 +406,8 @@ final class LogFileTailer implements LogSourceReader {
             long size = tailed.file.channel().size();
             tailed.changedMillis = size == tailed.size ? tailed.changedMillis : clock.millis();
             tailed.size = size;
+            // A rotated file is read to its end and closed once it has been idle for the linger time, or at once if too
+            // many files are open.
             boolean isFinal = tailed.rotated
                     && (files.size() > 2 * LogFileFinder.FILES_MAX
                             || clock.millis() - tailed.changedMillis
@@ -394,13 +415,15 @@ final class LogFileTailer implements LogSourceReader {
             LogFileCursor before = tailed.cursor;
             long chunkOffset = before.chunkStart();
             ByteBuffer chunk = tailed.file.read(chunkOffset, chunkOffset + CHUNK_BYTES);
+            // The file was truncated or overwritten during this poll. The next poll recovers the position.
             if (!before.matchesTail(chunk, chunkOffset)) {
                 return true;
             }
             Map<String, String> attributes = finder.hasPattern() ? Map.of("log.file.name", tailed.name) : Map.of();
             tailed.cursor = before.read(
                     chunk, chunkOffset, isFinal && chunkOffset + chunk.limit() >= size, (text, isTruncated) -> {
-                        lines.add(new RawLogLine(text, finder.hasPattern() ? tailed.name : "", 0, attributes, false));
+                        lines.add(new RawLogLine(
+                                text, finder.hasPattern() ? tailed.name : "", 0, attributes, /* whole= */ false));
                         lines.count(IngestProblem.CUT, isTruncated ? 1 : 0);
                         chars[0] += text.length();
                     });

@@ -77,7 +77,7 @@ final class LogSourceDefinitionParser {
                         type == LogSourceType.HTTP ? DEFAULT_POLL_MILLIS : 0,
                         INTERVAL_MILLIS_MIN,
                         INTERVAL_MILLIS_MAX),
-                false,
+                /* stopped= */ false,
                 nowMillis,
                 0);
     }

@@ -22,7 +22,10 @@ final class LogSourceHeapBudget {
     /** The number of open line buffers. */
     final AtomicInteger openBuffers = new AtomicInteger();
 
-    /** The share of one buffer, so that a project whose worker is behind does not hold up the others. */
+    /**
+     * Returns one line buffer's equal share of the budget for uncommitted lines, so that a project under backpressure
+     * cannot use up the memory of the others.
+     */
     long pendingBytesMax() {
         return Math.min(PENDING_BYTES_PER_BUFFER_MAX, PENDING_BYTES_MAX / Math.max(1, openBuffers.get()));
     }

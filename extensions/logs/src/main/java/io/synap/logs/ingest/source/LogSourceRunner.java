@@ -122,6 +122,7 @@ final class LogSourceRunner {
     private void setStatus(LogSourceStatus next) {
         LogSourceStatus before = status;
         status = next;
+        // Boolean.compare yields the gauge's delta: 1 on entering the state, -1 on leaving it, otherwise 0.
         store.counters().runningSources.addAndGet(Boolean.compare(next.isRunning(), before.isRunning()));
         store.counters().failingSources.addAndGet(Boolean.compare(next.isFailing(), before.isFailing()));
     }

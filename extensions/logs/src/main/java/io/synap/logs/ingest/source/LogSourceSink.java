@@ -68,12 +68,12 @@ interface LogSourceSink {
 
         @Override
         public void commit(String position) {
-            var _ = ingester.commit(positionPrefix + position, false);
+            var _ = ingester.commit(positionPrefix + position, /* last= */ false);
         }
 
         @Override
         public void retryCommit() {
-            var _ = ingester.commit("", false);
+            var _ = ingester.commit("", /* last= */ false);
         }
     }
 }

@@ -94,20 +94,20 @@ public final class LogSourceSupervisor {
         if (source.enabled() && status(source).isRunning()) {
             return source;
         }
-        LogSourceDefinition enabled = source.with(false, 0);
+        LogSourceDefinition enabled = source.with(/* isStopped= */ false, 0);
         enable(enabled);
         return enabled;
     }
 
     synchronized LogSourceDefinition stop(String project, String id) {
         LogSourceDefinition source = find(project, id);
-        return disable(source.with(true, source.deletedMillis()));
+        return disable(source.with(/* isStopped= */ true, source.deletedMillis()));
     }
 
     synchronized LogSourceDefinition delete(String project, String id, boolean hard) {
         LogSourceDefinition source = find(project, id);
-        LogSourceDefinition deleted =
-                disable(source.with(true, source.deletedMillis() == 0 ? store.nowMillis() : source.deletedMillis()));
+        LogSourceDefinition deleted = disable(source.with(
+                /* isStopped= */ true, source.deletedMillis() == 0 ? store.nowMillis() : source.deletedMillis()));
         if (hard) {
             var _ = store.rooms(project)
                     .sendControlMessage(MiningControlMessage.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);

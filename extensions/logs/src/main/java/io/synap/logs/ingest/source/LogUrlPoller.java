@@ -25,7 +25,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Polls a URL and commits the lines that earlier responses did not contain. Confined to one thread at a time. */
+/**
+ * Polls a URL and commits the lines that earlier responses did not contain. Confined to one thread at a time.
+ *
+ * <p>Three kinds of endpoint are deduplicated. A growing file is resumed at the stored byte offset, if the cursor's
+ * checksums still match. A sliding window of the latest lines is resumed after the lines whose hashes ended the
+ * previous response. An export (a JSON or CSV document) that lists the newest entries first is read up to the entries
+ * that began the previous response.
+ */
 final class LogUrlPoller implements LogSourceReader {
     static final int CHUNK_BYTES = 2 << 20;
 
@@ -98,7 +105,8 @@ final class LogUrlPoller implements LogSourceReader {
     private boolean poll(List<InetAddress> addresses) throws IOException {
         Position previous = position == null ? loadPosition() : position;
         position = previous;
-        // Fetch a short log in full: a server that discards lines after sending them must not be asked twice.
+        // Fetch a short log from offset 0. A range request whose checksum does not match needs a second request, which
+        // would lose lines if the server discards them after sending.
         long chunkOffset = previous.cursor().offset() < CHUNK_BYTES / 2
                 ? 0
                 : previous.cursor().chunkStart();
@@ -119,14 +127,17 @@ final class LogUrlPoller implements LogSourceReader {
         boolean continues = previous.cursor().matchesTail(chunk, chunkOffset)
                 && (chunkOffset > 0 || previous.cursor().matchesHead(chunk));
         continues = continues && (isFile(response) || isBetweenEntries(chunk, chunkOffset, previous.cursor()));
+        // The content was replaced, and the response holds only a range of it. Poll again at once from offset 0.
         if (!continues && chunkOffset > 0) {
-            position = new Position(LogFileCursor.START, previous.recent(), Map.of(), previous.first(), false);
+            position = new Position(
+                    LogFileCursor.START, previous.recent(), Map.of(), previous.first(), /* skipsRest= */ false);
             return true;
         }
         commit(response, chunkOffset, continues ? previous.cursor() : LogFileCursor.START, previous);
         return response.more();
     }
 
+    /** Whether the response appears to be a static file rather than generated content. */
     private static boolean isFile(LogSourceTransport.Response response) {
         return response.headers().containsKey("last-modified");
     }
@@ -141,6 +152,7 @@ final class LogUrlPoller implements LogSourceReader {
                 || Character.isISOControl(chunk.get((int) index));
     }
 
+    /** Commits the response's unseen lines in batches, each atomically with the position after it. */
     private void commit(
             LogSourceTransport.Response response, long chunkOffset, LogFileCursor start, Position previous) {
         ByteBuffer chunk = response.body();
@@ -148,14 +160,14 @@ final class LogUrlPoller implements LogSourceReader {
         // A file's last line may be partly written, so hold it back until the next response has the same length.
         boolean isFinal = !response.more() && (!isFile(response) || length == previousLength);
         previousLength = length;
-        List<Integer> entries = start.offset() == 0 ? exportHashes(chunk, isFinal) : List.of();
-        List<Integer> first = start.offset() > 0
+        List<Integer> entryHashes = start.offset() == 0 ? exportHashes(chunk, isFinal) : List.of();
+        List<Integer> firstEntryHashes = start.offset() > 0
                 ? previous.first()
-                : entries.stream().limit(RECENT_LINES).toList();
-        int prepended = prependedEntries(entries, Objects.requireNonNullElse(previous.first(), List.of()));
+                : entryHashes.stream().limit(RECENT_LINES).toList();
+        int prepended = prependedEntries(entryHashes, Objects.requireNonNullElse(previous.first(), List.of()));
         boolean skipsRest = prepended > 0 || (start.offset() > 0 && previous.skipsRest());
         long[] linesToAdd = {skipsRest ? prepended : Long.MAX_VALUE};
-        long[] overlap = {
+        long[] duplicatesToSkip = {
             start.offset() == 0 && prepended == 0 ? countOverlappingLines(chunk, isFinal, previous.recent()) : 0
         };
         Deque<Integer> recent = new ArrayDeque<>(length == 0 ? List.of() : previous.recent());
@@ -163,7 +175,7 @@ final class LogUrlPoller implements LogSourceReader {
         for (LogFileCursor cursor = start; ; ) {
             LogSourceSink.Batch lines = sink.newBatch();
             LogFileCursor next = cursor.read(chunk, chunkOffset, isFinal, (text, isTruncated) -> {
-                if (!text.isEmpty() && overlap[0]-- <= 0) {
+                if (!text.isEmpty() && duplicatesToSkip[0]-- <= 0) {
                     addRecentHash(recent, text);
                     if (linesToAdd[0]-- > 0) {
                         lines.add(RawLogLine.of(text));
@@ -172,18 +184,21 @@ final class LogUrlPoller implements LogSourceReader {
                 }
             });
             boolean isLast = next.equals(cursor) || next.offset() == length;
+            // Keep the ETag or date only once the whole response is consumed. Otherwise a 304 would hide the unread
+            // rest.
             boolean isComplete = isFinal ? isLast : next.offset() == length && !response.more();
-            Position after = new Position(
+            Position nextPosition = new Position(
                     next,
                     List.copyOf(recent),
                     isComplete ? conditionalHeaders(response) : Map.of(),
-                    first,
+                    firstEntryHashes,
                     skipsRest && (!isLast || response.more()));
-            if (overlap[0] <= 0 && !after.equals(stored)) {
+            if (duplicatesToSkip[0] <= 0 && !nextPosition.equals(stored)) {
+                // If the commit throws, its outcome is unknown, and the next poll must reload the position.
                 position = null;
-                lines.commit(new String(SnakeCaseJson.write(after), UTF_8));
-                position = after;
-                stored = after;
+                lines.commit(new String(SnakeCaseJson.write(nextPosition), UTF_8));
+                position = nextPosition;
+                stored = nextPosition;
             }
             if (isLast) {
                 return;
@@ -207,7 +222,7 @@ final class LogUrlPoller implements LogSourceReader {
 
     /** The number of entries before the start of the previous response, if the newest come first; otherwise 0. */
     private static int prependedEntries(List<Integer> entries, List<Integer> first) {
-        // A single equal entry at the end can be a repeated message.
+        // Require two matching entries where possible, because a single match at the end could be a repeated message.
         for (int index = 0; index <= entries.size() - Math.min(2, first.size()); index++) {
             int length = Math.min(first.size(), entries.size() - index);
             if (entries.subList(index, index + length).equals(first.subList(0, length))) {
@@ -262,7 +277,7 @@ final class LogUrlPoller implements LogSourceReader {
     private Position loadPosition() {
         String text = sink.position();
         return text.isEmpty()
-                ? new Position(LogFileCursor.START, List.of(), Map.of(), null, false)
+                ? new Position(LogFileCursor.START, List.of(), Map.of(), null, /* skipsRest= */ false)
                 : SnakeCaseJson.read(text.getBytes(UTF_8), Position.class);
     }
 

@@ -28,8 +28,11 @@ final class ProcessOutputReader implements LogSourceReader {
     private static final Pattern INHERITED_VARIABLES = Pattern.compile("PATH|HOME|USER|LOGNAME|LANG|LC_\\w+|TZ|TMPDIR");
 
     /**
-     * Runs the command in $1, and kills its process group when it exits or stdin closes. The OS also closes stdin if
-     * the server is killed. The process group exists only if setsid created it.
+     * Runs the command in $1, and kills its process group when the command exits or stdin closes. The OS also closes
+     * stdin if the server is killed. The process group exists only if setsid created it.
+     *
+     * <p>Descriptors 3, 4 and 5 save stdin, stdout and stderr. The background subshell ({@code guard}) is a watchdog:
+     * it waits for EOF on stdin, then sends the group SIGTERM and, a second later, SIGKILL.
      */
     private static final String WRAPPER_SCRIPT = """
         exec 3<&0 4>&1 5>&2 </dev/null >/dev/null 2>&1
@@ -104,7 +107,11 @@ final class ProcessOutputReader implements LogSourceReader {
                         pipe, MessageFramer.Framing.LINES, heapBudget, (bytes, length, isTruncated) -> {
                             lineBuffer.count(IngestProblem.CUT, isTruncated ? 1 : 0);
                             lineBuffer.put(new RawLogLine(
-                                    LogLineReader.text(bytes, 0, length, UTF_8), stream, 0, attributes, false));
+                                    LogLineReader.text(bytes, 0, length, UTF_8),
+                                    stream,
+                                    0,
+                                    attributes,
+                                    /* whole= */ false));
                         }));
     }
 

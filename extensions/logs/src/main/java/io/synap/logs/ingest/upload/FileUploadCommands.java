@@ -46,9 +46,13 @@ import org.slf4j.LoggerFactory;
 
 /** Uploads, lists and deletes the files of projects. Thread-safe. */
 public final class FileUploadCommands {
+    /** Selects the route's own HTTP success status. */
+    private static final int DEFAULT_STATUS = 0;
+
     private static final Logger LOG = LoggerFactory.getLogger(FileUploadCommands.class);
     private static final int FILES_MAX = 10_000;
     private static final int NAME_CHARS_MAX = 255;
+
     /** The size limit of a form, excluding file content. */
     private static final int FORM_BYTES_MAX = 1 << 20;
 
@@ -105,7 +109,7 @@ public final class FileUploadCommands {
             statuses.stream()
                     .skip(1)
                     .forEach(other -> json.withArrayProperty("others").add(other.toJson()));
-            return ExtensionReply.of(timedOut ? ACCEPTED : 0, json);
+            return ExtensionReply.of(timedOut ? ACCEPTED : DEFAULT_STATUS, json);
         } catch (SynapException e) {
             throw withStoredLineCounts(e, uploads);
         } catch (SynapClientException e) {
@@ -186,7 +190,7 @@ public final class FileUploadCommands {
             activeUploads.remove(upload.file().id());
             throw e;
         }
-        UploadedFileMetadata file = finish(upload, "", true);
+        UploadedFileMetadata file = finish(upload, "", /* keepMetadata= */ true);
         notifyCompleted(request, file);
         return file;
     }
@@ -203,7 +207,17 @@ public final class FileUploadCommands {
 
     private LogFileUpload begin(String project, String name, InputStream content) {
         String id = UploadedFileIds.random();
-        UploadedFileMetadata file = new UploadedFileMetadata(project, id, name, 0, 0, -1, "", store.nowMillis(), 0, 0);
+        UploadedFileMetadata file = new UploadedFileMetadata(
+                project,
+                id,
+                name,
+                /* bytes= */ 0,
+                /* lines= */ 0,
+                /* lastOffset= */ -1,
+                "",
+                store.nowMillis(),
+                /* endedMillis= */ 0,
+                /* deletedMillis= */ 0);
         return metadata.exclusively(() -> {
             LogFileUpload upload = new LogFileUpload(store, file, content);
             if (metadata.list(UploadedFileMetadata.KIND, project).size() >= FILES_MAX) {
@@ -285,9 +299,10 @@ public final class FileUploadCommands {
     }
 
     private ExtensionReply get(ExtensionRequest request) {
-        return ExtensionReply.of(statuses(store.rooms(request.project()), () -> List.of(findFile(request, false)))
-                .getFirst()
-                .toJson());
+        return ExtensionReply.of(
+                statuses(store.rooms(request.project()), () -> List.of(findFile(request, /* includeDeleted= */ false)))
+                        .getFirst()
+                        .toJson());
     }
 
     private List<UploadedFileStatus> statuses(LogProjectRooms rooms, Supplier<List<UploadedFileMetadata>> stored) {
@@ -334,7 +349,7 @@ public final class FileUploadCommands {
             metadata.remove(UploadedFileMetadata.KIND, request.project(), id);
         }
         return ExtensionReply.of(
-                hard && !removed ? ACCEPTED : 0,
+                hard && !removed ? ACCEPTED : DEFAULT_STATUS,
                 SnakeCaseJson.object().put("id", id).put("deleted", true).put("removed", removed));
     }
 }

@@ -138,7 +138,7 @@ final class LogFileUpload {
 
     private synchronized void commit() {
         requireNotCancelled();
-        lastOffset = ingester.commit("", true);
+        lastOffset = ingester.commit("", /* last= */ true);
         appendedLines = addedLines;
     }
 

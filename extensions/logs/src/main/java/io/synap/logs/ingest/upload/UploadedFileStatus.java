@@ -26,7 +26,7 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFile
             .time("ended_ms", row -> row.file().endedMillis())
             .time("deleted_ms", row -> row.file().deletedMillis())
             .searching("name")
-            .orderedBy("created_ms", true);
+            .orderedBy("created_ms", /* descending= */ true);
 
     /**
      * @param upload the active upload; null if none runs on this server
@@ -48,7 +48,12 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFile
         }
         return isPrimary
                 ? new UploadedFileStatus(
-                        file.withResult(0, 0, -1, "the server has stopped or could not write during the upload", 0),
+                        file.withResult(
+                                /* totalBytes= */ 0,
+                                /* totalLines= */ 0,
+                                /* offset= */ -1,
+                                "the server has stopped or could not write during the upload",
+                                /* millis= */ 0),
                         FAILED,
                         warnings)
                 : new UploadedFileStatus(file, RECEIVING, warnings);

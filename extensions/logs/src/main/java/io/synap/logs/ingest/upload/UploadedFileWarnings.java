@@ -49,6 +49,7 @@ public final class UploadedFileWarnings {
      */
     public boolean hasLostRecords(UploadedFileMetadata file) {
         LogSourceProgress progress = progress(file);
+        // If the file's first stream id was not recorded, use the highest possible id of its first millisecond.
         String first =
                 Objects.requireNonNullElse(progress.firstStreamId(), progress.firstMillis() + "-" + Long.MAX_VALUE);
         return progress.lines() > 0 && (firstStreamId.isEmpty() || StreamIds.isBefore(first, firstStreamId));

@@ -33,7 +33,10 @@ final class PatternAssignmentSpool implements Closeable {
 
     /** The number of each line's pattern. */
     private final FileChannel lines = openTemporaryFile();
-    /** For each number of a pattern, the offset and the length of its row; or its successor's number and a length of 0. */
+    /**
+     * Fixed-size entries, indexed by pattern number: the offset and length of the pattern's row in {@link #rows}. A
+     * merged pattern instead has the number of the pattern it was merged into, and a length of 0.
+     */
     private final FileChannel index = openTemporaryFile();
     /** Each pattern's CSV row, without the leading line number. */
     private final FileChannel rows = openTemporaryFile();
@@ -106,6 +109,7 @@ final class PatternAssignmentSpool implements Closeable {
         if (row == null || cachedPatterns[slot] != pattern) {
             long target = pattern;
             int length = 0;
+            // Follow the merge chain. The target is a pattern number until the last step, which yields the row offset.
             while (length == 0) {
                 ByteBuffer entry = newIndexEntry();
                 read(index, target * entry.capacity(), entry);

@@ -30,6 +30,7 @@ final class HttpRequestTokenizer {
         for (int i = 0; i < tokens.length; i++) {
             keywords |= LogMessageTokens.isKeyword(tokens[i]) ? 1L << i : 0;
         }
+        // The method and the status are the only keyword tokens. This sets all bits from the first to the last of them.
         return Long.highestOneBit(keywords) * 2 - Long.lowestOneBit(keywords);
     }
 
@@ -40,32 +41,34 @@ final class HttpRequestTokenizer {
      * @return the index after them; {@code from} if something else is there
      */
     static int read(String line, int from, int end, LogMessageTokens tokens) {
-        int method = line.charAt(from) == '"' ? from + 1 : from;
-        int target = method;
-        while (target < end && line.charAt(target) >= 'A' && line.charAt(target) <= 'Z') {
-            target++;
+        int methodStart = line.charAt(from) == '"' ? from + 1 : from;
+        int targetStart = methodStart;
+        while (targetStart < end && line.charAt(targetStart) >= 'A' && line.charAt(targetStart) <= 'Z') {
+            targetStart++;
         }
-        if (target - method < "GET".length()
-                || !(line.startsWith(" /", target) || line.startsWith(" http", target))
-                || !METHODS.contains(line, method, target++)) {
+        if (targetStart - methodStart < "GET".length()
+                || !(line.startsWith(" /", targetStart) || line.startsWith(" http", targetStart))
+                || !METHODS.contains(line, methodStart, targetStart++)) {
             return from;
         }
-        int targetEnd = endOf(line, target, end, FIELD_ENDS);
-        int close = line.startsWith(" HTTP/", targetEnd) ? endOf(line, targetEnd + 1, end, FIELD_ENDS) : targetEnd;
-        int status = close + (method > from ? 2 : 1);
-        if (!isStatus(line, status, end) || (method > from && line.charAt(close) != '"')) {
+        int targetEnd = endOf(line, targetStart, end, FIELD_ENDS);
+        int requestEnd = line.startsWith(" HTTP/", targetEnd) ? endOf(line, targetEnd + 1, end, FIELD_ENDS) : targetEnd;
+        // The status follows a space, and also a closing quote if the request is quoted.
+        int statusStart = requestEnd + (methodStart > from ? 2 : 1);
+        if (!isStatus(line, statusStart, end) || (methodStart > from && line.charAt(requestEnd) != '"')) {
             return from;
         }
-        if (method > from) {
-            tokens.addMark(from, method);
+        if (methodStart > from) {
+            tokens.addMark(from, methodStart);
         }
-        tokens.addKeyword(method, target - 1, target - 1);
-        readRoute(line, target, endOf(line, target, targetEnd, PATH_ENDS), tokens);
-        if (method > from) {
-            tokens.addMark(close, close + 1);
+        tokens.addKeyword(methodStart, targetStart - 1, targetStart - 1);
+        readRoute(line, targetStart, endOf(line, targetStart, targetEnd, PATH_ENDS), tokens);
+        if (methodStart > from) {
+            tokens.addMark(requestEnd, requestEnd + 1);
         }
-        tokens.addKeyword(status, status + 1, status + STATUS_CHARS);
-        return isReasonPhrase(line, status + STATUS_CHARS, end) ? end : status + STATUS_CHARS;
+        // Only the first digit is constant, so that 500 and 503 both become 5xx.
+        tokens.addKeyword(statusStart, statusStart + 1, statusStart + STATUS_CHARS);
+        return isReasonPhrase(line, statusStart + STATUS_CHARS, end) ? end : statusStart + STATUS_CHARS;
     }
 
     private static boolean isStatus(String line, int from, int end) {
@@ -78,6 +81,7 @@ final class HttpRequestTokenizer {
                 && Character.isDigit(line.charAt(from + 2));
     }
 
+    /** Whether the rest of the line consists of capitalized words, such as "Not Found". */
     private static boolean isReasonPhrase(String line, int from, int end) {
         for (int i = from + 1; i < end; i++) {
             char c = line.charAt(i);
@@ -92,7 +96,7 @@ final class HttpRequestTokenizer {
         int slash = from;
         if (line.charAt(from) != '/') {
             slash = endOf(line, Math.min(to, from + "https://".length()), to, SEGMENT_ENDS);
-            tokens.addSegment(from, slash, true);
+            tokens.addSegment(from, slash, /* isParameter= */ true);
         }
         for (int count = 1; slash < to; count++) {
             int next = count == SEGMENTS_MAX ? to : endOf(line, slash + 1, to, SEGMENT_ENDS);
@@ -104,6 +108,10 @@ final class HttpRequestTokenizer {
         }
     }
 
+    /**
+     * Whether a path segment varies between requests to one route: a number, an id, a slug, a static asset, an e-mail
+     * address, or escaped or very long text.
+     */
     private static boolean isParameter(String line, int from, int to) {
         int hyphens = 0;
         int digits = 0;

@@ -5,12 +5,18 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The tokens of one message, each stored as an int code and a character range. A word's code is its hash, which is
- * negative unless the word is probably a value. A punctuation mark's code is its character, and a variable's is
- * {@link #VARIABLE}. A list of variables collapses to one as it is added, so list length does not affect the pattern.
- * Reused for each message; confined to one thread.
+ * The tokens of one log message, as input to template mining. Each token is an int code and a character range. Reused
+ * for each message; confined to one thread.
+ *
+ * <p>The code's range gives the token type. A negative code is the hash of an ordinary word. 0 is {@link #VARIABLE} and
+ * 1 is {@link #ANY}. A mark (punctuation) has its character as its code. Codes from {@link #KEYWORD_MIN} are keywords:
+ * an HTTP method or status class. Codes from {@link #VALUE_MIN} are words that are probably values.
+ *
+ * <p>A list of variables collapses to one variable as it is added, so that list length does not affect the pattern.
  */
 final class LogMessageTokens {
+    private static final int FNV_PRIME = 0x01000193;
+
     /** The token limit, chosen so that a set of positions fits in a {@code long} bit mask. */
     static final int COUNT_MAX = 60;
 
@@ -24,6 +30,7 @@ final class LogMessageTokens {
 
     private static final String LIST_MARKS = ",:;|-";
     private static final int REPEAT_TOKENS_MAX = 8;
+
     /**
      * The hash seed for words with a numeric suffix. It exceeds every char, so XOR with another word's first letter
      * cannot cancel it.
@@ -32,6 +39,8 @@ final class LogMessageTokens {
 
     private static final int VALUE_MIN = 1 << 30;
     private static final int KEYWORD_MIN = 1 << 29;
+
+    /** The most characters by which a variable's range is extended at once to cover a following unit or list item. */
     private static final int EXTENSION_CHARS_MAX = 40;
 
     private final int[] values = new int[COUNT_MAX];
@@ -56,7 +65,10 @@ final class LogMessageTokens {
         return token >= VALUE_MIN;
     }
 
-    /** The position-independent bits of a word's hash. */
+    /**
+     * Strips the two type bits from a word's code, so that the word compares equal whether or not it was classified as
+     * a value.
+     */
     static int wordHash(int word) {
         return word & (VALUE_MIN - 1);
     }
@@ -68,7 +80,7 @@ final class LogMessageTokens {
     private static int textHash(int seed, String text, int start, int end) {
         int hash = seed;
         for (int i = start; i < end; i++) {
-            hash = (hash ^ text.charAt(i)) * 0x01000193;
+            hash = (hash ^ text.charAt(i)) * FNV_PRIME;
         }
         return hash;
     }
@@ -99,7 +111,10 @@ final class LogMessageTokens {
         return count == COUNT_MAX;
     }
 
-    /** The token at this distance from the end, counted from 1; a blank if there are fewer. */
+    /**
+     * Returns the code of the token at this distance from the end (1 is the last), or a space character if there are
+     * fewer tokens.
+     */
     int last(int distance) {
         return distance > count ? ' ' : values[count - distance];
     }
@@ -151,6 +166,7 @@ final class LogMessageTokens {
     }
 
     void addVariable(int start, int end) {
+        // Drop the separator between two variables, so that "1, 2, 3" becomes one variable.
         if (last(2) == VARIABLE && isMark(last(1)) && LIST_MARKS.indexOf(last(1)) >= 0) {
             count--;
         }
@@ -212,7 +228,10 @@ final class LogMessageTokens {
         return words;
     }
 
-    /** For {@link Version0Patterns}: the simpler messages that have a plain variable in place of a value of several tokens, such as LOCAL(0). */
+    /**
+     * Returns copies of the token codes, each with one space-delimited group of tokens, such as LOCAL(0), replaced by a
+     * single variable. {@link Version0Patterns} uses them to match patterns stored under the legacy mining rules.
+     */
     List<int[]> simplifiedVariants() {
         List<int[]> variants = new ArrayList<>();
         for (int from = 0, next = 1; next <= count; next++) {
@@ -237,7 +256,7 @@ final class LogMessageTokens {
      * @return false if the message lacks the pattern's constants
      */
     boolean alignWith(int[] pattern) {
-        if (hasPositionsOf(pattern)) {
+        if (matchesTokenByToken(pattern)) {
             return true;
         }
         int[] spans = WildcardSpans.of(pattern, values, count);
@@ -254,7 +273,7 @@ final class LogMessageTokens {
         return true;
     }
 
-    private boolean hasPositionsOf(int[] pattern) {
+    private boolean matchesTokenByToken(int[] pattern) {
         boolean matches = count == pattern.length;
         for (int i = 0; matches && i < count; i++) {
             matches = pattern[i] == values[i] || pattern[i] == ANY;

@@ -5,6 +5,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A template that groups the messages of one log statement. When the {@link PatternMiner} merges patterns, the oldest
  * survives with the generalized template, and the others point to it. Confined to the miner's thread.
+ *
+ * <p>A hint is the hash of a word seen as a variable's value, which helps to recognize that word as a value in other
+ * patterns. A pattern is pinned, which freezes its template, if a user has edited it or it has version 0.
  */
 public final class LogPattern {
     /**
@@ -17,8 +20,8 @@ public final class LogPattern {
     record Stored(long number, int[] tokens, long[] forms, long[] contexts, int version) {}
 
     /**
-     * The version of the mining rules. A pattern stored with version 0 keeps its template and all messages that it
-     * matches.
+     * The version of the current mining rules. Version 0 denotes the legacy rules: a pattern stored under them is
+     * frozen and still receives every message that it matches, so its id stays valid.
      */
     static final int VERSION = 1;
 
@@ -41,7 +44,10 @@ public final class LogPattern {
     private @Nullable TokenRoles roles;
     private long lastUse;
     private boolean pinned;
-    /** The size of {@link PatternVariableHints} when the miner last looked for merges with it. */
+    /**
+     * The miner's total hint count when it last tried to merge this pattern. A different count triggers another
+     * attempt.
+     */
     private int hintCountAtMergeCheck = -1;
 
     /** The cached heap estimate; 0 until computed. */

@@ -9,10 +9,21 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A project's log patterns with their statistics and user edits. It feeds messages to a {@link PatternMiner}, evicts
- * patterns to stay within a heap limit, and collects changes for the next checkpoint. Confined to one thread at a time.
+ * A project's log patterns (message templates) with their statistics and user edits. It feeds messages to a
+ * {@link PatternMiner}, evicts patterns to stay within a heap limit, and collects changes for the next checkpoint.
+ * Confined to one thread at a time.
+ *
+ * <p>A pattern is open while its statistics are decoded for updates, and closed while they are compressed. Under memory
+ * pressure, patterns are closed before any is evicted. A user can split a pattern at a variable, which gives each value
+ * of that variable a child pattern.
  */
 public final class LogPatternRegistry {
+    /** Open patterns may normally use the heap limit divided by this number. */
+    private static final int OPEN_SHARE_DIVISOR = 8;
+
+    /** Before an eviction, open patterns are reduced to the heap limit divided by this number. */
+    private static final int OPEN_SHARE_UNDER_PRESSURE_DIVISOR = 32;
+
     /** The pattern of a message at the moment when it was added. */
     public record Mined(String id, String template) {}
 
@@ -47,7 +58,10 @@ public final class LogPatternRegistry {
     private long evictAboveBytes;
 
     private boolean wasFirst;
+
+    /** A logical clock for the LRU order. */
     private long useClock;
+
     private long evicted;
     private long evictedEntries;
 
@@ -55,10 +69,13 @@ public final class LogPatternRegistry {
     public LogPatternRegistry(long bytesMax) {
         this.bytesMax = bytesMax;
         this.evictAboveBytes = bytesMax;
-        this.trackedPatterns = new PatternRegistryTable(bytesMax / 8);
+        this.trackedPatterns = new PatternRegistryTable(bytesMax / OPEN_SHARE_DIVISOR);
     }
 
-    /** The registry decides what is evicted, because it knows the statistics and the edits. */
+    /**
+     * Creates a miner without a heap limit of its own. The registry does the eviction, because it knows the statistics
+     * and the user edits.
+     */
     private PatternMiner newMiner() {
         return new PatternMiner(Long.MAX_VALUE, retired -> {
             if (retired.current() != retired) {
@@ -120,6 +137,7 @@ public final class LogPatternRegistry {
         }
         long count = state.statistics.count();
         wasFirst = count == 1;
+        // A pattern's statistics grow fastest during its first entries, so each of those is measured.
         if (count % ENTRIES_PER_MEASURE == 0 || count < ENTRIES_PER_MEASURE / 2) {
             trackedPatterns.updateHeapUsage(trackedPattern);
         }
@@ -181,7 +199,7 @@ public final class LogPatternRegistry {
 
     private void evictIfFull() {
         while (bytes() > evictAboveBytes) {
-            if (!trackedPatterns.closeOldestIfAbove(bytesMax / 32)) {
+            if (!trackedPatterns.closeOldestIfAbove(bytesMax / OPEN_SHARE_UNDER_PRESSURE_DIVISOR)) {
                 evict(bytesMax);
             }
         }
@@ -190,7 +208,7 @@ public final class LogPatternRegistry {
     /** Evicts patterns if heap usage exceeds the limit. The registry can grow again afterwards. */
     public void shrinkTo(long limit) {
         for (boolean hasOpen = true; hasOpen && bytes() > limit; ) {
-            hasOpen = trackedPatterns.closeOldestIfAbove(limit / 32);
+            hasOpen = trackedPatterns.closeOldestIfAbove(limit / OPEN_SHARE_UNDER_PRESSURE_DIVISOR);
         }
         if (bytes() > limit) {
             evict(limit);
@@ -205,6 +223,7 @@ public final class LogPatternRegistry {
         List<PatternRegistryEntry> byAge = new ArrayList<>(trackedPatterns.all());
         byAge.removeIf(PatternRegistryEntry::isEdited);
         byAge.sort(Comparator.comparingLong(candidate -> candidate.lastUse));
+        // This stable sort moves single-entry patterns to the front, sparing the most recently used eighth.
         byAge.subList(0, byAge.size() - byAge.size() / 8)
                 .sort(Comparator.comparing(candidate -> candidate.count() > 1));
         List<LogPattern> victims = new ArrayList<>();
@@ -222,6 +241,7 @@ public final class LogPatternRegistry {
             trackedPatterns.remove(candidate);
         }
         miner.evict(victims);
+        // Leave headroom, so that unevictable patterns do not trigger an eviction pass for every message.
         evictAboveBytes = Math.max(bytesMax, bytes() + bytesMax / 16);
     }
 

@@ -3,14 +3,19 @@ package io.synap.logs.mining.pattern;
 import io.synap.logs.parse.KeywordSet;
 
 /**
- * Finds the inner header of a line that another logger has wrapped: a time of day and a level, among threads, loggers
- * and ids in any order. Each message is examined on its own, because often only some lines of a log are wrapped.
+ * Finds the inner header of a line that a second logger has wrapped, such as {@code 10:00:01 INFO [main] started}
+ * inside a syslog message. Such a header has a time of day and usually a level, mixed with thread, logger and id
+ * columns in any order. Each message is examined on its own, because often only some lines of a log are wrapped.
  * Stateless.
  */
 final class NestedHeader {
+    /** A time column ends within this distance of its first colon. */
+    private static final int TIME_TAIL_CHARS_MAX = 32;
+
     private static final KeywordSet LEVELS =
             new KeywordSet("trace debug info notice warn warning error severe fatal critical dbg inf wrn err");
     private static final int CHARS_MAX = 400;
+
     /** The most plain words, such as a host and a program name, allowed before the time and level have been seen. */
     private static final int WORDS_MAX = 2;
 
@@ -33,6 +38,8 @@ final class NestedHeader {
             char c = line.charAt(next);
             if (c == '-' && mnemonic == end) {
                 char severity = line.charAt(next - 1);
+                // The severity is one digit from 0 to 7 between two hyphens, after a facility of at least two
+                // characters.
                 boolean isSeverity =
                         next > from + 4 && severity >= '0' && severity <= '7' && line.charAt(next - 2) == '-';
                 mnemonic = isSeverity ? next + 1 : end;
@@ -47,6 +54,7 @@ final class NestedHeader {
     static String withCode(String message, String body) {
         int from = body.indexOf('%', 0, Math.clamp(body.length() - message.length(), 0, CHARS_MAX));
         int to = codeEnd(body, from);
+        // Two characters, normally ": ", separate the code from the message.
         return to > from && body.startsWith(message, to + 2)
                 ? body.substring(from, to + 2 + message.length())
                 : message;
@@ -70,12 +78,15 @@ final class NestedHeader {
             for (next = to; next < end && VariableMasker.isBlank(line.charAt(next)); ) {
                 next++;
             }
+            // A header needs a time. It also needs a level if any plain word has been seen.
             boolean isComplete = hasTime && (hasLevel || words == 0);
             boolean isTime = hasTime(line, start, to);
             boolean isLevel = !hasLevel && isLevel(line, start, to);
             hasTime |= isTime;
             hasLevel |= isLevel;
             boolean isWord = !isLevel && isWord(line, start, to);
+            // After the time and the level, the first plain word starts the message, unless it is a logger name as in
+            // "name - " or "-- name:".
             if (next == end
                     || (isComplete
                             && hasLevel
@@ -85,7 +96,8 @@ final class NestedHeader {
                 break;
             }
             words += isWord ? 1 : 0;
-            // A number or a name after the header can be the subject of the message.
+            // Extend the header only to a column that clearly belongs to it. A bare number or name could be the first
+            // word of the message.
             boolean isDelimited = isTime || isLevel || "])-:|".indexOf(line.charAt(to - 1)) >= 0;
             headerEnd = hasTime && (hasLevel || words == 0) && isDelimited ? next : headerEnd;
         }
@@ -108,6 +120,7 @@ final class NestedHeader {
         return colon >= 0 || line.indexOf('%', from, end) >= 0;
     }
 
+    /** Whether the column has the form of "name:" in "-- name:". */
     private static boolean followsDashes(String line, int from, int to) {
         return line.startsWith("-- ", from - 3) && line.charAt(to - 1) == ':';
     }
@@ -121,6 +134,10 @@ final class NestedHeader {
         return next;
     }
 
+    /**
+     * Whether the column contains HH:mm:ss. Longer colon-separated sequences such as MAC addresses, key=value pairs and
+     * JSON do not count.
+     */
     private static boolean hasTime(String line, int from, int to) {
         for (int i = from + 2; i + 5 < to; i++) {
             if (line.charAt(i) == ':' && line.charAt(i + 3) == ':') {
@@ -129,7 +146,10 @@ final class NestedHeader {
                 for (int digit = i - 2; digit < i + 6; digit += 3) {
                     isTime &= Character.isDigit(line.charAt(digit)) && Character.isDigit(line.charAt(digit + 1));
                 }
-                return isTime && line.indexOf('=', from, i) < 0 && line.charAt(from) != '{' && to - i < 32;
+                return isTime
+                        && line.indexOf('=', from, i) < 0
+                        && line.charAt(from) != '{'
+                        && to - i < TIME_TAIL_CHARS_MAX;
             }
         }
         return false;
@@ -160,8 +180,10 @@ final class NestedHeader {
             return first == '"' || first == '{';
         }
         if (line.indexOf('.', from, to - 1) < 0) {
+            // Month and weekday names belong to the header, and so does a level letter such as "I,".
             return to - from > 2 ? !KeywordSet.DATES.contains(line, from, to) : line.charAt(to - 1) != ',';
         }
+        // A dotted name is a logger or host, unless it is a key=value pair or an exception class.
         return line.indexOf('=', from, to) >= 0
                 || line.startsWith("Exception:", to - 10)
                 || line.startsWith("Error:", to - 6);

@@ -15,12 +15,19 @@ import org.jspecify.annotations.Nullable;
  * bit is dropped whenever there are too many buckets. Confined to one thread.
  */
 final class NumericValueHistogram {
+    /** The estimated heap size without the buckets. */
+    private static final int FIXED_BYTES = 56;
+
+    /** The significant decimal digits of a float. */
+    private static final int FLOAT_DIGITS = 7;
+
     /** @param unit ms, bytes, % or empty */
     record Summary(long count, String unit, Number min, Number max, Number mean, Number p50, Number p90, Number p99) {}
 
     private record Unit(String base, double factor) {}
 
     private static final int BUCKETS_MAX = 64;
+
     /** The most digits that a double represents exactly. Longer numbers are treated as ids. */
     private static final int DIGITS_MAX = 15;
 
@@ -72,6 +79,7 @@ final class NumericValueHistogram {
         boolean isNegative = value.startsWith("-");
         long digits = 0;
         int digitCount = 0;
+        // The divisor is 0 before the decimal point, and then 10 to the power of the decimal places read.
         double divisor = 0;
         int next = isNegative ? 1 : 0;
         for (; next < value.length(); next++) {
@@ -101,7 +109,8 @@ final class NumericValueHistogram {
             return PLAIN;
         }
         int start = value.charAt(from) == ' ' ? from + 1 : from;
-        // Addresses, versions and times are far more frequent than units.
+        // Text that is long or ends in a digit cannot be a unit. This check avoids a substring for IP addresses,
+        // versions and times, which are common.
         return value.length() - start > UNIT_CHARS_MAX || Character.isDigit(value.charAt(value.length() - 1))
                 ? null
                 : UNITS.get(value.substring(start).toLowerCase(Locale.ROOT));
@@ -171,13 +180,17 @@ final class NumericValueHistogram {
             rank -= (double) buckets.count(index);
         }
         int low = buckets.key(index) << droppedBits;
+        // Interpolate linearly over the bit patterns that the bucket covers.
         int within = (int) (((1 << droppedBits) - 1) * rank / (double) buckets.count(index));
-        // Zero has a bucket of its own, because no number in a log is nearly as small.
+        // Do not interpolate in the bucket that starts at zero: its other values are too tiny to occur in logs.
         float value = Float.intBitsToFloat(sortableBits(low == 0 ? 0 : low + within));
-        return rounded(Math.clamp(rounded(value, 7).doubleValue(), min, max), DIGITS_MAX);
+        return rounded(Math.clamp(rounded(value, FLOAT_DIGITS).doubleValue(), min, max), DIGITS_MAX);
     }
 
-    /** Whole numbers are shown without a point. */
+    /**
+     * Rounds to this many significant digits. A whole number is returned as a Long, so that its JSON has no decimal
+     * point.
+     */
     private static Number rounded(double value, int digits) {
         double rounded = new BigDecimal(value, new MathContext(digits)).doubleValue();
         if (rounded == Math.rint(rounded) && Math.abs(rounded) < 1e18) {
@@ -187,7 +200,7 @@ final class NumericValueHistogram {
     }
 
     int bytes() {
-        return 56 + buckets.bytes();
+        return FIXED_BYTES + buckets.bytes();
     }
 
     void write(JsonGenerator json) throws IOException {

@@ -13,6 +13,9 @@ import java.util.Set;
 /**
  * Applies a {@link PatternEdit} to a registry's patterns. The whole edit is validated before anything changes. Confined
  * to the registry's thread.
+ *
+ * <p>A user's merge keeps the original patterns as parts that point to the first part's id, so it can be undone. A
+ * split gives each value of one variable a child pattern.
  */
 final class PatternEditor {
     /** The limit on edited patterns, needed because they are never evicted. */
@@ -47,6 +50,7 @@ final class PatternEditor {
                         overrides.inMerge(),
                         trackedPattern,
                         "was not merged by a user; name the variable at which to split it");
+                // An empty target id and template detach the parts.
                 merge(parts(trackedPattern), "", "");
             }
             case SPLIT -> split(trackedPattern, edit.variable());

@@ -16,6 +16,7 @@ final class PatternMergeCandidates {
     /** The patterns to merge, and a bit mask of the positions where they differ. */
     record Merge(List<LogPattern> patterns, long positions) {}
 
+    /** A candidate pattern, with a bit mask of the positions at which it differs from the pattern being merged. */
     private record Neighbour(LogPattern pattern, long difference) {}
 
     /** Bounds the work for a message that was not seen before. */
@@ -25,7 +26,10 @@ final class PatternMergeCandidates {
     private static final int CARDINALITY_PATTERNS_MIN = 32;
 
     private static final int WILDCARDS_MAX = 1_024;
+
+    /** The number of tokens compared between two early-exit checks. */
     private static final int COMPARE_BATCH_TOKENS = 16;
+
     private static final long TOO_DIFFERENT = -1;
 
     /** The number of distinct words that makes a position a variable. */
@@ -142,6 +146,7 @@ final class PatternMergeCandidates {
         for (int candidate = 0; candidate < differences.length; candidate++) {
             long positions = differences[candidate];
             int count = Long.bitCount(positions);
+            // Skip the pattern itself, masks that cannot beat the best merge, and masks that were already tried.
             if (count == 0
                     || (best != null && count >= Long.bitCount(best.positions()))
                     || SmallHashSets.indexOf(differences, positions) < candidate) {
@@ -153,7 +158,7 @@ final class PatternMergeCandidates {
                     group.add(neighbours.get(i).pattern());
                 }
             }
-            if (varies(group, positions, Long.bitCount(wordPositions & ~positions))) {
+            if (areVariablePositions(group, positions, Long.bitCount(wordPositions & ~positions))) {
                 best = new Merge(group, positions);
             }
         }
@@ -176,7 +181,8 @@ final class PatternMergeCandidates {
             }
         }
         if (neighbours.size() >= CARDINALITY_PATTERNS_MIN) {
-            // Unrelated patterns of this layout can hide the states.
+            // Count distinct words again among the neighbours only. Unrelated patterns of the same layout inflate the
+            // counts, which makes state positions look like variables.
             PatternTokenCardinality.States neighbourStates = cardinalityOf(
                             neighbours.stream().map(Neighbour::pattern).toList())
                     .states();
@@ -201,6 +207,7 @@ final class PatternMergeCandidates {
         int count = 0;
         for (int i = 0; i < group.size() && count < countMax; i++) {
             int token = group.get(i).tokens()[position];
+            // The token acts as a sentinel: the search reaches this slot only if the token was not seen before.
             seen[count] = token;
             int first = 0;
             while (seen[first] != token) {
@@ -228,7 +235,8 @@ final class PatternMergeCandidates {
         long difference = 0;
         for (int from = 0; from < one.length; from += COMPARE_BATCH_TOKENS) {
             for (int i = from; i < Math.min(one.length, from + COMPARE_BATCH_TOKENS); i++) {
-                // Branch-free, because differing states would cause branch mispredictions.
+                // Set bit i if the tokens differ: the sign bit of (x | -x) is set for any nonzero x. A branch here
+                // would often be mispredicted.
                 int bits = one[i] ^ other[i];
                 difference |= (long) ((bits | -bits) >>> 31) << i;
             }
@@ -251,31 +259,35 @@ final class PatternMergeCandidates {
     }
 
     /** Whether each of the positions is known to be a variable, or has enough different words. */
-    private static boolean varies(List<LogPattern> group, long positions, int constants) {
+    private static boolean areVariablePositions(List<LogPattern> group, long positions, int constantWordCount) {
         int[] tokens = group.getFirst().tokens();
         long route = positions & HttpRequestTokenizer.requestPositions(tokens);
         if (route != 0) {
             return areParameters(group, route);
         }
         for (LogPattern pattern : group) {
+            // Tokens that identify the event, such as exception classes, may vary only in a large group.
             if ((pattern.roles().fixed() & positions) != 0 && group.size() < DISTINCT_WORDS_IF_ONE_CONSTANT_MIN) {
                 return false;
             }
         }
         int unprovenPositions = 0;
-        int fewest = Integer.MAX_VALUE;
+        int fewestDistinctWords = Integer.MAX_VALUE;
         boolean isFirstUnproven = false;
-        for (long rest = positions; rest != 0 && fewest >= DISTINCT_WORDS_MIN; rest &= rest - 1) {
+        for (long rest = positions; rest != 0 && fewestDistinctWords >= DISTINCT_WORDS_MIN; rest &= rest - 1) {
             int position = Long.numberOfTrailingZeros(rest);
             boolean isVariable = hasVariable(group, position);
-            if (!isVariable || constants < (position == 0 ? 3 : 2)) {
+            // A variable in one pattern proves the position variable only if two constant words remain (three for the
+            // first position). Other positions need enough distinct words.
+            if (!isVariable || constantWordCount < (position == 0 ? 3 : 2)) {
                 unprovenPositions++;
-                fewest = Math.min(fewest, distinctTokenCount(group, position, DISTINCT_WORDS_IF_ONE_CONSTANT_MIN));
+                fewestDistinctWords = Math.min(
+                        fewestDistinctWords, distinctTokenCount(group, position, DISTINCT_WORDS_IF_ONE_CONSTANT_MIN));
                 isFirstUnproven |= position == 0;
             }
         }
-        return fewest
-                >= (constants == 1
+        return fewestDistinctWords
+                >= (constantWordCount == 1
                         ? DISTINCT_WORDS_IF_ONE_CONSTANT_MIN
                         : unprovenPositions > 1 || isFirstUnproven
                                 ? DISTINCT_WORDS_IF_AMBIGUOUS_MIN

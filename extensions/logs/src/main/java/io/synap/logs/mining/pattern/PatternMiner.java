@@ -29,7 +29,10 @@ public final class PatternMiner {
     private final long bytesMax;
     private final Consumer<LogPattern> retiredListener;
     private final VariableMasker masker = new VariableMasker();
+
+    /** The words seen as variable values. They count as evidence for merging other patterns that contain them. */
     private final PatternVariableHints hints = new PatternVariableHints();
+
     private final Set<LogPattern> patterns = new LinkedHashSet<>();
     /**
      * Patterns keyed by token hash, both of seen messages and of the patterns themselves, so that most messages need
@@ -39,7 +42,13 @@ public final class PatternMiner {
 
     private final Map<Long, PatternMergeCandidates> byLayout = new HashMap<>();
     private final SimilarPatternIndex similarIndex = new SimilarPatternIndex();
+
+    /**
+     * The patterns stored under the legacy (version 0) mining rules. They are matched first and never change, so that
+     * their ids stay valid.
+     */
     private final Version0Patterns version0 = new Version0Patterns(masker);
+
     private long patternBytes;
     /** Merged patterns stay in {@link #byTokens} until the next eviction. */
     private long mergedBytes;
@@ -96,7 +105,7 @@ public final class PatternMiner {
         pattern = pattern.current();
         if (pattern.hintCountAtMergeCheck() != hints.size()) {
             // Hints learned from other patterns since the last check may enable a merge.
-            pattern = mergeAll(pattern, false);
+            pattern = mergeAll(pattern, /* hasNoSimilar= */ false);
         }
         pattern.markUsed(++messageCount);
         return pattern;
@@ -139,6 +148,8 @@ public final class PatternMiner {
     }
 
     static long retainedBytes(LogPattern pattern) {
+        // The lookup table has one entry per message hash, one for the id, and one for the template if it has
+        // wildcards.
         return pattern.bytes() + (pattern.messageHashes().length + (pattern.wildcards() == 0 ? 1L : 2L)) * ENTRY_BYTES;
     }
 
@@ -160,7 +171,9 @@ public final class PatternMiner {
             return pattern;
         }
         pattern = new LogPattern(tokens, createdCount);
-        TemplateDiff diff = similarIndex.find(pattern, true, hints);
+        TemplateDiff diff = similarIndex.find(pattern, /* isMessage= */ true, hints);
+        // An existing template already has variables wherever the message differs. Reuse it and refresh its LRU
+        // position.
         if (diff != null && diff.isCertain() && diff.isCovered()) {
             similarIndex.add(diff.existing());
             return diff.existing();
@@ -179,10 +192,12 @@ public final class PatternMiner {
     private LogPattern mergeAll(LogPattern first, boolean hasNoSimilar) {
         LogPattern pattern = first;
         // Each merge removes a pattern, and can make the next one possible.
-        for (boolean isCompared = hasNoSimilar; !pattern.isPinned(); isCompared = false) {
+        for (boolean skipsSimilaritySearch = hasNoSimilar; !pattern.isPinned(); skipsSimilaritySearch = false) {
             PatternMergeCandidates.Merge merge =
                     mergeCandidates(pattern.tokens()).findMerge(pattern);
-            TemplateDiff diff = merge != null || isCompared ? null : similarIndex.find(pattern, false, hints);
+            TemplateDiff diff = merge != null || skipsSimilaritySearch
+                    ? null
+                    : similarIndex.find(pattern, /* isMessage= */ false, hints);
             if (merge != null) {
                 pattern = merge(merge);
             } else if (diff != null) {

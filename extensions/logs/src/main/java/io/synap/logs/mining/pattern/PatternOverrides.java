@@ -9,7 +9,7 @@ package io.synap.logs.mining.pattern;
  * @param splitVariable the variable whose values have patterns of their own, from 1; else 0
  */
 record PatternOverrides(String name, boolean ignored, String mergedInto, String mergedTemplate, int splitVariable) {
-    static final PatternOverrides NONE = new PatternOverrides("", false, "", "", 0);
+    static final PatternOverrides NONE = new PatternOverrides("", /* ignored= */ false, "", "", 0);
 
     boolean inMerge() {
         return !mergedInto.isEmpty();

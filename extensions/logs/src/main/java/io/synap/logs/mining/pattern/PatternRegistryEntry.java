@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
  * compressed. {@link PatternRegistryTable} opens and closes entries. Confined to the registry's thread.
  */
 final class PatternRegistryEntry {
-    /** An open pattern's decoded state, ready for the next entry. */
+    /** The estimated heap size of the user edits, without their strings. */
+    private static final int OVERRIDES_BYTES = 100;
+
+    /** The decoded state of an open pattern, which each matching log message updates. */
     static final class OpenState {
         final PatternStatistics statistics;
         final LogPatternRegistry.Mined mined;
@@ -202,7 +205,7 @@ final class PatternRegistryEntry {
                 + formerIds.length * Long.BYTES
                 + (pattern == null ? PatternStrings.bytes(tokenizedTemplate) + PatternStrings.bytes(splitFrom) : 0)
                 + (isEdited()
-                        ? 100
+                        ? OVERRIDES_BYTES
                                 + PatternStrings.bytes(overrides.name())
                                 + PatternStrings.bytes(overrides.mergedTemplate())
                         : 0)

@@ -21,6 +21,12 @@ import net.jpountz.lz4.LZ4Factory;
  * JSON arrays, to which later versions can append elements. Confined to one thread.
  */
 final class PatternStatistics {
+    /** The estimated heap size without the timeline, examples and variables. */
+    private static final int FIXED_BYTES = 240;
+
+    /** The estimated heap size of an example without its text. */
+    private static final int EXAMPLE_BYTES = 28;
+
     record Example(long timeMs, String text) {}
 
     /** The most variables per template that get statistics. */
@@ -58,6 +64,7 @@ final class PatternStatistics {
         long seenMillis = time - receivedMillis > PatternTimeline.NEAR_MILLIS ? receivedMillis : time;
         addOccurrences(seenMillis, seenMillis, 1);
         levels[Math.max(0, LEVELS.indexOf(level))]++;
+        // Sample the first entries, then one whenever the count reaches a power of two, and one per minute.
         if (count <= EXAMPLES_MAX || Long.bitCount(count) == 1 || receivedMillis / MINUTE_MILLIS != exampleMinute) {
             exampleMinute = receivedMillis / MINUTE_MILLIS;
             addExample(new Example(time, PatternStrings.truncate(body, 0, body.length(), EXAMPLE_CHARS_MAX)));
@@ -119,6 +126,8 @@ final class PatternStatistics {
             int position = Long.numberOfTrailingZeros(rest);
             int from = spans[position];
             int to = spans[position + 1];
+            // If the variable replaces anything but exactly one former variable, the replaced text counts as the value
+            // of all entries so far. Otherwise the former statistics carry over.
             if (to - from != 1 || (formerVariables >>> from & 1) == 0) {
                 String text =
                         String.join("", Arrays.copyOfRange(texts, from, to)).stripLeading();
@@ -203,9 +212,9 @@ final class PatternStatistics {
     }
 
     int bytes() {
-        int bytes = 240 + timeline.bytes();
+        int bytes = FIXED_BYTES + timeline.bytes();
         for (Example example : examples) {
-            bytes += 28 + PatternStrings.bytes(example.text());
+            bytes += EXAMPLE_BYTES + PatternStrings.bytes(example.text());
         }
         for (PatternVariableStats variable : variables) {
             bytes += variable.bytes();
@@ -245,6 +254,10 @@ final class PatternStatistics {
         json.writeEndArray();
     }
 
+    /**
+     * Reads the array that {@link #write} produces: first time, time span, level counts, timeline, example minute,
+     * examples, variable positions and variables.
+     */
     static PatternStatistics decompress(byte[] compressed) {
         JsonNode json = SnakeCaseJson.read(DECOMPRESSOR.decompress(compressed), JsonNode.class);
         PatternStatistics statistics = new PatternStatistics();

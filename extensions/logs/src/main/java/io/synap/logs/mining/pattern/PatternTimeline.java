@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * data. Confined to one thread.
  */
 final class PatternTimeline {
+    /** The estimated heap size without the buckets. */
+    private static final int FIXED_BYTES = 104;
+
     /** Buckets can overlap, but each entry is counted in exactly one. */
     record Bucket(long startMs, long widthMs, long count) {}
 
@@ -36,13 +39,21 @@ final class PatternTimeline {
     private static final int[] BUCKETS_MAX = {150, 90, 75, 30, 15, Integer.MAX_VALUE};
     private static final int TIERS = WIDTH_MINUTES.length;
 
-    /** This lane and {@link #LANE_AHEAD} roll up their oldest buckets first. */
+    /**
+     * The lane for timestamps from {@link #NEAR_MILLIS} before the receive time to {@link #AHEAD_MILLIS} after it. Its
+     * oldest buckets roll up first.
+     */
     private static final int LANE_CURRENT = 0;
 
-    private static final int LANE_AHEAD = 1;
     /**
-     * This lane rolls up its smallest buckets first, because stray timestamps are rare, while an old file has many
-     * entries.
+     * The lane for timestamps further in the future, up to {@link #NEAR_MILLIS}, as with a wrong time zone. Its oldest
+     * buckets roll up first.
+     */
+    private static final int LANE_AHEAD = 1;
+
+    /**
+     * The lane for all other timestamps. Its smallest buckets roll up first, so that stray timestamps lose resolution
+     * before the dense entries of an uploaded old file do.
      */
     private static final int LANE_FAR = 2;
 
@@ -56,6 +67,7 @@ final class PatternTimeline {
                 : ahead > AHEAD_MILLIS ? LANE_AHEAD : LANE_CURRENT;
         int minute = Math.clamp(timeMillis / MINUTE_MILLIS, 0, Integer.MAX_VALUE);
         SortedCountMap hours = tiers[lane * TIERS + 1];
+        // If this hour is already rolled up, count the entry there.
         if (hours != null && hours.find(minute / WIDTH_MINUTES[1]) >= 0) {
             hours.add(minute / WIDTH_MINUTES[1], 1);
         } else {
@@ -71,6 +83,7 @@ final class PatternTimeline {
             return;
         }
         int ratio = WIDTH_MINUTES[tier + 1] / WIDTH_MINUTES[tier];
+        // Roll up until the tier is 80 % full, to amortize the work.
         while (buckets.size() > BUCKETS_MAX[tier] / 5 * 4) {
             int from = index / TIERS == LANE_FAR ? smallestGroupStart(buckets, ratio) : 0;
             int wider = buckets.key(from) / ratio;
@@ -140,7 +153,7 @@ final class PatternTimeline {
     }
 
     int bytes() {
-        int bytes = 104;
+        int bytes = FIXED_BYTES;
         for (SortedCountMap buckets : tiers) {
             bytes += buckets == null ? 0 : buckets.bytes();
         }

@@ -1,8 +1,9 @@
 package io.synap.logs.mining.pattern;
 
 /**
- * Tracks the first few distinct tokens at each position across patterns of one layout, to find positions with too few
- * to be a variable. Confined to the miner's thread.
+ * Counts the distinct tokens at each position across log patterns of one layout (equal token count and punctuation). A
+ * position with only a few distinct words holds a state, such as "up" or "down", rather than a variable, so patterns
+ * that differ there should stay separate. Confined to the miner's thread.
  */
 final class PatternTokenCardinality {
     /**
@@ -38,6 +39,7 @@ final class PatternTokenCardinality {
             if (counts[position] < TOKENS_MAX) {
                 int first = position * TOKENS_MAX;
                 int end = first + counts[position];
+                // The token acts as a sentinel: the search reaches this slot only if the token was not seen before.
                 distinctTokens[end] = token;
                 while (distinctTokens[first] != token) {
                     first++;

@@ -15,6 +15,12 @@ import org.jspecify.annotations.Nullable;
  * estimates the cardinality. Confined to one thread.
  */
 final class PatternVariableStats {
+    /** The estimated heap size without counters, registers and histogram. */
+    private static final int FIXED_BYTES = 80;
+
+    /** The estimated heap size of a counter without its value. */
+    private static final int COUNTER_BYTES = 40;
+
     /**
      * @param index which variable of the template it is, from 1
      * @param exact whether {@code top} has all values; otherwise its counts are lower bounds
@@ -128,7 +134,9 @@ final class PatternVariableStats {
             sum += Math.scalb(1.0, -register);
             empty += register == 0 ? 1 : 0;
         }
+        // The raw HyperLogLog estimate, with the paper's bias correction constant alpha.
         double estimate = 0.7213 / (1 + 1.079 / REGISTERS) * REGISTERS * REGISTERS / sum;
+        // The paper's small-range correction: linear counting.
         if (estimate <= 2.5 * REGISTERS && empty > 0) {
             estimate = REGISTERS * Math.log((double) REGISTERS / empty);
         }
@@ -146,9 +154,9 @@ final class PatternVariableStats {
     }
 
     int bytes() {
-        int bytes = 80 + registers.length + (histogram == null ? 0 : histogram.bytes());
+        int bytes = FIXED_BYTES + registers.length + (histogram == null ? 0 : histogram.bytes());
         for (Counter counter : counters) {
-            bytes += 40 + PatternStrings.bytes(counter.value);
+            bytes += COUNTER_BYTES + PatternStrings.bytes(counter.value);
         }
         return bytes;
     }

@@ -9,8 +9,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds patterns that can come from the same log statement, whatever their lengths. A pattern is listed under the first two words of
- * its statement. Confined to the miner's thread.
+ * Finds patterns that may come from the same logging call in a program (a statement), even if their lengths differ.
+ * Confined to the miner's thread.
+ *
+ * <p>A pattern is hashed into up to two buckets, one for each of its first two literal words. Both hashes include its
+ * fixed tokens, such as exception classes, which must be equal for a merge. The patterns in these buckets are ranked by
+ * 64-bit Bloom filters of their words, and only the closest are diffed.
  */
 final class SimilarPatternIndex {
     private static final int BUCKETS = 512;
@@ -28,15 +32,19 @@ final class SimilarPatternIndex {
 
     private List<List<LogPattern>> bucketsOf(LogPattern pattern) {
         TokenRoles roles = pattern.roles();
-        int fixed = 0;
+        int fixedTokensHash = 0;
         for (long rest = roles.fixed(); rest != 0; rest &= rest - 1) {
-            fixed = 31 * fixed + LogMessageTokens.wordHash(pattern.tokens()[Long.numberOfTrailingZeros(rest)]);
+            fixedTokensHash = 31 * fixedTokensHash
+                    + LogMessageTokens.wordHash(pattern.tokens()[Long.numberOfTrailingZeros(rest)]);
         }
-        long plain = roles.statementWords() & ~roles.names();
+        long literalWordPositions = roles.statementWords() & ~roles.names();
         List<List<LogPattern>> patternBuckets = new ArrayList<>(2);
-        for (long rest = plain != 0 ? plain : roles.words(); rest != 0 && patternBuckets.size() < 2; rest &= rest - 1) {
+        for (long rest = literalWordPositions != 0 ? literalWordPositions : roles.words();
+                rest != 0 && patternBuckets.size() < 2;
+                rest &= rest - 1) {
             int word = pattern.tokens()[Long.numberOfTrailingZeros(rest)];
-            patternBuckets.add(buckets.computeIfAbsent(Math.floorMod(fixed + word, BUCKETS), _ -> new ArrayList<>(2)));
+            patternBuckets.add(
+                    buckets.computeIfAbsent(Math.floorMod(fixedTokensHash + word, BUCKETS), _ -> new ArrayList<>(2)));
         }
         return patternBuckets;
     }
@@ -65,9 +73,11 @@ final class SimilarPatternIndex {
     }
 
     /**
-     * The difference from a pattern of the same statement; null if there is none.
+     * Returns the diff against a pattern that this one can merge with, or null if there is none. A pattern whose
+     * template already covers this one is preferred.
      *
-     * @param isMessage whether it is a single message, which can also join a pinned pattern that need not change for it
+     * @param isMessage whether {@code pattern} stands for a single message, which may also join a pinned (frozen)
+     *     pattern that covers it
      */
     @Nullable
     TemplateDiff find(LogPattern pattern, boolean isMessage, PatternVariableHints hints) {
@@ -82,6 +92,8 @@ final class SimilarPatternIndex {
                 return diff;
             }
             if (best == null && !candidate.isPinned() && (diff.isCertain() || diff.isLikely())) {
+                // A merge that is only likely needs confirmation: an earlier candidate must have differed at the same
+                // positions.
                 best = diff.isCertain() || SmallHashSets.indexOf(likelyHunkPositions, diff.hunkPositions()) >= 0
                         ? diff
                         : null;
@@ -115,11 +127,13 @@ final class SimilarPatternIndex {
                 int missing = Math.max(
                         Long.bitCount(patternRoles.requiredWordsFilter() & ~roles.allWordsFilter()),
                         Long.bitCount(roles.requiredWordsFilter() & ~patternRoles.allWordsFilter()));
+                // Require at least two shared words for each required word that one side lacks.
                 if (missing > MISSING_WORDS_MAX
                         || missing > Long.bitCount(patternRoles.allWordsFilter() & roles.allWordsFilter()) / 2
                         || candidate == pattern) {
                     continue;
                 }
+                // Rank by missing required words, and break ties by the candidate's extra words.
                 int distance =
                         missing * Long.SIZE + Long.bitCount(roles.allWordsFilter() & ~patternRoles.allWordsFilter());
                 int insertIndex = nearest.size();

@@ -23,8 +23,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Reads the patterns that the worker has stored for a project. Methods stream over the stored patterns and generally
- * retain few of them. Immutable.
+ * Reads the log patterns that the mining worker has stored for a project. Methods stream over the stored patterns and
+ * generally retain few of them. Immutable.
+ *
+ * <p>A pattern that a user has merged is stored as its original patterns, called parts. A former id belongs to a
+ * pattern that another one has absorbed; stored records can still carry it. The head of a stored pattern is its
+ * summary, which can be parsed without the statistics.
  */
 public final class StoredPatternReader {
     private record Part(String id, String template, long count, List<PatternVariableStats.Summary> variables) {}

@@ -11,10 +11,20 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The difference between two templates of any lengths, as the hunks between their common tokens. The less a hunk looks like a value,
- * the more common words are needed to conclude that both come from one log statement. Confined to the miner's thread.
+ * Decides whether two message templates come from the same logging call (a statement), and merges them. Confined to the
+ * miner's thread.
+ *
+ * <p>The templates are aligned as in a text diff. Each differing range (a hunk) gets a heuristic cost: the less it
+ * looks like a value, the higher. The templates can merge if their common words cover the total cost.
+ *
+ * <p>{@link TokenRoles} classifies the tokens as bit masks of positions. Statement words are the literal text of the
+ * logging call, and a mark is punctuation. A record is a message that lists fields, and a query is a trailing SQL
+ * statement. A learned wildcard is a position where an earlier merge saw different words.
  */
 final class TemplateDiff {
+    /** Equal words in value positions are weaker evidence: this many count as one common word. */
+    private static final int VALUE_WORDS_PER_COMMON_WORD = 3;
+
     /** A range of the tokens of a pattern. */
     private record Side(LogPattern pattern, int from, int to) {
         int length() {
@@ -61,7 +71,10 @@ final class TemplateDiff {
             return intersect(pattern.wildcards()) != 0;
         }
 
-        /** Only a few tokens count, because a longer text can start with any word. */
+        /**
+         * Whether this side has one to three tokens and starts with a word of this class. The first word of a longer
+         * text says little about its meaning.
+         */
         boolean startsWith(WordClass words) {
             return length() > 0 && length() <= 3 && words.contains(pattern.tokens()[from]);
         }
@@ -80,7 +93,10 @@ final class TemplateDiff {
     /** The token count from which true and false are mere flag values. In a shorter message they distinguish events. */
     private static final int RECORD_TOKENS_MIN = 16;
 
-    /** With fewer common words, another key suggests another statement. */
+    /**
+     * With at least this many common words, an additional key=value pair counts as an optional field. With fewer, it
+     * suggests a different statement.
+     */
     private static final int LONG_RECORD_WORDS_MIN = 10;
 
     private final LogPattern existing;
@@ -105,6 +121,7 @@ final class TemplateDiff {
         diff.score(starts != null ? alignBySpans(left, starts) : align(left, left.length, right, right.length));
         int end = existing.roles().queryStart();
         int otherEnd = other.roles().queryStart();
+        // Both templates end in SQL. Align only the text before it, so that the queries form a single hunk.
         if (!diff.isCertain() && end < left.length && otherEnd < right.length) {
             diff = new TemplateDiff(existing, other, hints);
             diff.score(align(left, end, right, otherEnd));
@@ -154,6 +171,10 @@ final class TemplateDiff {
         return alignment;
     }
 
+    /**
+     * The alignment score of a token pair: equal words rank above equal punctuation, and both above a substituted word
+     * or variable.
+     */
     private static int weight(int left, int right) {
         if (isSameConstant(left, right)) {
             return LogMessageTokens.isWord(left) ? 4 : 3;
@@ -162,7 +183,7 @@ final class TemplateDiff {
     }
 
     private void score(int[] alignment) {
-        int values = 0;
+        int commonValueWords = 0;
         for (int i = 0, from = 0, otherFrom = 0; i <= alignment.length; i++) {
             int alignedIndex = i == alignment.length ? other.tokens().length : alignment[i];
             if (alignedIndex >= 0) {
@@ -170,13 +191,14 @@ final class TemplateDiff {
                     hunks.add(new Hunk(new Side(existing, from, i), new Side(other, otherFrom, alignedIndex)));
                 }
                 commonWords += (int) (existing.roles().statementWords() >>> i & 1);
-                values += (int) ((existing.roles().values() & existing.roles().words()) >>> i & 1);
+                commonValueWords +=
+                        (int) ((existing.roles().values() & existing.roles().words()) >>> i & 1);
                 from = i + 1;
                 otherFrom = alignedIndex + 1;
             }
         }
         isLongRecord = commonWords >= LONG_RECORD_WORDS_MIN;
-        commonWords += values / 3;
+        commonWords += commonValueWords / VALUE_WORDS_PER_COMMON_WORD;
         totalCost = COST_VALUE;
         for (Hunk hunk : hunks) {
             int cost = hunkCost(hunk.existing(), hunk.other());
@@ -260,29 +282,38 @@ final class TemplateDiff {
     /** The cost of treating one side as a value that replaces the opposite side. */
     private int substitutionCost(Side side, Side opposite) {
         TokenRoles roles = side.pattern().roles();
-        long plain = side.statementWords() & ~roles.names();
-        for (long rest = plain & ~roles.events(); rest != 0; rest &= rest - 1) {
+        // Collect the literal words that are neither identifiers nor known as values from other patterns.
+        long literalWords = side.statementWords() & ~roles.names();
+        for (long rest = literalWords & ~roles.events(); rest != 0; rest &= rest - 1) {
             int position = Long.numberOfTrailingZeros(rest);
-            plain &= hints.isValue(side.pattern().tokens()[position]) ? ~(1L << position) : -1;
+            literalWords &= hints.isValue(side.pattern().tokens()[position]) ? ~(1L << position) : -1;
         }
-        if ((plain & roles.events()) != 0) {
+        // A word that describes the event, such as a verb, can only fill a learned wildcard.
+        if ((literalWords & roles.events()) != 0) {
             return side.length() == 1 && isLearnedWildcard(opposite) ? COST_WORD_FOR_VARIABLE : COST_PROHIBITIVE;
         }
         boolean replacesVariable = opposite.variableCount() > side.variableCount();
-        if (plain != 0) {
-            if (bitCount(plain) <= opposite.variableCount() - side.variableCount() && opposite.statementWords() == 0) {
+        if (literalWords != 0) {
+            // The opposite side has a variable for each literal word. That costs more at the start of the message.
+            if (bitCount(literalWords) <= opposite.variableCount() - side.variableCount()
+                    && opposite.statementWords() == 0) {
                 return side.from() == 0 ? COST_NAME : COST_WORD_FOR_VARIABLE;
             }
-            boolean isSubstitution = bitCount(plain) == 1
+            // A single word may be replaced by other words, unless it is the statement's first word.
+            boolean isSubstitution = bitCount(literalWords) == 1
                     && opposite.intersect(opposite.pattern().roles().words()) != 0;
-            return isSubstitution && plain != Long.lowestOneBit(roles.statementWords()) ? COST_WORD : COST_PROHIBITIVE;
+            return isSubstitution && literalWords != Long.lowestOneBit(roles.statementWords())
+                    ? COST_WORD
+                    : COST_PROHIBITIVE;
         }
+        // The tokens exist in only one template, so they would be an optional part.
         if (opposite.length() == 0 && !side.isWildcard()) {
             return side.statementWords() == 0 ? COST_NAME : COST_OPTIONAL + bitCount(side.statementWords());
         }
         if (side.statementWords() == 0) {
             return opposite.length() == 0 && !side.wasSeenToVary() ? COST_WORD_FOR_VARIABLE : COST_VALUE;
         }
+        // Only identifiers and known values remain. They are cheap if anything else suggests a variable here.
         return replacesVariable || opposite.wasSeenToVary() || side.isLikelyValue()
                 ? COST_WORD_FOR_VARIABLE
                 : COST_NAME + bitCount(side.statementWords()) - 1;
@@ -327,6 +358,8 @@ final class TemplateDiff {
         for (Hunk hunk : hunks.reversed()) {
             Side side = hunk.existing();
             int otherFrom = hunk.other().from();
+            // Sides of equal length without punctuation are generalized token by token. Any other hunk collapses to a
+            // wildcard.
             if (side.length() == hunk.other().length() && !hasMark(side) && !hasMark(hunk.other())) {
                 for (int i = side.from(); i < side.to(); i++) {
                     if (existing.tokens()[i] != other.tokens()[otherFrom + i - side.from()]) {
@@ -345,6 +378,7 @@ final class TemplateDiff {
             tokenTexts.add(side.from(), tokenText);
             if (side.precedingToken() == '='
                     && (differInKeys(side, hunk.other()) || absorbsKeys(side) || absorbsKeys(hunk.other()))) {
+                // The first wildcard is the key's value; a second one stands for the optional key=value pairs after it.
                 tokens.add(side.from() + 1, ANY);
                 tokenTexts.add(side.from() + 1, placeholderFor(" "));
             }

@@ -43,8 +43,14 @@ record TokenRoles(
     private static final class Classifier {
         private final int[] tokens;
         private final String[] tokenTexts;
+
+        /** The number of equals signs, as in "key=value". */
         private int pairCount;
+
+        /** The number of colons as in "key: value". */
         private int colonCount;
+
+        /** The number of colons as in "key:value". */
         private int joinedColonCount;
         /** A bit mask of the paired angle brackets. */
         private long angles;
@@ -67,6 +73,8 @@ record TokenRoles(
             long open = 0;
             for (int i = 0; i < tokens.length; i++) {
                 separatorCount += isSeparator(i) ? 1 : 0;
+                // Angle brackets pair up only if they enclose one token or touch their content. This excludes
+                // comparisons and arrows.
                 if (tokens[i] == '<'
                         && (tokenAt(i + 2) == '>' || (isJoined(i + 1) && !LogMessageTokens.isMark(tokenAt(i + 1))))) {
                     open |= 1L << i;
@@ -85,18 +93,23 @@ record TokenRoles(
             for (int i = 0, depth = 0; i < tokens.length; i++) {
                 depth = Math.max(0, depth + nesting(i));
                 int textWords = Long.bitCount(words & ~values);
+                // A query starts at an SQL keyword that comes after some message text but not directly after a word. A
+                // final wildcard after a colon can be a query that was already generalized.
                 if ((tokenAt(i - 1) == ':' && tokens[i] == LogMessageTokens.ANY && i == tokens.length - 1)
                         || (WordClass.SQL.contains(tokens[i]) && textWords > 0 && !isWord(tokenAt(i - 1)))) {
                     queryStart = depth > 0 ? queryStart : Math.min(queryStart, i);
                 }
                 if (!isWord(tokens[i])) {
+                    // Punctuation and variables are part of a value inside brackets (excluding the outermost pair) and
+                    // in a delimited list.
                     values |= (depth > 0 && depth > nesting(i)) || separatorCount >= SEPARATORS_MIN ? 1L << i : 0;
                 } else {
                     classify(i, depth > 0);
                 }
             }
             if (tokens.length > 0 && NestedHeader.codeEnd(tokenTexts[0], 0) > 0) {
-                // The code identifies the statement.
+                // A leading message code such as %LINK-3-UPDOWN identifies the log statement by itself, so all other
+                // tokens are values.
                 fixed |= 1;
                 values = ~fixed;
             }
@@ -114,6 +127,8 @@ record TokenRoles(
                             || isSeparator(index + 1)
                             || (isSeparator(index - 2) && isSeparator(index + 2)));
             words |= bit;
+            // These words identify the event: an exception class, a message type as in "sent ACK", the value in
+            // "event=login", and a capitalized first field of a delimited list.
             if (isException(word)
                     || (WordClass.TRANSFER.contains(tokenAt(index - 1))
                             && LogMessageTokens.isValue(tokens[index])
@@ -132,6 +147,10 @@ record TokenRoles(
             }
         }
 
+        /**
+         * Whether the word is an exception class name. Words that start with E are excluded, which rules out plain
+         * "Error" and "Exception".
+         */
         private static boolean isException(String word) {
             return (word.endsWith("Exception") || word.endsWith("Error"))
                     && !word.startsWith("E")
@@ -142,7 +161,12 @@ record TokenRoles(
             return tokenAt(index + 1) == '=';
         }
 
+        /**
+         * Whether the word stands where a value is printed: in "key=value", as a further word of such a value before
+         * the next key, in "a: x, b: y", in "a:x b:y", or as a literal such as "true".
+         */
         private boolean isValue(int index) {
+            // The shifts test whether the previous position is in the values mask.
             boolean followsValue =
                     isVariable(tokenAt(index - 1)) ? tokenAt(index - 2) == '=' : (values << 1 >>> index & 1) != 0;
             return !isKey(index)
@@ -151,7 +175,7 @@ record TokenRoles(
                             || (tokenAt(index - 1) == ':'
                                     && colonCount > 1
                                     && endsField(index + 1)
-                                    && followsComma(index))
+                                    && isInCommaSeparatedPair(index))
                             || (joinedColonCount > 1 && followsJoinedKey(index))
                             || WordClass.LITERAL.contains(tokens[index]));
         }
@@ -170,10 +194,14 @@ record TokenRoles(
             return index == tokens.length || tokenAt(index) == ',' || tokenAt(index) == ';';
         }
 
-        private boolean followsComma(int index) {
+        private boolean isInCommaSeparatedPair(int index) {
             return tokenAt(index - 3) == ',' || tokenAt(index - 4) == ',' || tokenAt(index + 1) == ',';
         }
 
+        /**
+         * Whether the word describes what happened: a listed verb or state, or a longer word in -ed or -ing that does
+         * not follow a label.
+         */
         private boolean isEvent(int index, String word) {
             return WordClass.EVENT.contains(tokens[index])
                     || WordClass.FAILURE.contains(tokens[index])
@@ -223,6 +251,8 @@ record TokenRoles(
         private long bloomFilter(long positions) {
             long bloomFilter = 0;
             for (long rest = positions; rest != 0; rest &= rest - 1) {
+                // Java uses only the low six bits of a shift distance, so bits 8 to 13 of the word's hash select the
+                // filter bit.
                 bloomFilter |= 1L << (tokens[Long.numberOfTrailingZeros(rest)] >>> 8);
             }
             return bloomFilter;

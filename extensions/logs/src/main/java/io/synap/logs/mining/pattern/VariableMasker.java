@@ -9,11 +9,24 @@ import static io.synap.logs.mining.pattern.CharacterKinds.kind;
 import io.synap.logs.parse.KeywordSet;
 
 /**
- * Splits a message into {@link LogMessageTokens} and recognizes what looks like a variable: numbers, ids, times, addresses, paths and
- * quoted text. It also marks the words that are probably values. It reads each character a bounded number of times.
- * Confined to one thread.
+ * Splits a log message into {@link LogMessageTokens} and masks what looks like a variable: numbers, ids, times,
+ * addresses, paths and quoted text. It also flags words that are probably values. It reads each character a bounded
+ * number of times. Confined to one thread.
+ *
+ * <p>A mark is a punctuation token, and a run is a sequence of word characters. Structure means nested log headers,
+ * message codes, HTTP requests and quoted messages. The legacy (version 0) rules, which are kept to match patterns
+ * stored under them, ignore structure.
  */
 final class VariableMasker {
+    /** The first code point of the CJK blocks. */
+    private static final int CJK_START = 0x2e80;
+
+    /** Enough for a full IPv6 address. */
+    private static final int ADDRESS_CHARS_MAX = 40;
+
+    /** The most characters of a punctuation sequence that a template keeps. */
+    private static final int MARK_CHARS_MAX = 3;
+
     /** The rest of a longer message does not change its pattern. */
     static final int CHARS_MAX = 4_096;
 
@@ -65,7 +78,7 @@ final class VariableMasker {
     LogMessageTokens mask(String text, int from) {
         int messageStart = NestedHeader.messageStart(text, from);
         hasStructure = messageStart > from;
-        return mask(text, messageStart, true);
+        return mask(text, messageStart, /* readingStructure= */ true);
     }
 
     /** The tokens of the last message. */
@@ -80,7 +93,7 @@ final class VariableMasker {
 
     /** Tokenizes by the version 0 rules. Stored patterns depend on the result, so it must never change. */
     LogMessageTokens maskAsVersion0(String text, int from) {
-        return mask(text, from, false);
+        return mask(text, from, /* readingStructure= */ false);
     }
 
     private LogMessageTokens mask(String text, int from, boolean readingStructure) {
@@ -109,6 +122,7 @@ final class VariableMasker {
             if (isBlank(first)) {
                 next++;
             } else {
+                // Structure never starts with a lower-case letter, so most words skip that check.
                 int after = readsStructure && first <= 'Z' ? readStructure(next, first) : next;
                 next = after > next ? after : kind(first) == 0 ? readPunctuation(next, first) : readRun(next);
             }
@@ -135,7 +149,10 @@ final class VariableMasker {
         return next;
     }
 
-    /** A dash is an empty field. Quoted fields are request headers, which say nothing about the route. */
+    /**
+     * Reads an access log field after the request. A dash is an empty field and becomes a variable. Quoted fields, such
+     * as the user agent, are skipped.
+     */
     private int readRequestField(int from, char first) {
         int close = first == '"' ? line.indexOf('"', from + 1, end) : -1;
         if (close < 0) {
@@ -143,7 +160,7 @@ final class VariableMasker {
         }
         if (charAt(close + 1) == ' ' && kind(charAt(close + 2)) == DIGIT) {
             // Keep a duration after the quoted fields from collapsing into the size before them.
-            tokens.addSegment(close + 2, close + 2, true);
+            tokens.addSegment(close + 2, close + 2, /* isParameter= */ true);
         }
         return close + 1;
     }
@@ -181,16 +198,19 @@ final class VariableMasker {
     private int readPunctuation(int index, char mark) {
         return switch (mark) {
             case '"', '\'' -> readQuoted(index, mark);
+            // In ASCII, ']' and '}' come two places after their opening brackets.
             case '[', '(', '{' -> readBracketed(index, mark == '(' ? ')' : (char) (mark + 2));
             case '=' -> readAssignedValue(emitMark(index));
             case '<', '>' ->
-                isBlank(charAt(index - 1)) && isBound(index) ? emitVariable(index, runEnd(index + 1)) : emitMark(index);
+                isBlank(charAt(index - 1)) && isComparisonWithNumber(index)
+                        ? emitVariable(index, runEnd(index + 1))
+                        : emitMark(index);
             default -> emitMark(index);
         };
     }
 
     /** Whether the sign belongs to a number, as in "<1 sec". */
-    private boolean isBound(int sign) {
+    private boolean isComparisonWithNumber(int sign) {
         return kind(charAt(sign + 1)) == DIGIT && isBlank(charAt(runEnd(sign + 1)));
     }
 
@@ -254,11 +274,11 @@ final class VariableMasker {
 
     /** Returns the end of a run of word characters. A run also ends at ".." and at a change to or from ideographs. */
     private int runEnd(int from) {
-        boolean ideographs = charAt(from) >= 0x2e80;
+        boolean ideographs = charAt(from) >= CJK_START;
         int next = from;
         while (next < end) {
             char c = line.charAt(next);
-            if (kind(c) == 0 || (c >= 0x2e80) != ideographs || (c == '.' && charAt(next + 1) == '.')) {
+            if (kind(c) == 0 || (c >= CJK_START) != ideographs || (c == '.' && charAt(next + 1) == '.')) {
                 break;
             }
             next++;
@@ -276,6 +296,7 @@ final class VariableMasker {
 
     private int readRun(int from) {
         int letters = from;
+        // Scan ASCII letters. OR with a space (0x20) converts a letter to lower case.
         while (letters < end && (char) ((line.charAt(letters) | ' ') - 'a') <= 'z' - 'a') {
             letters++;
         }
@@ -293,7 +314,7 @@ final class VariableMasker {
             while (charAt(next) == charAt(from)) {
                 next++;
             }
-            tokens.addMark(from, Math.min(next, from + 3));
+            tokens.addMark(from, Math.min(next, from + MARK_CHARS_MAX));
             return next;
         }
         int kinds = 0;
@@ -311,7 +332,7 @@ final class VariableMasker {
             return to;
         }
         if ((kinds & LETTER) == 0) {
-            tokens.addMark(from, Math.min(to, from + 3));
+            tokens.addMark(from, Math.min(to, from + MARK_CHARS_MAX));
             return to;
         }
         return (kinds & NAME_SEPARATOR) != 0 || to - from > WORD_CHARS_MAX
@@ -345,7 +366,9 @@ final class VariableMasker {
     private int addressEnd(int from) {
         int colons = 0;
         int next = from;
-        for (; next < from + 40 && (charAt(next) == ':' || Character.digit(charAt(next), 16) >= 0); next++) {
+        for (;
+                next < from + ADDRESS_CHARS_MAX && (charAt(next) == ':' || Character.digit(charAt(next), 16) >= 0);
+                next++) {
             colons += charAt(next) == ':' ? 1 : 0;
         }
         return colons < 3 || isAlphanumeric(next) ? from : charAt(next - 1) == ':' ? next - 1 : next;
@@ -375,6 +398,7 @@ final class VariableMasker {
             return false;
         }
         boolean followsValue = to - from > 1 ? isAlphanumeric(from - 2) : kind(charAt(from - 2)) == DIGIT;
+        // A word before '=' or ':' is a key. A time zone counts only after a time that ends in ":mm" or ":ss".
         return followsValue
                 && charAt(from - 1) == ' '
                 && charAt(to) != '='
@@ -417,6 +441,7 @@ final class VariableMasker {
             tokens.addValue(from, Math.max(to, reasonEnd));
             return Math.max(to, reasonEnd);
         }
+        // A contraction such as "can't" also signals a failure.
         hasFailure |= FAILURES.contains(line, from, to) || (charAt(to) == '\'' && charAt(to + 1) == 't');
         hasLowerCase |= Character.isLowerCase(charAt(to - 1));
         int last = to;
@@ -429,7 +454,8 @@ final class VariableMasker {
                 break;
             }
             if (readsStructure && tokens.last(1) == ']') {
-                // The sentence starts after a context in brackets.
+                // After a bracketed prefix such as "[main]", the capital starts a sentence rather than a multi-word
+                // name.
                 hasStructure = true;
                 break;
             }
@@ -461,7 +487,9 @@ final class VariableMasker {
         if (hasFailure) {
             return (followsDelimiter || (isSentence && !LogMessageTokens.isMark(before))) && tokens.wordCount() > 1;
         }
-        // What follows a tag such as "pool(main):" is the message itself, and a verb such as "Closing" names an event.
+        // Without a failure keyword, only a capitalized phrase after a delimiter counts. Text after a tag such as
+        // "pool(main):" is excluded because it is the message itself, and a verb such as "Closing" because it names the
+        // event.
         return followsDelimiter
                 && isSentence
                 && (before == '='

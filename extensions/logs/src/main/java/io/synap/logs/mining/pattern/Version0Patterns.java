@@ -6,8 +6,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Matches messages with the stored patterns of {@link LogPattern#VERSION} 0, by the rules of that version. Alert rules and knowledge
- * entries name their ids, so they take precedence over all other patterns. Confined to the miner's thread.
+ * Matches messages against patterns stored under the legacy mining rules ({@link LogPattern#VERSION} 0). Alert rules
+ * and knowledge base entries refer to these patterns by id, so they take precedence over all others. Confined to the
+ * miner's thread.
+ *
+ * <p>The legacy tokenizer ignores structure (nested headers, HTTP requests and quoted messages), so a message with
+ * structure is tokenized a second time.
  */
 final class Version0Patterns {
     /**
@@ -86,6 +90,10 @@ final class Version0Patterns {
         return pattern != null ? pattern : byTokens.get(masker.mask(text, 0).hash());
     }
 
+    /**
+     * Tries to match the raw line from each whitespace-separated header column, because a legacy template can include
+     * part of the header.
+     */
     private @Nullable LogPattern matchWithHeader(String message, String body) {
         int lineEnd = body.indexOf('\n');
         String line = lineEnd < 0 ? body : body.substring(0, lineEnd);

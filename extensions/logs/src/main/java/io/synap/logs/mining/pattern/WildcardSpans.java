@@ -16,6 +16,7 @@ final class WildcardSpans {
         matching[pattern.length] = 1L << count;
         for (int i = pattern.length - 1; i >= 0; i--) {
             if (LogMessageTokens.isVariable(pattern[i])) {
+                // A variable can start at any index up to the last one from which the rest matches.
                 matching[i] = Long.highestOneBit(matching[i + 1]) * 2 - 1;
                 continue;
             }
@@ -32,6 +33,7 @@ final class WildcardSpans {
         }
         int[] starts = new int[pattern.length + 1];
         for (int i = 0; i < pattern.length; i++) {
+            // Keep only the indexes after starts[i], so that this position consumes at least one token if it can.
             long later = matching[i + 1] & (-2L << starts[i]);
             starts[i + 1] = later == 0 ? starts[i] : Long.numberOfTrailingZeros(later);
         }

@@ -125,7 +125,7 @@ final class IngestBacklogTracker implements AutoCloseable {
     private void onMessage(PubSubItem<String> item) {
         if (item instanceof PubSubItem.Message<String> message && projects.size() < ProjectMetadataStore.ITEMS_MAX) {
             projects.add(message.payload());
-            notifyIfAssigned(message.payload(), false);
+            notifyIfAssigned(message.payload(), /* isRegularCheck= */ false);
         } else {
             mustScan = true;
         }
@@ -157,7 +157,7 @@ final class IngestBacklogTracker implements AutoCloseable {
                     projects.add(project);
                     bytes += input.bytes();
                     oldest = input.oldest().filter(oldest::isAfter).orElse(oldest);
-                    notifyIfAssigned(project, true);
+                    notifyIfAssigned(project, /* isRegularCheck= */ true);
                 }
             } catch (SynapClientException e) {
                 if (!e.is(ErrorCode.ROOM_NOT_FOUND)) {

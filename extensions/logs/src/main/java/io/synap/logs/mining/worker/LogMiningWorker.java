@@ -87,7 +87,8 @@ public final class LogMiningWorker implements AutoCloseable {
         this.storageBudget = storageBudget;
         this.client = client;
         this.memoryBytesMax = memoryBytesMax;
-        // A project with many patterns leaves capacity for the ordinary ones.
+        // Patterns get 7/8 of each thread's share of the heap. The consumer allows its stream parsers the remaining
+        // eighth.
         this.projectBytesMax = memoryBytesMax / 8 * 7 / Math.max(1, threads);
         this.counters = counters;
         this.executor = new ScheduledThreadPoolExecutor(
@@ -135,7 +136,7 @@ public final class LogMiningWorker implements AutoCloseable {
                 // Only a successful commit proves that the project has recovered.
                 failing.remove(project);
             }
-            park(project, consumer, wasClean);
+            cacheAndScheduleCommit(project, consumer, wasClean);
             unloadProjects(false);
         } catch (RuntimeException e) {
             handleFailure(project, e);
@@ -165,6 +166,8 @@ public final class LogMiningWorker implements AutoCloseable {
         if (loadedBytes() <= memoryBytesMax) {
             return Long.MAX_VALUE;
         }
+        // From the smallest up, projects keep their size while it fits an equal split of the remaining heap. That split
+        // caps the rest.
         long[] sizes = Stream.concat(
                         runningBytes.values().stream(),
                         idleConsumers.values().stream()
@@ -222,16 +225,19 @@ public final class LogMiningWorker implements AutoCloseable {
         return removed == null ? null : removed.consumer();
     }
 
-    private synchronized void park(String project, ProjectLogConsumer consumer, boolean wasClean) {
+    private synchronized void cacheAndScheduleCommit(String project, ProjectLogConsumer consumer, boolean wasClean) {
         runningBytes.remove(project);
         putIdle(consumer, System.nanoTime());
         if (wasClean && consumer.hasChanges() && !executor.isShutdown()) {
+            // Wake the project after the linger time, so that its changes are committed even without further input.
             var _ = executor.schedule(() -> wake(project), ProjectLogConsumer.COMMIT_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
     private synchronized void endTimeSlice(String project, boolean hasMore) {
         runningBytes.remove(project);
+        // If the project was woken during this time slice, run it again unless it is failing. Otherwise run it again
+        // only if input remains.
         if (Boolean.TRUE.equals(scheduled.remove(project)) ? !failing.contains(project) : hasMore) {
             wake(project);
         }

@@ -22,24 +22,34 @@ import java.util.function.Consumer;
 /**
  * Loads and checkpoints a project's mining state. Confined to one thread at a time.
  *
+ * <p>The state is a room (a stream) compacted by key, with one event per pattern and per source. The event of a removed
+ * key is obsolete: the checkpoint lists its offset, so that readers skip it until it is deleted.
+ *
  * <p>A checkpoint is appended atomically with the changed patterns and sources, under stream ids derived from its
  * number. This fences stale workers: if two have loaded the same checkpoint, only one can write the next, and the other
  * fails with EVENT_ID_TOO_SMALL.
  */
 final class MiningCheckpointStore {
+    private static final int SEQUENCE_BITS_PER_CHECKPOINT = 20;
+
     /** The most events per append command, including the checkpoint. */
     private static final int EVENTS_MAX = 1000;
 
-    /** The size limit for pending changes. With those of one more batch, they must fit in one WebSocket message. */
+    /**
+     * The size limit for pending changes (2.5 MiB). Together with the changes of one more batch, they must fit in one
+     * WebSocket message.
+     */
     private static final long CHANGED_BYTES_MAX = 5 << 19;
 
+    /** The size assumed for every changed value. Only larger values have their sizes tracked. */
     private static final int SMALL_BYTES = 2048;
 
     /** The heap of an entry of {@link #offsets}. */
     private static final int KEY_BYTES = 120;
+
     /**
-     * Above this many obsolete offsets, ranges also span gaps with no live event. Evicted patterns were written long
-     * ago, so their offsets cluster.
+     * With more obsolete offsets than this, neighbouring ranges are joined if no live event lies between them. This
+     * keeps the checkpoint small after a mass eviction.
      */
     private static final int SINGLE_OFFSETS_MAX = 256;
 
@@ -51,7 +61,9 @@ final class MiningCheckpointStore {
     /** The prefix of all stream ids. It is greater in a recreated project. */
     private final String generation;
 
+    /** The event offset of each live key; -1 for a key that is staged but not yet written. */
     private final Map<String, Long> offsets = new HashMap<>();
+
     private final List<Change> changes = new ArrayList<>();
     private final List<Long> obsolete = new ArrayList<>();
     private final MiningCheckpoint loaded;
@@ -100,6 +112,7 @@ final class MiningCheckpointStore {
     /** Whether the changes of one more batch could overflow the append command. */
     boolean isFull(int changedCount, int nextLines) {
         long bytes = (long) changedCount * SMALL_BYTES + Math.min(largeBytes, (long) changedCount * largestBytes);
+        // Each line can change one pattern. The two further events are the batch's source and the checkpoint.
         return changedCount + nextLines + 2 > EVENTS_MAX || bytes > CHANGED_BYTES_MAX;
     }
 
@@ -138,6 +151,7 @@ final class MiningCheckpointStore {
                 : new long[0];
         List<Long> bounds = new ArrayList<>();
         for (long offset : obsolete) {
+            // Equal insertion points mean that no live offset lies between the last range and this offset.
             boolean extendsLast = !bounds.isEmpty()
                     && (bounds.getLast() == offset
                             || (spansGaps
@@ -159,8 +173,9 @@ final class MiningCheckpointStore {
                 NewEvent.of(SnakeCaseJson.write(checkpoint)).type(LogProjectRooms.CHECKPOINT)));
         List<NewEvent<byte[]>> events = new ArrayList<>();
         for (Change change : changes) {
-            // The sequence part starts far above that of the project's first stream id.
-            long sequence = (checkpoint.number() << 20) + events.size();
+            // Each checkpoint number owns a block of sequence numbers, so a second writer of the same checkpoint
+            // repeats its ids and is rejected.
+            long sequence = (checkpoint.number() << SEQUENCE_BITS_PER_CHECKPOINT) + events.size();
             events.add(change.event().key(change.key()).streamId(generation + sequence));
         }
         List<PublishedEvent> written = rooms.state().publishAll(events);
@@ -179,7 +194,8 @@ final class MiningCheckpointStore {
                             .map(rooms.state()::removeAsync)
                             .toList();
             for (CompletionStage<Void> removal : removals) {
-                // A pattern that was learned again has replaced its event.
+                // The event is already gone if the pattern was learned again, because an append replaces the event with
+                // the same key.
                 StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> Caller.await(removal));
             }
         }

@@ -42,8 +42,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Consumes one project's input from its committed offset. Confined to one thread at a time, and unusable after an
- * exception.
+ * Consumes one project's raw log lines from its committed offset: parses them, mines their patterns and appends the
+ * resulting records. Confined to one thread at a time, and unusable after an exception.
+ *
+ * <p>Input, records and mining state each have a room (a stream). The input also carries control messages, such as
+ * pattern edits, purges and requests to re-mine, which rebuilds the patterns from the stored records.
  *
  * <p>The next consumer reprocesses uncommitted input. Counts stay exact, because they are committed atomically with the
  * offset. Appending records is idempotent, because their event reuses the stream id of its input batch.
@@ -75,8 +78,11 @@ final class ProjectLogConsumer {
 
     private final LogProjectRooms rooms;
     private final LogAnalysisCounters counters;
+
+    /** The input room's epoch, which changes if the project is deleted and recreated. */
     private final long epoch;
-    private final long streamBytesMax;
+
+    private final long parserBytesMax;
     private final LogPatternRegistry patterns;
     /** The sources by id, least recently active first. */
     private final LinkedHashMap<String, LogSourceParseState> sources = new LinkedHashMap<>();
@@ -84,22 +90,35 @@ final class ProjectLogConsumer {
     private final Set<String> changedSources = new HashSet<>();
     private final MiningCheckpointStore checkpointStore;
     private final IngestCounts total;
+
+    /**
+     * The errors of the latest rejected control messages, by input offset. Their senders read them from the checkpoint.
+     */
     private final TreeMap<Long, MiningCheckpoint.Refusal> refusals;
-    private long streamBytes;
+
+    private long parserBytes;
     private long uncommittedBytes;
     private long restoredPatterns;
     private long checkpointNumber;
     private long inputOffset;
+
+    /** The input offset of the last control message processed. */
     private long controlOffset;
+
+    /** The next offset to re-mine in the record room; -1 if no re-mining is in progress. */
     private long remineOffset;
+
+    /** The stream id at which re-mining stops, exclusive. */
     private String remineEnd;
+
     private long evictedPatterns;
     /** The stream id of the last event of the input that was processed; empty if the input is trimmed. */
     private String processedId = "";
 
     /**
-     * Whether records use the columnar encoding. A room with history proves that all cluster members can read it; a
-     * standalone worker has no other way to tell.
+     * Whether records use the columnar encoding. It is used only if the record room has on-disk history enabled, which
+     * implies that every cluster member's version can read it. A standalone worker cannot check their versions
+     * directly.
      */
     private boolean writesColumns;
 
@@ -118,7 +137,7 @@ final class ProjectLogConsumer {
         this.counters = counters;
         epoch = rooms.backlog().epoch();
         patterns = new LogPatternRegistry(bytesMax);
-        streamBytesMax = bytesMax / 7;
+        parserBytesMax = bytesMax / 7;
         checkpointStore = new MiningCheckpointStore(rooms, event -> restore(event, grantHeap));
         MiningCheckpoint last = checkpointStore.loaded();
         total = new IngestCounts(last.lines(), last.entries(), last.bytes(), last.problems(), Map.of());
@@ -157,7 +176,7 @@ final class ProjectLogConsumer {
 
     /** The estimated heap usage. */
     long bytes() {
-        return FIXED_BYTES + patterns.bytes() + checkpointStore.bytes() + sources.size() * SOURCE_BYTES + streamBytes;
+        return FIXED_BYTES + patterns.bytes() + checkpointStore.bytes() + sources.size() * SOURCE_BYTES + parserBytes;
     }
 
     /** Evicts patterns and commits, if it uses more heap than this. Sources do not shrink, so patterns may keep half of the limit. */
@@ -175,10 +194,14 @@ final class ProjectLogConsumer {
         }
     }
 
-    /** Evicts an eighth of the patterns if they exceed their share of the server's memory. */
+    /**
+     * Evicts about an eighth of the pattern memory if the stored patterns exceed their share of the server's storage
+     * budget.
+     */
     void fitInto(ExtensionStorageBudget storageBudget) {
         if (patterns.bytes() > PATTERN_BYTES_MIN
                 && storageBudget.freeBytes(rooms.state().name()) < 0) {
+            // A limit just below the current size suffices, because an eviction pass goes down to 7/8 of its limit.
             shrinkPatternsTo(patterns.bytes() / 64 * 63);
         }
     }
@@ -223,7 +246,10 @@ final class ProjectLogConsumer {
         hasChanges = true;
     }
 
-    /** Returns whether a client waits for the result. */
+    /**
+     * Processes a control message or a batch of lines. Returns whether a client may be waiting for the result, so that
+     * it should be committed at once.
+     */
     private boolean process(RoomEvent<byte[]> event) {
         String type = event.type().orElse("");
         for (MiningControlMessage control : MiningControlMessage.values()) {
@@ -396,19 +422,19 @@ final class ProjectLogConsumer {
 
     private @Nullable LogSourceParseState takeSource(String id) {
         LogSourceParseState source = sources.remove(id);
-        streamBytes -= source == null ? 0 : source.streamBytes();
+        parserBytes -= source == null ? 0 : source.streamBytes();
         return source;
     }
 
     private void putSource(String id, LogSourceParseState source) {
         sources.put(id, source);
-        streamBytes += source.streamBytes();
-        if (streamBytes > streamBytesMax) {
+        parserBytes += source.streamBytes();
+        if (parserBytes > parserBytesMax) {
             // Free half of the budget at once, to amortize the scan.
             for (Iterator<LogSourceParseState> byAge = sources.values().iterator();
-                    streamBytes > streamBytesMax / 2; ) {
+                    parserBytes > parserBytesMax / 2; ) {
                 LogSourceParseState idle = byAge.next();
-                streamBytes -= idle.streamBytes();
+                parserBytes -= idle.streamBytes();
                 idle.clearParsers();
             }
         }

@@ -7,7 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Coordinates searches and the {@link LogIndexer}: the projects they wait for, and the published view. Thread-safe. */
+/**
+ * Coordinates searches with the {@link LogIndexer} thread. A search requests its project and waits until the indexer
+ * publishes a view, a snapshot of the indexed offsets, that is recent enough. Thread-safe.
+ */
 final class IndexRefreshCoordinator {
     final PartitionReaderCache readers = new PartitionReaderCache();
 
@@ -21,7 +24,12 @@ final class IndexRefreshCoordinator {
     private boolean isIntegrityCheckRequested;
     private boolean closed;
 
-    /** @param farViewAgeMax from this age on, a search refreshes a stale view before it judges that the view is far behind */
+    /**
+     * Creates the coordinator.
+     *
+     * @param farViewAgeMax a search does not wait for an index that lags far behind; but if the view is stale and
+     *     at least this old, it first awaits one refresh, because the view may overstate the lag
+     */
     IndexRefreshCoordinator(Duration farViewAgeMax) {
         this.farViewAgeMax = farViewAgeMax;
     }
@@ -34,14 +42,17 @@ final class IndexRefreshCoordinator {
     synchronized LogIndexView view(
             String project, Predicate<LogIndexView> isCurrent, Predicate<LogIndexView> isFar, Duration wait) {
         long start = System.nanoTime();
-        long refreshed = needsRefresh(farViewAgeMax) ? publishCount + 1 : publishCount;
+        long trustedPublishCount = needsRefresh(farViewAgeMax) ? publishCount + 1 : publishCount;
         // Repeat the request, because the indexer consumes it at the start of a round and may need several rounds.
         while (!isCurrent.test(view)) {
             if (requestedProjects.add(project)) {
                 notifyAll();
             }
             long remainingNanos = wait.toNanos() - (System.nanoTime() - start);
-            if (remainingNanos <= 0 || (publishCount >= refreshed && isFar.test(view)) || isPaused() || isStopped()) {
+            if (remainingNanos <= 0
+                    || (publishCount >= trustedPublishCount && isFar.test(view))
+                    || isPaused()
+                    || isStopped()) {
                 break;
             }
             long seen = publishCount;

@@ -28,10 +28,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The index's partitions, their coverage of each project, and their writers. The newest written partition keeps its
- * writer; backfills and deletions share a second one. Confined to the {@link LogIndexer} thread.
+ * The search index's partitions, their coverage of each project, and their writers. Confined to the {@link LogIndexer}
+ * thread.
  *
- * <p>Each Lucene commit describes only its own partition, so a lost partition or commit just leaves a gap.
+ * <p>A partition is a Lucene index for one ingestion day, shared by all projects. A slice is the offset range of one
+ * project's room (its record stream) that one partition has indexed. Each Lucene commit describes only its own
+ * partition, so a lost partition or commit just leaves a gap to backfill.
+ *
+ * <p>The newest written partition keeps its writer; backfills and deletions share a second one.
  */
 final class LogIndexCatalog implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(LogIndexCatalog.class);
@@ -263,7 +267,7 @@ final class LogIndexCatalog implements Closeable {
     /** Removes all slices of a project, the oldest first. */
     void remove(String project) throws IOException {
         for (Slice each : of(project).slices()) {
-            remove(project, each.partition(), true);
+            remove(project, each.partition(), /* deletesDocuments= */ true);
         }
         projects.remove(project);
     }

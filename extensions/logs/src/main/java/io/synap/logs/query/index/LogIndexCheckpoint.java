@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The range of a project's events that one partition has indexed. It is stored atomically with the documents in the
- * Lucene commit. Immutable.
+ * The offset range of a project's room (its record stream) that one index partition covers. It is stored atomically
+ * with the documents in the Lucene commit. Immutable.
  *
  * @param events the event count of the range when it was last indexed or compared with the room; a lower bound if
  *     unknown
- * @param marks checksums of sampled events, newest last. A crash or restore can roll back events and reuse their
- *     offsets; the index is valid up to the last mark that still matches the room
+ * @param marks the offsets and checksums of sampled events, newest last. A crash or restore can roll back events
+ *     and reuse their offsets; the index is valid up to the last mark that still matches the room
  */
 record LogIndexCheckpoint(BatchRange range, long events, List<Mark> marks) {
     record Mark(long offset, long checksum) {
@@ -47,6 +47,8 @@ record LogIndexCheckpoint(BatchRange range, long events, List<Mark> marks) {
         retainedMarks.add(Mark.of(event));
         for (int i = retainedMarks.size() - 2; i > 0; i--) {
             long later = retainedMarks.get(i + 1).offset();
+            // Drop a mark if the resulting gap is at most four times its distance from the newest event. Gaps then grow
+            // geometrically, so the mark count is logarithmic.
             if (later - retainedMarks.get(i - 1).offset() <= 4 * (event.offset() - later)) {
                 retainedMarks.remove(i);
             }

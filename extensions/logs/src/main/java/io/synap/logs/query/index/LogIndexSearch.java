@@ -56,7 +56,10 @@ public final class LogIndexSearch implements AutoCloseable {
     private final LogIndexLag lag;
     private final boolean isIncomplete;
     private final SearchHitFetcher fetcher;
-    /** The slices that can contain matches, newest first, so that a partial count covers the newest records. */
+    /**
+     * The project's slices (its documents in each daily partition) that can contain matches. They are ordered newest
+     * first, so that a partial count covers the newest records.
+     */
     private final List<SliceSearcher> slices;
 
     private boolean isTimedOut;

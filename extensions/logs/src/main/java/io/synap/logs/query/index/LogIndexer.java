@@ -28,8 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that keeps the search index in sync with the rooms. It polls all rooms every few seconds, and immediately
- * polls a project that a search is waiting for. The index is opened lazily. Thread-safe.
+ * The thread that keeps the Lucene search index in sync with the rooms, the streams that store each project's records.
+ * A sweep polls all rooms every few seconds, and a project that a search is waiting for is polled immediately.
+ * Publishing makes indexed records visible to searches; committing makes them durable. The index is opened lazily.
+ * Thread-safe.
  */
 final class LogIndexer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogIndexer.class);
@@ -38,7 +40,10 @@ final class LogIndexer implements AutoCloseable {
     /** With many projects, the sweep interval is this multiple of the time taken to list them. */
     private static final int PAUSE_FACTOR = 100;
 
-    /** During a backlog, alert rules and the panels of a dashboard share one refresh. */
+    /**
+     * While indexing lags far behind, searches reuse a view up to this age, so that a burst of queries does not force
+     * one refresh each.
+     */
     private static final Duration FAR_VIEW_AGE_MAX = Duration.ofMillis(500);
 
     private static final Duration PUBLISH_INTERVAL = Duration.ofSeconds(5);
@@ -71,7 +76,7 @@ final class LogIndexer implements AutoCloseable {
     private boolean isRecovering;
 
     private boolean isCommitted = true;
-    private long sweepNanos = System.nanoTime();
+    private long nextSweepNanos = System.nanoTime();
     private long committedNanos;
     /** When a project last had work left after its time slice. */
     private long unfinishedNanos = System.nanoTime();
@@ -90,7 +95,7 @@ final class LogIndexer implements AutoCloseable {
     }
 
     private void run() {
-        while (refreshCoordinator.await(laggingRooms.isEmpty() ? sweepNanos - System.nanoTime() : 0)) {
+        while (refreshCoordinator.await(laggingRooms.isEmpty() ? nextSweepNanos - System.nanoTime() : 0)) {
             try {
                 runRound();
             } catch (SynapClientException e) {
@@ -108,7 +113,7 @@ final class LogIndexer implements AutoCloseable {
 
     private void runRound() throws IOException {
         Set<String> requestedProjects = refreshCoordinator.takeRequestedProjects();
-        if (System.nanoTime() - sweepNanos >= 0) {
+        if (System.nanoTime() - nextSweepNanos >= 0) {
             sweep();
         }
         requestedProjects.forEach(this::pollProject);
@@ -124,6 +129,7 @@ final class LogIndexer implements AutoCloseable {
         for (String project : scheduledProjects) {
             step(openCatalog, project, hasDiskSpace, requestedProjects.contains(project));
         }
+        // A rebuild ends once no room lags, unless indexing has merely stopped for lack of disk space.
         isRebuilding &= !hasDiskSpace || !laggingRooms.isEmpty();
         boolean endsRebuild = !isRebuilding && refreshCoordinator.status().state() == State.REBUILDING;
         // Update the status before publishing, so that the first search responses do not report STARTING.
@@ -180,7 +186,7 @@ final class LogIndexer implements AutoCloseable {
                     enqueueIfLagging(project, room);
                 });
         long end = System.nanoTime();
-        sweepNanos =
+        nextSweepNanos =
                 end + Math.clamp((end - start) * PAUSE_FACTOR, SWEEP_INTERVAL.toNanos(), COMMIT_INTERVAL.toNanos());
         projectIndexers.keySet().retainAll(projects);
         laggingRooms.keySet().retainAll(projects);
@@ -256,10 +262,10 @@ final class LogIndexer implements AutoCloseable {
 
     private void publish(LogIndexCatalog openCatalog) throws IOException {
         openCatalog.refresh();
-        Map<String, ProjectCoverage> compared = openCatalog.projects();
-        compared.keySet().retainAll(projectIndexers.keySet());
+        Map<String, ProjectCoverage> validatedCoverage = openCatalog.projects();
+        validatedCoverage.keySet().retainAll(projectIndexers.keySet());
         store.counters().indexBytes.set(openCatalog.bytes());
-        refreshCoordinator.publish(new LogIndexView(compared));
+        refreshCoordinator.publish(new LogIndexView(validatedCoverage));
         if (publishedCatalog != null && !publishedCatalog.equals(openCatalog)) {
             publishedCatalog.closeReaders();
         }
@@ -304,6 +310,7 @@ final class LogIndexer implements AutoCloseable {
         LogIndexCatalog openCatalog =
                 new LogIndexCatalog(folder(), store.settings().heapBytesMax(), settings.partitionRecordsMax());
         catalog = openCatalog;
+        // An index should exist if this process has opened one before, or if records predate this process.
         boolean hadRecords = committedNanos != 0
                 || laggingRooms.values().stream()
                         .anyMatch(room -> room.oldest().filter(started::isAfter).isPresent());
@@ -361,7 +368,7 @@ final class LogIndexer implements AutoCloseable {
         catalog = null;
         projectIndexers.clear();
         laggingRooms.clear();
-        sweepNanos = System.nanoTime();
+        nextSweepNanos = System.nanoTime();
         if (openCatalog != null) {
             if (!openCatalog.equals(publishedCatalog)) {
                 openCatalog.closeReaders();

@@ -68,7 +68,7 @@ public final class LogSearchCriteria {
      * @throws SynapException PROJECT_NOT_FOUND, INVALID_ARGUMENT
      */
     public static LogSearchCriteria of(LogProjectStore store, String project, ObjectNode arguments) {
-        return of(store, project, arguments, true, List.of());
+        return of(store, project, arguments, /* byText= */ true, List.of());
     }
 
     /**
@@ -82,6 +82,7 @@ public final class LogSearchCriteria {
             boolean byText,
             Collection<String> patternIds) {
         SearchFilterCompiler filters = new SearchFilterCompiler(store.rooms(project));
+        // Called only to validate the filters.
         var _ = LogRecordQuery.filter(arguments);
         long from = Long.MIN_VALUE;
         long to = Long.MAX_VALUE;
@@ -142,8 +143,9 @@ public final class LogSearchCriteria {
         return arguments.path("q").asText("");
     }
 
-    static long nanos(long millis, int later) {
-        return (Math.clamp(millis, Long.MIN_VALUE / NANOS_PER_MILLI, Long.MAX_VALUE / NANOS_PER_MILLI - 1) + later)
+    static long nanos(long millis, int extraMillis) {
+        return (Math.clamp(millis, Long.MIN_VALUE / NANOS_PER_MILLI, Long.MAX_VALUE / NANOS_PER_MILLI - 1)
+                        + extraMillis)
                 * NANOS_PER_MILLI;
     }
 }

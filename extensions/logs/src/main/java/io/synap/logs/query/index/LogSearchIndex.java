@@ -82,6 +82,8 @@ public final class LogSearchIndex implements AutoCloseable {
         ProjectCoverage coverage = view.of(project, room);
         LogIndexStatus status = coordinator.status();
         boolean isReady = status.state() == LogIndexStatus.State.READY;
+        // Results are incomplete if the newest events are not being indexed normally, if an unindexed gap overlaps the
+        // time range, or if purged records are still indexed after the wait.
         boolean isIncomplete =
                 (coverage.tailEventCount(room) > 0 && (!isReady || coverage.equals(ProjectCoverage.NONE)))
                         || coverage.hasGapAt(room, criteria.fromNanos, criteria.toNanos)
@@ -99,8 +101,9 @@ public final class LogSearchIndex implements AutoCloseable {
     }
 
     /**
-     * Whether the lag is too large to wait for. A project that is not in the view yet may be fully indexed. The tail is
-     * indexed before the gaps.
+     * Whether the lag is too large to wait for. A project missing from the view has not been checked yet and may be
+     * fully indexed, so it is awaited. The newest events (the tail) are indexed first, so older gaps count only when
+     * the tail is empty.
      */
     private static boolean isFarBehind(LogIndexView view, String project, RoomInfo room) {
         ProjectCoverage coverage = view.of(project, room);

@@ -31,8 +31,9 @@ record PhrasePredicate(List<String> words, boolean openStart, boolean openEnd) i
 
     /** Returns a prefilter that excludes records whose body cannot contain the substring, ignoring case. */
     static SearchPredicate hint(String substring) {
-        return new Hint(new All(
-                of(substring, true, true).<List<SearchPredicate>>map(List::of).orElse(List.of())));
+        return new Hint(new All(of(substring, /* openStart= */ true, /* openEnd= */ true)
+                .<List<SearchPredicate>>map(List::of)
+                .orElse(List.of())));
     }
 
     @Override

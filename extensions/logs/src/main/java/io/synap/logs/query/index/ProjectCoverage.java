@@ -8,15 +8,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Maps the offsets of a project's room to index partitions. A <em>slice</em> is the range that one partition has
- * indexed. Events after the last slice are the <em>tail</em>. Other unindexed ranges are <em>gaps</em>, which exist
- * while earlier days are backfilled. Immutable.
+ * Maps the offsets of a project's room (its record stream) to search index partitions. A <em>slice</em> is the range
+ * that one partition has indexed. Events after the last slice are the <em>tail</em>. Other unindexed ranges are
+ * <em>gaps</em>, which exist while earlier days are backfilled. A gap is <em>surveyed</em> once the time ranges of its
+ * records have been read. Immutable.
  *
  * @param slices sorted by offset and non-overlapping; at most one per partition
  * @param surveyed the known record time ranges within the gaps, sorted by offset
  */
 record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> surveyed) {
-    static final ProjectCoverage NONE = new ProjectCoverage(new RoomState(-1, 0, 0), List.of(), List.of());
+    static final ProjectCoverage NONE =
+            new ProjectCoverage(new RoomState(/* epoch= */ -1, /* first= */ 0, /* holes= */ 0), List.of(), List.of());
 
     /**
      * The room's state when it was last compared with the index.
@@ -99,7 +101,10 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
         return next;
     }
 
-    /** The number of events in the tail. At least 1 until the index has passed the offsets that a crash has skipped. */
+    /**
+     * The number of events in the tail. Offsets jump after a crash; a tail of only such unused offsets still counts as
+     * 1, so that the indexer advances past it.
+     */
     long tailEventCount(RoomInfo other) {
         return count(Math.max(next(), RoomState.of(other).first), other.nextOffset(), other);
     }
@@ -134,7 +139,10 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
         return new ProjectCoverage(room, slices, List.copyOf(days));
     }
 
-    /** Adds or replaces the slice of its partition. A crash loses the newest events, so older slices keep one mark. */
+    /**
+     * Adds or replaces the slice of its partition. All slices but the newest keep only their last mark (an event
+     * checksum used to detect rollbacks), because a crash rolls back only the newest events.
+     */
     ProjectCoverage with(Slice slice) {
         List<Slice> all = new ArrayList<>(without(slice.partition).slices);
         all.add(slice);

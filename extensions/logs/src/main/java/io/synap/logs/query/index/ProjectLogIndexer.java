@@ -28,11 +28,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Indexes one project's room incrementally. Confined to the thread of {@link LogIndexer}.
+ * Incrementally indexes one project's room, the stream of its log records. Confined to the thread of
+ * {@link LogIndexer}.
  *
- * <p>The newest day comes first, which leaves a gap if earlier days are missing. A survey then reads the record times of the gap's
- * batches, which is much faster than indexing them; from then on only searches for those times are partial. At last the gap is
- * backfilled, the newest day first.
+ * <p>A slice is the offset range that one daily Lucene partition has indexed. The tail is everything after the last
+ * slice, and a gap is any other unindexed range. A mark is the checksum of an indexed event, used to detect that the
+ * room was rolled back.
+ *
+ * <p>The newest day is indexed first, which leaves a gap if earlier days are missing. A survey then reads the time
+ * ranges of the gap's events, which is much faster than indexing them; afterwards only searches for those times are
+ * partial. Finally the gap is backfilled, newest day first.
  */
 final class ProjectLogIndexer {
     private static final Logger LOG = LoggerFactory.getLogger(ProjectLogIndexer.class);
@@ -76,7 +81,10 @@ final class ProjectLogIndexer {
         return !room.equals(caughtUpRoom) || (mayReadHistory() && (purges.hasWork() || backfillDay.isPresent()));
     }
 
-    /** Backfills are prioritized by day, so that all projects share one writer. */
+    /**
+     * Returns the scheduling priority; higher runs first. A backfill's priority is its day, so all projects backfill
+     * the same partition together and share its writer.
+     */
     long priority(RoomInfo room) {
         return !room.equals(caughtUpRoom) || purges.hasWork() ? URGENT : backfillDay.orElse(Long.MIN_VALUE);
     }
@@ -96,14 +104,14 @@ final class ProjectLogIndexer {
         readHistory(() -> purges.step(state));
         timeSliceStartNanos = System.nanoTime();
         if (hasDiskSpace && coverage().tailEventCount(room) > 0) {
-            addTail(room, state.first());
+            indexTail(room, state.first());
         }
         caughtUpRoom = coverage().tailEventCount(room) == 0 ? room : null;
         readHistory(() -> {
             survey(state.first());
             Optional<SurveyedDay> day = nextBackfill(state.first());
-            if (hasDiskSpace && backfills && day.isPresent() && hasTime()) {
-                add(day.get().range().first(), day.get().range().next());
+            if (hasDiskSpace && backfills && day.isPresent() && hasTimeLeft()) {
+                index(day.get().range().first(), day.get().range().next());
             }
         });
         if (coverage().gaps(state.first()).isEmpty()) {
@@ -115,18 +123,18 @@ final class ProjectLogIndexer {
         return room;
     }
 
-    /** Unreadable events become a gap, which the backfill retries. */
-    private void addTail(RoomInfo room, long first) throws IOException {
+    /** Indexes the tail. Unreadable events are skipped and become a gap, which the backfill retries. */
+    private void indexTail(RoomInfo room, long firstOffset) throws IOException {
         try {
-            add(startOfTail(room, first), room.nextOffset());
+            index(startOfTail(room, firstOffset), room.nextOffset());
         } catch (SynapClientException e) {
             if (!e.is(ErrorCode.HISTORY_UNREADABLE)) {
                 throw e;
             }
             RoomEvent<byte[]> event = rooms.records()
-                    .firstReadable(Math.max(coverage().next(), first))
+                    .firstReadable(Math.max(coverage().next(), firstOffset))
                     .orElseThrow(() -> e);
-            add(event, catalog.sliceFor(project, dayOf(event.streamId()), event.offset()));
+            index(event, catalog.sliceFor(project, dayOf(event.streamId()), event.offset()));
         }
     }
 
@@ -134,7 +142,10 @@ final class ProjectLogIndexer {
         void run() throws IOException;
     }
 
-    /** A history file that cannot be read must not stop the indexing of new records, nor that of other projects. */
+    /**
+     * Runs work that reads old events from disk, and postpones it if they are unreadable, so that the tail and other
+     * projects are still indexed.
+     */
     private void readHistory(Work work) throws IOException {
         try {
             if (mayReadHistory()) {
@@ -157,11 +168,14 @@ final class ProjectLogIndexer {
         return catalog.of(project);
     }
 
-    private boolean hasTime() {
+    private boolean hasTimeLeft() {
         return System.nanoTime() - timeSliceStartNanos < TIME_SLICE.toNanos();
     }
 
-    /** A partition without a writer keeps the documents of expired events until its whole slice has expired. */
+    /**
+     * Removes index data for events that retention has deleted, or all data if the room was recreated. A partly expired
+     * slice is normally trimmed only if its partition has an open writer.
+     */
     private void dropExpired(RoomState room, boolean deletesDocuments) throws IOException {
         if (!coverage().room().canBecome(room)) {
             boolean hadSlices = !coverage().slices().isEmpty();
@@ -171,14 +185,15 @@ final class ProjectLogIndexer {
                 catalog.commit();
             }
         }
-        long first = Math.max(room.first(), coverage().room().first());
+        long firstOffset = Math.max(room.first(), coverage().room().first());
         for (Slice each : coverage().slices()) {
             BatchRange range = each.range();
-            if (range.next() <= first) {
+            if (range.next() <= firstOffset) {
                 catalog.remove(project, each.partition(), deletesDocuments);
-            } else if (range.first() < first && (first > room.first() || catalog.hasWriter(each.partition()))) {
-                catalog.writer(each.partition()).delete(project, 0, first);
-                catalog.put(project, each.with(each.checkpoint().withOffsets(first, range.next())));
+            } else if (range.first() < firstOffset
+                    && (firstOffset > room.first() || catalog.hasWriter(each.partition()))) {
+                catalog.writer(each.partition()).delete(project, 0, firstOffset);
+                catalog.put(project, each.with(each.checkpoint().withOffsets(firstOffset, range.next())));
             }
         }
     }
@@ -200,7 +215,7 @@ final class ProjectLogIndexer {
                 }
                 break;
             }
-            catalog.remove(project, last.partition(), true);
+            catalog.remove(project, last.partition(), /* deletesDocuments= */ true);
         }
         if (coverage().next() < before) {
             catalog.put(project, coverage().withSurveyed(List.of()));
@@ -221,9 +236,12 @@ final class ProjectLogIndexer {
                 && LogIndexCheckpoint.Mark.of(events.getFirst()).equals(mark);
     }
 
-    /** Skips to the newest day of the room. */
-    private long startOfTail(RoomInfo room, long first) {
-        long next = Math.max(coverage().next(), first);
+    /**
+     * Returns the offset at which to continue indexing: the next unindexed one if the index is nearly current,
+     * otherwise the first of the room's newest day.
+     */
+    private long startOfTail(RoomInfo room, long firstOffset) {
+        long next = Math.max(coverage().next(), firstOffset);
         long newest = dayOf(room.lastStreamId());
         boolean isNear = coverage().slices().stream()
                 .skip(Math.max(0, coverage().slices().size() - 1))
@@ -244,13 +262,16 @@ final class ProjectLogIndexer {
                 .orElse(next);
     }
 
-    /** Stream ids never decrease, so they stay in the future after the clock was set back. */
+    /**
+     * Returns a stream id's epoch day, capped at today. Ids never decrease, so they lie in the future after the clock
+     * is set back.
+     */
     private long dayOf(String streamId) {
         return Math.max(0, Math.min(StreamIds.millis(streamId), store.nowMillis())) / DAY_MILLIS;
     }
 
     /** Indexes the events in [from, to) until the time slice ends. */
-    private void add(long from, long to) throws IOException {
+    private void index(long from, long to) throws IOException {
         long next = from;
         do {
             List<RoomEvent<byte[]>> events = read(next, to);
@@ -259,13 +280,13 @@ final class ProjectLogIndexer {
                 return;
             }
             for (RoomEvent<byte[]> event : events) {
-                add(event, catalog.sliceFor(project, dayOf(event.streamId()), next));
+                index(event, catalog.sliceFor(project, dayOf(event.streamId()), next));
                 next = event.offset() + 1;
             }
-        } while (next < to && hasTime());
+        } while (next < to && hasTimeLeft());
     }
 
-    private void add(RoomEvent<byte[]> event, Slice slice) throws IOException {
+    private void index(RoomEvent<byte[]> event, Slice slice) throws IOException {
         LogIndexWriter writer = catalog.writer(slice.partition());
         List<Found> records = recordsOf(event);
         BatchRange times = slice.range();
@@ -290,16 +311,16 @@ final class ProjectLogIndexer {
         }
     }
 
-    private Optional<BatchRange> firstUnsurveyed(long first) {
-        return coverage().gaps(first).stream()
+    private Optional<BatchRange> firstUnsurveyed(long firstOffset) {
+        return coverage().gaps(firstOffset).stream()
                 .flatMap(gap -> coverage().unsurveyed(gap).stream())
                 .findFirst();
     }
 
-    private void survey(long first) {
-        for (Optional<BatchRange> part = firstUnsurveyed(first);
-                part.isPresent() && hasTime();
-                part = firstUnsurveyed(first)) {
+    private void survey(long firstOffset) {
+        for (Optional<BatchRange> part = firstUnsurveyed(firstOffset);
+                part.isPresent() && hasTimeLeft();
+                part = firstUnsurveyed(firstOffset)) {
             long next = part.get().first();
             List<RoomEvent<byte[]>> events = read(next, part.get().next());
             if (events.isEmpty()) {
@@ -339,9 +360,9 @@ final class ProjectLogIndexer {
     }
 
     /** The newest day of the newest gap; empty until all gaps are surveyed. */
-    private Optional<SurveyedDay> nextBackfill(long first) {
-        List<BatchRange> gaps = coverage().gaps(first);
-        if (gaps.isEmpty() || firstUnsurveyed(first).isPresent()) {
+    private Optional<SurveyedDay> nextBackfill(long firstOffset) {
+        List<BatchRange> gaps = coverage().gaps(firstOffset);
+        if (gaps.isEmpty() || firstUnsurveyed(firstOffset).isPresent()) {
             return Optional.empty();
         }
         BatchRange gap = gaps.getLast();

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Deletes the documents of events that were purged from the middle of a room. The room reports only how many there are,
- * so the scan reads slice by slice, newest first, until it has found that many. Confined to the {@link LogIndexer}
- * thread.
+ * Deletes the search index documents of events that were purged from the middle of a room (a project's record stream).
+ * The room reports only the number of such holes, not their offsets. The scan therefore rereads each slice, the offset
+ * range of one index partition, newest first, until it has found that many. Confined to the {@link LogIndexer} thread.
  */
 final class PurgedEventScan {
     private static final Duration FULL_SCAN_PAUSE_MIN = Duration.ofMinutes(5);
@@ -27,7 +27,7 @@ final class PurgedEventScan {
     /** The slices left to scan, as of the start of the scan; empty if no scan is running. */
     private final Deque<Slice> pending = new ArrayDeque<>();
 
-    private long holes;
+    private long holesAtScanStart;
     /** The number of purged events not yet found. */
     private long remainingPurgedEvents;
     // The next offset to scan in the first pending slice.
@@ -69,7 +69,7 @@ final class PurgedEventScan {
             }
             remainingPurgedEvents = needsFullScan ? Long.MAX_VALUE : room.holes() - indexedRoom.holes();
             needsFullScan = false;
-            holes = room.holes();
+            holesAtScanStart = room.holes();
             nextOffset = 0;
             survivingEvents = 0;
             spentNanos = 0;
@@ -84,8 +84,9 @@ final class PurgedEventScan {
         if (pending.isEmpty()) {
             // Commit the deletions before the hole count that covers them. The newest slice stores that count.
             catalog.commit();
-            setRoom(room, Math.min(holes, room.holes()));
+            setRoom(room, Math.min(holesAtScanStart, room.holes()));
             if (!coverage().slices().isEmpty()) {
+                // Only partitions with an open writer are committed, so open this one to persist the count.
                 var _ = catalog.writer(coverage().slices().getLast().partition());
             }
         }

@@ -40,6 +40,8 @@ final class SearchHitFetcher {
     /** The number of records to prefetch. It starts low, because most searches want few. */
     int prefetchCount() {
         long fitting = PREFETCHED_BYTES_MAX * decodedRecords / Math.max(1, decodedBytes);
+        // Grow geometrically with the records read so far, up to the number of average-sized records that fit the byte
+        // limit.
         return Math.clamp(Math.min(3 * decodedRecords, fitting), PREFETCH_RECORDS_MIN, PREFETCH_RECORDS_MAX);
     }
 

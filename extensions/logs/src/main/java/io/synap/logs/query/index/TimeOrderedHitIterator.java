@@ -23,7 +23,7 @@ final class TimeOrderedHitIterator {
     /** @param isUnverified whether the record must be tested */
     record Next(SearchHit hit, boolean isUnverified) {}
 
-    /** A slice that the merge has reached. */
+    /** A slice (the project's documents in one daily index partition) that the merge has reached. */
     private static final class OpenSlice {
         final SliceSearcher searcher;
         int blocksLeft;

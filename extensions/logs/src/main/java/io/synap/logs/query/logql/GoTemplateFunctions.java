@@ -242,10 +242,26 @@ final class GoTemplateFunctions {
 
     private static void defineTrimFunctions() {
         define("trim TrimSpace", 1, args -> args.text(0).strip());
-        define("trimAll", 2, args -> GoTemplateStringFunctions.trim(args.text(1), args.text(0), true, true));
-        define("Trim", 2, args -> GoTemplateStringFunctions.trim(args.text(0), args.text(1), true, true));
-        define("TrimLeft", 2, args -> GoTemplateStringFunctions.trim(args.text(0), args.text(1), true, false));
-        define("TrimRight", 2, args -> GoTemplateStringFunctions.trim(args.text(0), args.text(1), false, true));
+        define(
+                "trimAll",
+                2,
+                args -> GoTemplateStringFunctions.trim(
+                        args.text(1), args.text(0), /* trimsLeft= */ true, /* trimsRight= */ true));
+        define(
+                "Trim",
+                2,
+                args -> GoTemplateStringFunctions.trim(
+                        args.text(0), args.text(1), /* trimsLeft= */ true, /* trimsRight= */ true));
+        define(
+                "TrimLeft",
+                2,
+                args -> GoTemplateStringFunctions.trim(
+                        args.text(0), args.text(1), /* trimsLeft= */ true, /* trimsRight= */ false));
+        define(
+                "TrimRight",
+                2,
+                args -> GoTemplateStringFunctions.trim(
+                        args.text(0), args.text(1), /* trimsLeft= */ false, /* trimsRight= */ true));
         define("trimPrefix", 2, args -> GoTemplateStringFunctions.withoutPrefix(args.text(1), args.text(0)));
         define("TrimPrefix", 2, args -> GoTemplateStringFunctions.withoutPrefix(args.text(0), args.text(1)));
         define("trimSuffix", 2, args -> GoTemplateStringFunctions.withoutSuffix(args.text(1), args.text(0)));
@@ -269,7 +285,7 @@ final class GoTemplateFunctions {
                         : GoTemplateStringFunctions.padded(
                                 GoTemplateStringFunctions.substring(args.text(1), 0, args.integer(0)),
                                 args.integer(0),
-                                true,
+                                /* isLeftAligned= */ true,
                                 " "));
         define(
                 "alignRight",
@@ -279,7 +295,7 @@ final class GoTemplateFunctions {
                         : GoTemplateStringFunctions.padded(
                                 GoTemplateStringFunctions.last(args.text(1), args.integer(0)),
                                 args.integer(0),
-                                false,
+                                /* isLeftAligned= */ false,
                                 " "));
     }
 
@@ -312,13 +328,14 @@ final class GoTemplateFunctions {
         });
         define("bytes", 1, args -> QuantityParser.bytes(args.text(0)));
         define("duration duration_seconds", 1, args -> QuantityParser.seconds(args.text(0)));
-        define("mod", 2, args -> args.integer(0) % divisor(args.integer(1)));
+        define("mod", 2, args -> args.integer(0) % requireNonZero(args.integer(1)));
         defineArithmetic("add", Long::sum, BigDecimal::add);
         defineArithmetic("sub", (left, right) -> left - right, BigDecimal::subtract);
         defineArithmetic(
                 "mul", (left, right) -> left * right, (left, right) -> left.multiply(right, MathContext.DECIMAL128));
-        defineArithmetic("div", (left, right) -> left / divisor(right), (left, right) -> {
-            divisor(right.signum());
+        defineArithmetic("div", (left, right) -> left / requireNonZero(right), (left, right) -> {
+            // Called only to throw on division by zero.
+            requireNonZero(right.signum());
             return left.divide(right, 16, RoundingMode.HALF_UP);
         });
         defineArithmetic("min", Math::min, BigDecimal::min);
@@ -371,7 +388,7 @@ final class GoTemplateFunctions {
         });
     }
 
-    private static long divisor(long value) {
+    private static long requireNonZero(long value) {
         if (value == 0) {
             throw new IllegalArgumentException("division by zero");
         }

@@ -170,7 +170,7 @@ final class GoValueFormatter {
         }
         int sign = value instanceof Number && (text.startsWith("-") || text.startsWith("+")) ? 1 : 0;
         return text.substring(0, sign)
-                + GoTemplateStringFunctions.padded(text.substring(sign), width - sign, false, "0");
+                + GoTemplateStringFunctions.padded(text.substring(sign), width - sign, /* isLeftAligned= */ false, "0");
     }
 
     private static String number(double value) {

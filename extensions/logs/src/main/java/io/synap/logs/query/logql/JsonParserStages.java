@@ -27,7 +27,7 @@ final class JsonParserStages {
 
     /** Makes a label of every string, number and boolean outside of arrays. */
     static void flatten(LogQlPipelineLine entry) {
-        read(entry, false, json -> flatten(json, new StringBuilder(), entry));
+        read(entry, /* allowsArray= */ false, json -> flatten(json, new StringBuilder(), entry));
     }
 
     /** Makes labels of the strings of an object, and takes its field {@code _entry} as the line. */
@@ -35,20 +35,23 @@ final class JsonParserStages {
         if (entry.text().isEmpty()) {
             return;
         }
-        read(entry, false, json -> {
-            Map<String, String> fields = new LinkedHashMap<>();
-            while (json.nextToken() == JsonToken.FIELD_NAME) {
-                if (json.nextToken() == JsonToken.VALUE_STRING) {
-                    fields.put(json.currentName(), json.getText());
-                }
-                json.skipChildren();
-            }
-            String text = fields.remove("_entry");
-            if (text != null) {
-                entry.text(text);
-                fields.forEach((key, value) -> entry.extract(LabelSets.toLabelName(key), value));
-            }
-        });
+        read(
+                entry,
+                /* allowsArray= */ false,
+                json -> {
+                    Map<String, String> fields = new LinkedHashMap<>();
+                    while (json.nextToken() == JsonToken.FIELD_NAME) {
+                        if (json.nextToken() == JsonToken.VALUE_STRING) {
+                            fields.put(json.currentName(), json.getText());
+                        }
+                        json.skipChildren();
+                    }
+                    String text = fields.remove("_entry");
+                    if (text != null) {
+                        entry.text(text);
+                        fields.forEach((key, value) -> entry.extract(LabelSets.toLabelName(key), value));
+                    }
+                });
     }
 
     /** Makes a label of the value at a path. An object or an array stays JSON; a missing value is empty. */
@@ -57,22 +60,25 @@ final class JsonParserStages {
         if (text.isEmpty()) {
             return;
         }
-        read(entry, true, json -> {
-            String label = entry.extractedName(name);
-            entry.set(label, entry.get(label));
-            for (Object step : path) {
-                if (!enter(json, step)) {
-                    return;
-                }
-            }
-            if (json.currentToken().isStructStart()) {
-                int start = (int) json.currentTokenLocation().getCharOffset();
-                entry.set(label, text.substring(start, (int)
-                        json.skipChildren().currentLocation().getCharOffset()));
-            } else {
-                entry.set(label, json.currentToken() == JsonToken.VALUE_NULL ? "" : json.getText());
-            }
-        });
+        read(
+                entry,
+                /* allowsArray= */ true,
+                json -> {
+                    String label = entry.extractedName(name);
+                    entry.set(label, entry.get(label));
+                    for (Object step : path) {
+                        if (!enter(json, step)) {
+                            return;
+                        }
+                    }
+                    if (json.currentToken().isStructStart()) {
+                        int start = (int) json.currentTokenLocation().getCharOffset();
+                        entry.set(label, text.substring(start, (int)
+                                json.skipChildren().currentLocation().getCharOffset()));
+                    } else {
+                        entry.set(label, json.currentToken() == JsonToken.VALUE_NULL ? "" : json.getText());
+                    }
+                });
     }
 
     /**

@@ -71,6 +71,7 @@ final class LabelFilterParser {
             return compare(name, QuantityParser::number, operator, sign * tokens.number());
         }
         String quantity = tokens.take().text();
+        // A quantity that ends in a time unit is a duration; any other is a byte size.
         return "smhdwy".indexOf(quantity.charAt(quantity.length() - 1)) >= 0
                 ? compare(
                         name,

@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 
 /** The labels that make a group: {@code by} or {@code on} these names, or {@code without} or {@code ignoring} them. */
 record LabelGrouping(boolean isWithout, Set<String> names) {
-    static final LabelGrouping ALL_LABELS = new LabelGrouping(true, Set.of());
-    static final LabelGrouping NO_LABELS = new LabelGrouping(false, Set.of());
+    static final LabelGrouping ALL_LABELS = new LabelGrouping(/* isWithout= */ true, Set.of());
+    static final LabelGrouping NO_LABELS = new LabelGrouping(/* isWithout= */ false, Set.of());
 
     SortedMap<String, String> groupKey(Map<String, String> labels) {
         SortedMap<String, String> group = new TreeMap<>();

@@ -9,6 +9,8 @@ import java.util.stream.Collectors;
 
 /** Rules for names and sets of labels. Stateless. */
 public final class LabelSets {
+    private static final int MAP_OVERHEAD_BYTES = 64;
+    private static final int LABEL_OVERHEAD_BYTES = 96;
     static final String ERROR = "__error__";
     static final String ERROR_DETAILS = "__error_details__";
 
@@ -67,7 +69,7 @@ public final class LabelSets {
 
     /** An estimate of the heap that the labels take. */
     public static long bytes(Map<String, String> labels) {
-        long bytes = 64;
+        long bytes = MAP_OVERHEAD_BYTES;
         for (Map.Entry<String, String> label : labels.entrySet()) {
             bytes += bytes(label.getKey(), label.getValue());
         }
@@ -75,7 +77,7 @@ public final class LabelSets {
     }
 
     static long bytes(String name, String value) {
-        return 96 + bytes(name) + bytes(value);
+        return LABEL_OVERHEAD_BYTES + bytes(name) + bytes(value);
     }
 
     /** Assumes two bytes per character, which applies to any string with a character outside Latin-1. */

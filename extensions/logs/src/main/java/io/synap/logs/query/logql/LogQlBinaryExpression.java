@@ -37,15 +37,16 @@ record LogQlBinaryExpression(
     @Override
     public List<LogQlSeries> evaluate(LogQlMetricContext evaluation) {
         if (left instanceof Scalar(double number)) {
-            return applyScalar(evaluation, right.evaluate(evaluation), number, true);
+            return applyScalar(evaluation, right.evaluate(evaluation), number, /* isNumberLeft= */ true);
         }
         if (right instanceof Scalar(double number)) {
-            return applyScalar(evaluation, left.evaluate(evaluation), number, false);
+            return applyScalar(evaluation, left.evaluate(evaluation), number, /* isNumberLeft= */ false);
         }
         List<LogQlSeries> leftSeries = left.evaluate(evaluation);
         List<LogQlSeries> rightSeries = right.evaluate(evaluation);
         if (operator == LogQlOperator.OR) {
-            return union(evaluation, leftSeries, filter(evaluation, rightSeries, leftSeries, false));
+            return union(
+                    evaluation, leftSeries, filter(evaluation, rightSeries, leftSeries, /* needsPartner= */ false));
         }
         if (operator.isSetOperator()) {
             return filter(evaluation, leftSeries, rightSeries, operator == LogQlOperator.AND);
@@ -169,8 +170,9 @@ record LogQlBinaryExpression(
         if (matching.many() == Cardinality.NONE) {
             return matching.on().groupKey(series.labels());
         }
-        SortedMap<String, String> labels = new LabelGrouping(true, matching.included()).groupKey(series.labels());
-        labels.putAll(new LabelGrouping(false, matching.included()).groupKey(partner.labels()));
+        SortedMap<String, String> labels =
+                new LabelGrouping(/* isWithout= */ true, matching.included()).groupKey(series.labels());
+        labels.putAll(new LabelGrouping(/* isWithout= */ false, matching.included()).groupKey(partner.labels()));
         return labels;
     }
 

@@ -5,8 +5,13 @@ import java.util.SortedMap;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
-/** One evaluation of a metric query, with its resource usage. Memory is never released, so it limits the work too. */
+/**
+ * One evaluation of a LogQL metric query, with its resource usage. Reserved memory is not released during the query, so
+ * the memory limit also bounds the total work.
+ */
 final class LogQlMetricContext {
+    private static final int SERIES_OVERHEAD_BYTES = 96;
+
     /** The limit on sample visits by functions that scan every sample of every window. */
     static final long VISITS_MAX = 50_000_000;
 
@@ -23,7 +28,7 @@ final class LogQlMetricContext {
     }
 
     LogQlSeries newSeries(SortedMap<String, String> labels) {
-        reserve(LabelSets.bytes(labels) + 8L * steps.count() + 96);
+        reserve(LabelSets.bytes(labels) + 8L * steps.count() + SERIES_OVERHEAD_BYTES);
         return new LogQlSeries(labels, steps.count());
     }
 
@@ -45,7 +50,10 @@ final class LogQlMetricContext {
         }
     }
 
-    /** Charges regex work. No timeout applies after the lines are read, so all series share one line's work limit. */
+    /**
+     * Charges regex work for label_replace. The query timeout covers only the reading of lines, so this later phase has
+     * a fixed budget for all series together.
+     */
     void countRegexWork(long work) {
         regexWork += work;
         if (regexWork > BoundedRegexCompiler.WORK_MAX) {

@@ -37,6 +37,7 @@ final class LogQlMetricParser {
             Token token = tokens.take();
             boolean isBool = tokens.accept("bool");
             LogQlBinaryExpression.Matching matching = parseMatching();
+            // Precedence climbing: only the power operator is right-associative.
             LogQlMetricExpression right =
                     parseExpression(operator.precedence + (operator == LogQlOperator.POWER ? 0 : 1));
             if (operator.isSetOperator() && (left instanceof Scalar || right instanceof Scalar)) {
@@ -112,6 +113,7 @@ final class LogQlMetricParser {
         Token token = tokens.take();
         Optional<LabelGrouping> leadingGrouping = parseGrouping();
         record Arguments(int count, LogQlMetricExpression inner) {}
+        // The names that end in k are topk, approx_topk and bottomk, which take a count first.
         Arguments arguments =
                 tokens.inParentheses(() -> new Arguments(name.endsWith("k") ? parseTopCount() : 0, parseExpression()));
         Optional<LabelGrouping> explicitGrouping = leadingGrouping.or(this::parseGrouping);

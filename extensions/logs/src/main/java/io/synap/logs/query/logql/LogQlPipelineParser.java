@@ -117,7 +117,7 @@ final class LogQlPipelineParser {
     private Predicate<String> lineTest(char kind, String text) {
         return switch (kind) {
             case '~' -> tokens.regexes().partialMatchPredicate(text);
-            case '>' -> LogQlLinePattern.parse(text, true)::matches;
+            case '>' -> LogQlLinePattern.parse(text, /* isFilter= */ true)::matches;
             default -> line -> line.contains(text);
         };
     }
@@ -148,7 +148,8 @@ final class LogQlPipelineParser {
                 LogQlStage.of(
                         Kind.PARSES,
                         List.of(),
-                        parseStringArgument(tokens, text -> LogQlLinePattern.parse(text, false))::extract);
+                        parseStringArgument(tokens, text -> LogQlLinePattern.parse(text, /* isFilter= */ false))
+                                ::extract);
             case "regexp" -> LogQlStage.of(Kind.PARSES, List.of(), parseStringArgument(tokens, this::regexp));
             case "unpack" -> LogQlStage.of(Kind.CHANGES_TEXT, List.of(), JsonParserStages::unpack);
             case "decolorize" ->

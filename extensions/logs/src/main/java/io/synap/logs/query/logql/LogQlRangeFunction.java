@@ -23,6 +23,10 @@ enum LogQlRangeFunction {
     QUANTILE_OVER_TIME(Fold.LAST),
     RATE_COUNTER(Fold.LAST);
 
+    /**
+     * How partial aggregates are merged. Functions that need the raw samples use LAST only so that {@link #needsOrder}
+     * is true for them.
+     */
     final Fold fold;
 
     LogQlRangeFunction(Fold fold) {
@@ -36,6 +40,10 @@ enum LogQlRangeFunction {
                 .orElse(null);
     }
 
+    /**
+     * Whether the function accepts a range with or without {@code unwrap}. rate and absent_over_time accept both,
+     * functions that count lines or bytes forbid it, and all others require it.
+     */
     boolean allows(boolean isUnwrapped) {
         return this == RATE || this == ABSENT_OVER_TIME || isUnwrapped != (this == COUNT_OVER_TIME || countsBytes());
     }

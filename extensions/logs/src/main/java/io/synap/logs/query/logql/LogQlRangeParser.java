@@ -29,9 +29,9 @@ final class LogQlRangeParser {
     private LogQlPipelineParser parseLogExpression() {
         LogQlPipelineParser parser =
                 tokens.is("(") ? tokens.inParentheses(this::parseLogExpression) : new LogQlPipelineParser(tokens);
-        boolean isBare = unwrap == null && !parser.pipeline().hasStages();
+        boolean isSelectorOnly = unwrap == null && !parser.pipeline().hasStages();
         parseRange();
-        if (isBare) {
+        if (isSelectorOnly) {
             parser.parseStages();
             parseUnwrap();
             parseRange();

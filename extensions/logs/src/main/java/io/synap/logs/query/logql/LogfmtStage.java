@@ -4,11 +4,11 @@ import java.util.HexFormat;
 import java.util.Map;
 
 /**
- * The parser {@code logfmt}.
+ * The {@code logfmt} stage, which extracts a line's key=value pairs as labels.
  *
- * @param isStrict a malformed pair is an error and ends the parsing; otherwise it is skipped
- * @param keepsEmpty a key without a value becomes a label
- * @param keysByLabel the key for each label; none for all keys
+ * @param isStrict whether a malformed pair is an error that ends the parsing; otherwise it is skipped
+ * @param keepsEmpty whether a key without a value becomes a label
+ * @param keysByLabel the key to extract for each label; empty to extract all keys
  */
 record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> keysByLabel) {
     private static final String ESCAPE_LETTERS = "\"\\/'bfnrt";

@@ -36,7 +36,7 @@ public final class QuantityParser {
 
     /** A duration of a query, such as 1h30m, 1.5s or 7d. */
     public static long nanos(String text) {
-        BigDecimal nanos = duration(text, true);
+        BigDecimal nanos = duration(text, /* allowsLongUnits= */ true);
         if (nanos.abs().compareTo(BigDecimal.valueOf(NANOS_MAX)) > 0) {
             throw new IllegalArgumentException("a duration can be 100 years at most");
         }
@@ -45,7 +45,7 @@ public final class QuantityParser {
 
     /** A duration in a label. Its largest unit is the hour. */
     public static double seconds(String text) {
-        return duration(text, false).toBigInteger().doubleValue() / 1e9;
+        return duration(text, /* allowsLongUnits= */ false).toBigInteger().doubleValue() / 1e9;
     }
 
     /** A size such as 42, 1.5kB or "3 MiB". */
@@ -95,8 +95,8 @@ public final class QuantityParser {
             return nanos;
         }
         while (next < text.length()) {
-            int unitStart = runEnd(text, next, true);
-            int end = runEnd(text, unitStart, false);
+            int unitStart = runEnd(text, next, /* isNumber= */ true);
+            int end = runEnd(text, unitStart, /* isNumber= */ false);
             String digits = text.substring(next, unitStart);
             String unit = text.substring(unitStart, end);
             Long factor =

@@ -14,10 +14,16 @@ import java.util.SortedMap;
 /**
  * A range aggregation such as {@code rate({…}[5m])}, which turns log lines into series.
  *
+ * <p>Evaluation first asks the line source for counts per time bucket, which the index can supply without reading
+ * lines. If that is not possible (DECLINED), every line is read and run through the pipeline.
+ *
  * @param quantile the first argument of {@code quantile_over_time}
  */
 record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange range, LabelGrouping grouping)
         implements LogQlMetricExpression {
+    /** The estimated heap usage of a series, excluding its labels and samples. */
+    private static final int SERIES_OVERHEAD_BYTES = 192;
+
     /** The most count buckets per stream. Beyond this, lines are read instead of counted in the index. */
     private static final int COUNT_BUCKETS_MAX = 2 * QueryTimeSteps.STEPS_MAX;
 
@@ -34,9 +40,9 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
             return Optional.empty();
         }
         if (range.unwrap() == null && groups.equals(LabelGrouping.NO_LABELS)) {
-            LogQlRange bare = new LogQlRange(
+            LogQlRange rangeWithoutUnusedParsers = new LogQlRange(
                     range.pipeline().withoutUnusedParsers(), null, range.rangeNanos(), range.offsetNanos());
-            return Optional.of(new RangeAggregation(function, quantile, bare, groups));
+            return Optional.of(new RangeAggregation(function, quantile, rangeWithoutUnusedParsers, groups));
         }
         boolean groupsByUnwrappedLabel = range.unwrap() != null
                 && !groups.isWithout()
@@ -50,6 +56,8 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
     public List<LogQlSeries> evaluate(LogQlMetricContext evaluation) {
         Map<SortedMap<String, String>, RangeWindowSamples> groups = new LinkedHashMap<>();
         QueryTimeSteps steps = evaluation.steps;
+        // A window excludes its start and includes its end, while a scan does the opposite. So both bounds move by 1
+        // ns.
         LogQlLineSource.Scan scan = range.pipeline()
                 .scan(
                         steps.startNanos() - range.offsetNanos() - range.rangeNanos() + 1,
@@ -58,12 +66,12 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
             LogQlPipelineLine entry =
                     lines == 0 ? null : range.pipeline().process(new LabeledLogLine(nanos, "", stream, metadata));
             if (entry != null) {
-                add(evaluation, groups, entry, (double) (function.countsBytes() ? bytes : lines));
+                addSample(evaluation, groups, entry, (double) (function.countsBytes() ? bytes : lines));
             }
         };
-        LogQlLineSource.CountResult counted = count(evaluation, scan, counter);
-        boolean isComplete = counted != LogQlLineSource.CountResult.DECLINED
-                ? counted == LogQlLineSource.CountResult.COMPLETE
+        LogQlLineSource.CountResult countResult = countFromIndex(evaluation, scan, counter);
+        boolean isComplete = countResult != LogQlLineSource.CountResult.DECLINED
+                ? countResult == LogQlLineSource.CountResult.COMPLETE
                 : evaluation.lines.read(
                         scan,
                         function.needsOrder() ? LogQlLineSource.Order.OLDEST_FIRST : LogQlLineSource.Order.ANY,
@@ -75,12 +83,12 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
             evaluation.markPartial();
         }
         List<LogQlSeries> series = groups.entrySet().stream()
-                .map(group -> result(evaluation.newSeries(group.getKey()), group.getValue()))
+                .map(group -> fillSeries(evaluation.newSeries(group.getKey()), group.getValue()))
                 .toList();
         return function == LogQlRangeFunction.ABSENT_OVER_TIME ? absentSeries(evaluation, series, isComplete) : series;
     }
 
-    private LogQlLineSource.CountResult count(
+    private LogQlLineSource.CountResult countFromIndex(
             LogQlMetricContext evaluation, LogQlLineSource.Scan scan, LogQlLineSource.Counter counter) {
         Optional<Set<String>> labelsRead = range.pipeline().labelsRead();
         QueryTimeSteps steps = evaluation.steps;
@@ -99,6 +107,8 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
         Set<String> labels = new HashSet<>(labelsRead.get());
         labels.addAll(grouping.names());
         for (String name : List.copyOf(labels)) {
+            // A label gets this suffix when its name collides with a stream label, so the name without the suffix is
+            // needed too.
             if (name.endsWith("_extracted")) {
                 labels.add(name.substring(0, name.lastIndexOf('_')));
             }
@@ -114,7 +124,7 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
         LogQlPipelineLine entry = range.pipeline().process(line);
         LogQlRange.Unwrap unwrap = range.unwrap();
         if (entry != null && unwrap == null) {
-            add(
+            addSample(
                     evaluation,
                     groups,
                     entry,
@@ -124,38 +134,40 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
                 if (grouping.isWithout()) {
                     entry.remove(unwrap.label());
                 }
-                add(evaluation, groups, entry, value);
+                addSample(evaluation, groups, entry, value);
             });
         }
     }
 
-    private void add(
+    private void addSample(
             LogQlMetricContext evaluation,
             Map<SortedMap<String, String>, RangeWindowSamples> groups,
             LogQlPipelineLine entry,
             double value) {
         QueryTimeSteps steps = evaluation.steps;
+        // Find the steps whose windows contain the line's timestamp.
         long sinceStart = entry.nanos() + range.offsetNanos() - steps.startNanos();
-        long first = Math.max(0, Math.ceilDiv(sinceStart, steps.stepNanos()));
-        long last = Math.min(steps.count() - 1, Math.floorDiv(sinceStart + range.rangeNanos() - 1, steps.stepNanos()));
-        if (first > last) {
+        long firstStep = Math.max(0, Math.ceilDiv(sinceStart, steps.stepNanos()));
+        long lastStep =
+                Math.min(steps.count() - 1, Math.floorDiv(sinceStart + range.rangeNanos() - 1, steps.stepNanos()));
+        if (firstStep > lastStep) {
             return;
         }
         if (entry.hasFailed()) {
             throw pipelineError(entry);
         }
         RangeWindowSamples windows = groups.computeIfAbsent(grouping.groupKey(entry), _ -> {
-            evaluation.reserve(192 + LabelSets.bytes(grouping.groupKey(entry)));
+            evaluation.reserve(SERIES_OVERHEAD_BYTES + LabelSets.bytes(grouping.groupKey(entry)));
             return new RangeWindowSamples(evaluation, function.fold);
         });
         if (function.needsSamples()) {
-            windows.append((int) first, (int) last, value);
+            windows.append((int) firstStep, (int) lastStep, value);
         } else {
-            windows.add((int) first, (int) last, value);
+            windows.add((int) firstStep, (int) lastStep, value);
         }
     }
 
-    private LogQlSeries result(LogQlSeries series, RangeWindowSamples windows) {
+    private LogQlSeries fillSeries(LogQlSeries series, RangeWindowSamples windows) {
         double divisor = function.isPerSecond() ? range.rangeNanos() / 1e9 : 1;
         if (function == LogQlRangeFunction.QUANTILE_OVER_TIME) {
             windows.apply(series, values -> LogQlRangeFunction.quantile(quantile, values));

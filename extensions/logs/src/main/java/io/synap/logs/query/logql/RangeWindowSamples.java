@@ -6,10 +6,12 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * The samples of one series. Samples that fall in the same windows share one cell holding their
- * {@link SampleAggregate}, so memory grows with steps, not lines. Cells are in time order.
+ * The samples of one series of a LogQL range aggregation. Each step (evaluation timestamp) has a window, and windows
+ * overlap, so a sample belongs to a span of consecutive steps. Samples with the same span share one cell, which holds
+ * their {@link SampleAggregate}. Memory therefore grows with steps, not lines. Cells are in time order.
  */
 final class RangeWindowSamples {
+    /** One int in {@link #spans} and three doubles in {@link #cells}. */
     private static final int CELL_BYTES = 28;
 
     private final LogQlMetricContext evaluation;
@@ -19,7 +21,7 @@ final class RangeWindowSamples {
     /** Each cell's first step in the high 16 bits and last step in the low 16 bits. Both increase with time. */
     private int[] spans = new int[0];
 
-    /** Each cell's count, value and sum of squared deviations. */
+    /** Three doubles per cell: count, value and sum of squared deviations. */
     private double[] cells = new double[0];
 
     private int size;
@@ -67,6 +69,7 @@ final class RangeWindowSamples {
             if (first == end) {
                 continue;
             }
+            // The front stack is empty, so move all cells of the window to it.
             if (first >= middle) {
                 for (int cell = end - 2; cell >= first; cell--) {
                     scratch.set(0, 0, 0);

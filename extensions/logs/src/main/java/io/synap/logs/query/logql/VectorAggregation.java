@@ -14,7 +14,7 @@ record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, LogQ
         grouping.groupSeries(inner.evaluate(evaluation)).forEach((labels, members) -> {
             LogQlSeries result = evaluation.newSeries(labels);
             evaluation.forEachStep(step -> {
-                aggregate.set(0, 0, 0);
+                aggregate.set(/* count= */ 0, 0, /* squares= */ 0);
                 for (LogQlSeries member : members) {
                     aggregate.add(member.has(step) ? 1 : 0, member.value(step), 0);
                 }

@@ -65,7 +65,9 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     /** The index lag; null before the first search. */
     private @Nullable LogIndexLag lag;
 
+    /** The time that the first search waited for the index to catch up. It does not count towards the timeout. */
     private long waitedNanos;
+
     private boolean isPartial;
     private long processedLines;
     private long processedBytes;
@@ -147,7 +149,8 @@ public final class IndexedLogQlSource implements LogQlLineSource {
 
     @Override
     public CountResult count(Scan scan, long stepNanos, Set<String> labels, boolean needsBytes, Counter counter) {
-        // Any label that a stream lacks can be in the metadata of its lines.
+        // The index counts by stream and by level only. A label that a stream lacks may be in the structured metadata
+        // of its lines, so decline unless it is the level and no attribute can override the indexed level.
         Set<String> missingLabels = new HashSet<>();
         if (!labels.isEmpty()) {
             countLineSizes(scan, stream -> {
@@ -168,6 +171,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         return isPartial ? CountResult.PARTIAL : CountResult.COMPLETE;
     }
 
+    /** Whether a record in the time range has one of {@link #LEVEL_ATTRIBUTES}. Also true if the search was partial. */
     private boolean hasLevelAttributes(Scan scan) {
         return LEVEL_ATTRIBUTES.stream().anyMatch(name -> {
             long[] matchCount = {0};
@@ -213,18 +217,18 @@ public final class IndexedLogQlSource implements LogQlLineSource {
             this.counter = counter;
         }
 
-        LogIndexSearch.Counter counterFor(Map<String, String> labels, Map<String, String> levels) {
+        LogIndexSearch.Counter counterFor(Map<String, String> labels, Map<String, String> levelMetadata) {
             return (nanos, size) -> {
                 if (nanos < scan.fromNanos() || nanos >= scan.toNanos()) {
                     return;
                 }
                 long lineStep = (nanos - scan.fromNanos()) / stepNanos;
-                if (lineStep != step || !labels.equals(stream) || !levels.equals(metadata)) {
+                if (lineStep != step || !labels.equals(stream) || !levelMetadata.equals(metadata)) {
                     flush();
                 }
                 step = lineStep;
                 stream = labels;
-                metadata = levels;
+                metadata = levelMetadata;
                 lines++;
                 bytes += size;
             };

@@ -83,6 +83,7 @@ public final class LokiApi {
     private ExtensionReply execute(ExtensionRequest request, Route route) throws IOException {
         String project = project(request.namedProject());
         request.caller().require(Permission.READ, project);
+        // Throws if the project does not exist.
         var _ = store.rooms(LogProjectStore.checkId("project", project));
         LokiParameters parameters = LokiParameters.of(request, store.clock().instant());
         try (LokiResponseBuffer response = new LokiResponseBuffer(request.heap())) {

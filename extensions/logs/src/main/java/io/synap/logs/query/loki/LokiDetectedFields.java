@@ -35,7 +35,11 @@ final class LokiDetectedFields {
             LogQlQuery.parse("{any=\"stream\"} | logfmt").pipeline();
     private static final int LIMIT_DEFAULT = 1000;
     private static final long RESERVED_BYTES_MAX = 16 << 20;
+
+    /** The estimated heap overhead of one distinct value, excluding its characters. */
     private static final int VALUE_BYTES = 96;
+
+    /** The limit on the total length of the JSON paths collected from one line. */
     private static final int PATH_CHARS_MAX = 1 << 20;
 
     /** A field has the first type that all its values have. */
@@ -134,9 +138,9 @@ final class LokiDetectedFields {
     private void add(LabeledLogLine line) {
         line.metadata().forEach(this::add);
         boolean isJson = line.text().stripLeading().startsWith("{");
-        LabeledLogLine bare = new LabeledLogLine(line.nanos(), line.text(), line.stream(), line.metadata());
-        Map<String, String> parsed =
-                Objects.requireNonNull((isJson ? JSON : LOGFMT).apply(bare)).parsed();
+        LabeledLogLine unparsedLine = new LabeledLogLine(line.nanos(), line.text(), line.stream(), line.metadata());
+        Map<String, String> parsed = Objects.requireNonNull((isJson ? JSON : LOGFMT).apply(unparsedLine))
+                .parsed();
         Map<String, List<String>> paths =
                 isJson && !fields.keySet().containsAll(parsed.keySet()) ? paths(line.text()) : Map.of();
         parsed.forEach((name, value) -> {

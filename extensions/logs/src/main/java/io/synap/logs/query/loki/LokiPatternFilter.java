@@ -4,13 +4,19 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Converts a template to an argument for LogQL's pattern filter {@code |>}. The template describes only the message,
- * while the filter sees the whole line with its header, escapes and lists. So the filter uses only those parts of the
- * template that occur in the line. Immutable.
+ * Converts a mined log template, such as {@code user <*> logged in}, to an argument for LogQL's pattern filter
+ * {@code |>}, such as {@code <_>user <_> logged in}.
+ *
+ * <p>The template describes only the parsed message, while the filter is applied to the raw line, which may have a
+ * header or escaped characters. So the filter keeps only the template text that occurs in the line, and has wildcards
+ * elsewhere. Immutable.
  */
 final class LokiPatternFilter {
-    private static final String ANY = "<_>";
-    /** LogQL takes a word in angle brackets as a placeholder. The last alternative is the end of a status class. */
+    private static final String WILDCARD = "<_>";
+    /**
+     * Matches template text that cannot be a literal in the filter: the template's wildcard, an opening angle bracket
+     * that LogQL could read as the start of a placeholder, and the "xx" of a masked HTTP status such as 5xx.
+     */
     private static final Pattern PLACEHOLDER = Pattern.compile("<\\*>|<(?=\\w)|<$|<(?=<)|(?<= [1-5])xx");
 
     private final List<String> literals;
@@ -29,15 +35,16 @@ final class LokiPatternFilter {
         for (String literal : literals) {
             for (int from = 0; from < literal.length(); ) {
                 String part = longestPart(literal, from, line, linePosition);
+                // Keep a fragment of a literal only if it has a letter or digit.
                 if (part.equals(literal) || part.codePoints().anyMatch(Character::isLetterOrDigit)) {
                     int foundAt = line.indexOf(part, linePosition);
-                    filter.append(foundAt > linePosition ? ANY : "").append(part);
+                    filter.append(foundAt > linePosition ? WILDCARD : "").append(part);
                     linePosition = foundAt + part.length();
                 }
                 from = part.isEmpty() ? tokenEnd(literal, from) : from + part.length();
             }
         }
-        return filter.append(linePosition < line.length() ? ANY : "").toString();
+        return filter.append(linePosition < line.length() ? WILDCARD : "").toString();
     }
 
     /**
@@ -56,6 +63,10 @@ final class LokiPatternFilter {
         return literal.substring(from, to > from && literal.charAt(to - 1) == '<' ? to - 1 : to);
     }
 
+    /**
+     * Returns the end of the token at {@code from}. A token is a run of letters and digits, or any other single
+     * character.
+     */
     private static int tokenEnd(String text, int from) {
         int end = from;
         while (end < text.length() && Character.isLetterOrDigit(text.charAt(end))) {

@@ -25,7 +25,8 @@ final class LokiPatternQuery {
     /** The heap limit for templates and samples. */
     private static final long RESERVED_BYTES_MAX = 16 << 20;
 
-    private static final int SAMPLE_BYTES = 96;
+    /** The estimated heap usage of one map entry, excluding its strings. */
+    private static final int MAP_ENTRY_BYTES = 96;
 
     /**
      * The most templates loaded per request, to bound the heap. Rarer patterns use the template stored in each record,
@@ -44,7 +45,10 @@ final class LokiPatternQuery {
 
     private final LokiRequest request;
     private final StoredPatternReader patternReader;
+
+    /** Maps a stored pattern id to the pattern's current id, which differs after a merge. */
     private final UnaryOperator<String> currentId;
+
     private final long stepNanos;
     private final Map<Key, Counts> countsByKey = new HashMap<>();
     private final Map<String, String> templatesById = new HashMap<>();
@@ -60,12 +64,16 @@ final class LokiPatternQuery {
 
     void writeResponse() throws IOException {
         readTemplates();
-        request.source().readRecords(request.scan(), true, record -> {
-            if (!record.patternId().isEmpty()) {
-                add(record);
-            }
-            return reservedBytes < RESERVED_BYTES_MAX;
-        });
+        request.source()
+                .readRecords(
+                        request.scan(),
+                        /* newestFirst= */ true,
+                        record -> {
+                            if (!record.patternId().isEmpty()) {
+                                add(record);
+                            }
+                            return reservedBytes < RESERVED_BYTES_MAX;
+                        });
         if (reservedBytes >= RESERVED_BYTES_MAX || countsByKey.size() > PATTERNS_MAX) {
             request.source().markPartial();
         }
@@ -87,7 +95,7 @@ final class LokiPatternQuery {
             }
         });
         for (PatternSummary summary; (summary = frequent.poll()) != null; ) {
-            reserve(SAMPLE_BYTES + (long) summary.template().length());
+            reserve(MAP_ENTRY_BYTES + (long) summary.template().length());
             templatesById.put(summary.id(), summary.template());
         }
     }
@@ -97,18 +105,18 @@ final class LokiPatternQuery {
         String template = templatesById.getOrDefault(
                 currentId.apply(record.patternId()), record.stored().template());
         LokiPatternFilter filter = filtersByTemplate.computeIfAbsent(template, _ -> {
-            reserve(2L * SAMPLE_BYTES + 2L * template.length());
+            reserve(2L * MAP_ENTRY_BYTES + 2L * template.length());
             return new LokiPatternFilter(template);
         });
         Counts counts = countsByKey.computeIfAbsent(
                 new Key(filter.filterFor(entry.body()), entry.level().text()), key -> {
-                    reserve(2L * SAMPLE_BYTES + 2L * key.filter().length());
+                    reserve(2L * MAP_ENTRY_BYTES + 2L * key.filter().length());
                     return new Counts();
                 });
         counts.total++;
-        long second = record.timeNanos() / stepNanos * stepNanos / LokiParameters.SECOND_NANOS;
-        if (counts.bySecond.merge(second, 1L, Long::sum) == 1) {
-            reserve(SAMPLE_BYTES);
+        long stepStartSeconds = record.timeNanos() / stepNanos * stepNanos / LokiParameters.SECOND_NANOS;
+        if (counts.bySecond.merge(stepStartSeconds, 1L, Long::sum) == 1) {
+            reserve(MAP_ENTRY_BYTES);
         }
     }
 

@@ -32,7 +32,7 @@ final class LokiQueryExecutor {
                     result.series().getFirst().value(0));
             LokiResultWriter.end(request, 1);
         } else {
-            write(request, result, false);
+            write(request, result, /* isRange= */ false);
         }
     }
 
@@ -47,7 +47,7 @@ final class LokiQueryExecutor {
             // Alignment can add two points, so clamp the range to the step limit.
             QueryTimeSteps steps =
                     QueryTimeSteps.of(Math.max(first, last - QueryTimeSteps.STEPS_MAX) * step, last * step, step);
-            write(request, query.metrics(request.source(), steps), true);
+            write(request, query.metrics(request.source(), steps), /* isRange= */ true);
             return;
         }
         LogQueryResult result = query.logs(

@@ -75,10 +75,10 @@ final class LokiVolumeQuery {
         List<Map.Entry<Map<String, String>, Long>> largest = largest();
         JsonGenerator out = LokiResultWriter.begin(request, "vector");
         for (Map.Entry<Map<String, String>, Long> volume : largest) {
-            LokiResultWriter.beginSeries(out, volume.getKey(), false);
+            LokiResultWriter.beginSeries(out, volume.getKey(), /* isRange= */ false);
             LokiResultWriter.point(
                     out, request.parameters().end(), volume.getValue().doubleValue());
-            LokiResultWriter.endSeries(out, false);
+            LokiResultWriter.endSeries(out, /* isRange= */ false);
         }
         LokiResultWriter.end(request, largest.size());
     }
@@ -104,14 +104,14 @@ final class LokiVolumeQuery {
         });
         JsonGenerator out = LokiResultWriter.begin(request, "matrix");
         for (Map.Entry<Map<String, String>, long[]> volume : series.entrySet()) {
-            LokiResultWriter.beginSeries(out, volume.getKey(), true);
+            LokiResultWriter.beginSeries(out, volume.getKey(), /* isRange= */ true);
             for (int i = 0; i < steps; i++) {
                 if (volume.getValue()[i] > 0) {
                     LokiResultWriter.point(out, Math.min(scan.toNanos(), scan.fromNanos() + (i + 1) * step), (double)
                             volume.getValue()[i]);
                 }
             }
-            LokiResultWriter.endSeries(out, true);
+            LokiResultWriter.endSeries(out, /* isRange= */ true);
         }
         LokiResultWriter.end(request, series.size());
     }

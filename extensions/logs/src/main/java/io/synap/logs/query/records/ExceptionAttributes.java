@@ -36,6 +36,7 @@ public final class ExceptionAttributes {
     /** Whether a word in the name denotes an exception, as in exception.message, exc_info or StackTrace. */
     private static boolean isExceptionAttribute(String name) {
         for (int from = 0, to = 1; to <= name.length(); to++) {
+            // A word ends at any character below 'a': an upper-case letter, a digit or a separator such as '.' or '_'.
             if (to == name.length() || name.charAt(to) < 'a') {
                 if (WORDS.contains(name, from, to)) {
                     return true;
@@ -43,6 +44,7 @@ public final class ExceptionAttributes {
                 from = to < name.length() && Character.isLetter(name.charAt(to)) ? to : to + 1;
             }
         }
+        // GELF puts stack traces in full_message, and Serilog's compact format in @x.
         return name.endsWith("stacktrace") || name.equals("full_message") || name.equals("@x");
     }
 }

@@ -95,7 +95,10 @@ public final class FilteredLogScan {
         double eventsRead = 0;
         for (long next = room.nextOffset() - 1; next >= first; ) {
             ReadOptions backwards = new ReadOptions(
-                    From.offset(next), (int) Math.min(PAGE_EVENTS, next - first + 1), Duration.ZERO, true);
+                    From.offset(next),
+                    (int) Math.min(PAGE_EVENTS, next - first + 1),
+                    Duration.ZERO,
+                    /* backwards= */ true);
             EventPage<byte[]> page = rooms.records().read(backwards);
             for (RoomEvent<byte[]> event : page.events()) {
                 if (!progress.shouldContinue(eventsRead++ / eventCount)) {

@@ -31,8 +31,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds one page of records, in ingestion order. It merges the rooms of several projects, and keeps only the position
- * in each. Confined to one thread, which may wait.
+ * Reads one page of log records, in ingestion order. Each project stores its records in a room (a stream), where one
+ * event holds a batch of records. Several projects are combined by a k-way merge that keeps only the position of each
+ * room's next event.
+ *
+ * <p>Once the page is full, the scan continues in order to count the total matches. Confined to one thread; methods may
+ * block.
  */
 public final class LogRecordPager {
     /** A record of an event. */
@@ -97,6 +101,8 @@ public final class LogRecordPager {
     private final int limit;
     private final int offset;
     private final Comparator<Position> order;
+
+    /** The position in the request's cursor; null for the first page. */
     private final @Nullable Position after;
     /** The next event of each project. */
     private final Queue<Position> heads;
@@ -122,7 +128,7 @@ public final class LogRecordPager {
         if (!request.text(ORDER_BY, "received_ms").equals("received_ms")) {
             throw ExtensionRequest.invalid("records can only be ordered by received_ms");
         }
-        descending = ListQuerySchema.isDescending(request, true);
+        descending = ListQuerySchema.isDescending(request, /* defaultValue= */ true);
         countsTotal = request.flag(COUNT);
         limit = ListQuerySchema.limit(request);
         offset = ListQuerySchema.offset(request);
@@ -157,10 +163,11 @@ public final class LogRecordPager {
             read(project, start, 1).events().forEach(event -> heads.add(Position.of(project, event)));
         }
         long deadline = System.nanoTime() + PAGE_TIMEOUT.toNanos();
+        // The timeout applies only once the cursor has moved, so that every request makes progress.
         BooleanSupplier isTimedOut = () -> System.nanoTime() - deadline > 0 && !Objects.equals(nextCursor, after);
-        BooleanSupplier shouldContinue = () -> !isTimedOut.getAsBoolean() && !hasEnough();
+        BooleanSupplier shouldContinue = () -> !isTimedOut.getAsBoolean() && !isCountLimitReached();
         while (!heads.isEmpty() && shouldContinue.getAsBoolean()) {
-            advance(heads.remove(), shouldContinue);
+            scanProject(heads.remove(), shouldContinue);
         }
         boolean isComplete = heads.isEmpty();
         if (!isComplete && matches < offset) {
@@ -180,19 +187,24 @@ public final class LogRecordPager {
         return page.size() == limit || pageChars > PAGE_CHARS_MAX;
     }
 
-    private boolean hasEnough() {
+    /**
+     * Whether to stop counting matches beyond the full page. Only a first page with {@code count} ignores
+     * {@link #COUNTED_MAX}.
+     */
+    private boolean isCountLimitReached() {
         return examinedAfterPage > COUNTED_MAX && (!countsTotal || after != null);
     }
 
     /** Examines the events of one project until another project has an earlier one. */
-    private void advance(Position head, BooleanSupplier shouldContinue) {
+    private void scanProject(Position head, BooleanSupplier shouldContinue) {
         Reader reader = readers.computeIfAbsent(head.project(), readerFactory);
         EventPage<byte[]> eventPage = read(head.project(), head.from(), READ_EVENTS);
         List<RoomEvent<byte[]>> events = eventPage.events();
         for (int i = 0; i < events.size(); i++) {
             Position position = Position.of(head.project(), events.get(i));
             boolean isOtherProjectNext = !heads.isEmpty() && order.compare(heads.element(), position) < 0;
-            // The last event of a read tells where the next read starts.
+            // If the room has more events, leave the last one of this read unexamined and queue it as the start of the
+            // next read.
             boolean isNextHead = i > 0 && i == events.size() - 1 && eventPage.more();
             if (isNextHead || isOtherProjectNext || !examine(reader, events.get(i), position, shouldContinue)) {
                 heads.add(position);
@@ -201,17 +213,24 @@ public final class LogRecordPager {
         }
     }
 
-    /** Returns false if it has stopped before the end of the event. */
+    /**
+     * Counts an event's matching records and adds them to the page. Returns false if the scan stopped before the end of
+     * the event.
+     */
     private boolean examine(Reader reader, RoomEvent<byte[]> event, Position position, BooleanSupplier shouldContinue) {
         List<? extends Row> records = reader.candidates(event);
+        // Move the cursor past an event without candidates.
         if (records.isEmpty()) {
-            visit(position.withIndex(descending ? 0 : END_INDEX));
+            advanceCursor(position.withIndex(descending ? 0 : END_INDEX));
         }
         for (Row record : descending ? records.reversed() : records) {
             if (!shouldContinue.getAsBoolean()) {
                 return false;
             }
-            if (visit(position.withIndex(record.index())) && record.matches() && ++matches > offset && !isFull()) {
+            if (advanceCursor(position.withIndex(record.index()))
+                    && record.matches()
+                    && ++matches > offset
+                    && !isFull()) {
                 page.add(record.json());
                 pageChars += record.chars();
             }
@@ -220,7 +239,7 @@ public final class LogRecordPager {
     }
 
     /** Advances the cursor. Returns false if an earlier page already covered this position. */
-    private boolean visit(Position position) {
+    private boolean advanceCursor(Position position) {
         if (after != null && order.compare(position, after) <= 0) {
             return false;
         }

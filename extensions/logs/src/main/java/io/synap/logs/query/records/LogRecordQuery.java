@@ -37,8 +37,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request's filters on one project's records, plus the JSON representation of a record. Deleted files and merged
- * patterns are snapshotted at construction. Confined to one thread at a time; methods may block.
+ * A request's filters on one project's log records, plus the JSON representation of a record. Records are stored in a
+ * room (a stream), where one event holds a compressed batch of records.
+ *
+ * <p>Deleted files and merged patterns are looked up once, at construction. Confined to one thread at a time; methods
+ * may block.
  */
 public final class LogRecordQuery {
     /** A record with its location. @param batch the stream id of its event @param index its position in that event */
@@ -117,6 +120,7 @@ public final class LogRecordQuery {
     /** The most pattern ids per query, because resolving each id can scan all patterns. */
     private static final int PATTERN_IDS_MAX = 16;
 
+    /** A placeholder record for evaluating filters that read only the project, source or receive time. */
     private static final LogRecord BLANK = new LogRecord(ParsedLogEntry.unparsed(""), "", "");
 
     private final String project;
@@ -125,7 +129,7 @@ public final class LogRecordQuery {
     private final String sourceFilter;
     private final long fromMillis;
     private final long toMillis;
-    private final Set<String> hiddenSources;
+    private final Set<String> deletedFileIds;
     /** Maps every id that a requested pattern's records can carry to the id named in the filter. */
     private final Map<String, String> requestedPatternIds;
 
@@ -141,7 +145,7 @@ public final class LogRecordQuery {
         toMillis = bound(arguments, "to", Long.MAX_VALUE);
         eventFilter = FIELDS.filter(selectArguments(EVENT_FILTERS, arguments));
         requestedPatternIds = resolvePatternIds(new LogProjectRooms(store.client(), project), arguments);
-        hiddenSources = UploadedFileMetadata.deletedIds(store.metadata(), project);
+        deletedFileIds = UploadedFileMetadata.deletedIds(store.metadata(), project);
     }
 
     public long fromMillis() {
@@ -153,7 +157,10 @@ public final class LogRecordQuery {
         return toMillis;
     }
 
-    /** Skips history that cannot match, so that a scan of the last hour or the last file does not read days from the disk. */
+    /**
+     * Returns the offset at which a scan starts. If part of the room is on disk, events before the requested file or
+     * time range are skipped, to avoid reading days of history.
+     */
     public long firstOffset(LogProjectRooms rooms, RoomInfo room) {
         Optional<String> id = rooms.records().history().sealedBytes() == 0
                 ? Optional.empty()
@@ -181,6 +188,8 @@ public final class LogRecordQuery {
                 .map(event -> StreamIds.millis(event.streamId()))
                 .orElse(Long.MAX_VALUE);
         Map<String, Long> problems = rooms.checkpoint().problems();
+        // Unless ingestion counted one of these problems, no timestamp is more than AHEAD_MILLIS_MAX after its receive
+        // time, so earlier events cannot match.
         return Stream.of(IngestProblem.WRONG_TIME, IngestProblem.FAILED)
                         .anyMatch(problem -> problems.getOrDefault(problem.text(), 0L) > 0)
                 ? Optional.empty()
@@ -249,7 +258,7 @@ public final class LogRecordQuery {
         String batch = event.streamId();
         String source = RawLineBatch.sourceOf(event);
         long received = LogProjectRooms.receivedMillis(event);
-        if (hiddenSources.contains(source)
+        if (deletedFileIds.contains(source)
                 || !LogRecord.canOverlap(event, fromMillis, toMillis)
                 || !eventFilter.test(new Found(project, batch, 0, received, source, "", BLANK))) {
             return List.of();

@@ -109,6 +109,7 @@ public final class FullTextSearchCommands {
             return span.lastNanos();
         }
         long nowNanos = TimeUnit.MILLISECONDS.toNanos(store.nowMillis());
+        // A width of 0 is chosen automatically. Otherwise allow for a partial step at each end of the range.
         boolean fits =
                 widthMillis == 0 || request.integer(LAST_MS, 0) / widthMillis + 2 <= HistogramTimeSteps.COUNT_MAX;
         return fits ? Math.max(span.lastNanos(), nowNanos) : span.lastNanos();

@@ -47,7 +47,8 @@ record LogSearchQuery(
             arguments.put("from", store.nowMillis() - request.integer(LAST_MS, 0, 1, LAST_MILLIS_MAX));
         }
         if (mode.equals("text")) {
-            return new LogSearchQuery(LogSearchCriteria.of(store, request.project(), arguments), null, false);
+            return new LogSearchQuery(
+                    LogSearchCriteria.of(store, request.project(), arguments), null, /* isTimedOut= */ false);
         }
         String text = LogSearchCriteria.textOf(arguments);
         if (text.isBlank()) {

@@ -124,6 +124,7 @@ public final class SavedSearches {
             }
         });
         ExtensionRequest search = request.withArguments(query.deepCopy().put("project", request.project()));
+        // Both objects are built only to validate the arguments.
         var _ = new SearchResultPage(search);
         var _ = LogSearchQuery.of(store, search, (_, _) -> SemanticPatternSearch.Result.NONE);
         return query.deepCopy();

@@ -46,7 +46,7 @@ final class SearchResultPage {
             throw ExtensionRequest.invalid("a search can only be ordered by time_ms");
         }
         this.request = request;
-        newestFirst = ListQuerySchema.isDescending(request, true);
+        newestFirst = ListQuerySchema.isDescending(request, /* defaultValue= */ true);
         countsTotal = request.flag(COUNT);
         limit = ListQuerySchema.limit(request);
         offset = ListQuerySchema.offset(request);

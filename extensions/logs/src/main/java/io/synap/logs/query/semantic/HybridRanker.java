@@ -16,8 +16,11 @@ import org.jspecify.annotations.Nullable;
  * (Cormack et al., 2009). It makes one pass and retains only the top candidates. Confined to one thread.
  */
 final class HybridRanker {
-    /** @param matches the match strength for each query term */
-    @SuppressWarnings("ArrayRecordComponent") // It is never compared.
+    /**
+     * @param matches the match strength for each query term
+     * @param terms the pattern's length in words, excluding stop words
+     */
+    @SuppressWarnings("ArrayRecordComponent") // Candidates are never compared with equals.
     private record Candidate(
             PatternSummary pattern, double[] matches, long terms, double similarity, boolean hasVector) {}
 
@@ -37,7 +40,10 @@ final class HybridRanker {
     private static final int FUSION_OFFSET = 60;
 
     private final SemanticQuery query;
+
+    /** The document frequency of each query term, weighted by match strength. */
     private final double[] patternsWithTerm;
+
     private final Map<String, Candidate> candidates = new HashMap<>();
     private long patterns;
     private long terms;
@@ -47,7 +53,7 @@ final class HybridRanker {
         patternsWithTerm = new double[query.size()];
     }
 
-    /** @param similarity 0 if it has no vector, or nothing in common with the query */
+    /** @param similarity the vector similarity to the query; 0 if the pattern has no vector or is unrelated */
     void add(PatternSummary pattern, String text, double similarity, boolean hasVector) {
         List<String> stems = WordStemmer.stems(text);
         double[] matches = query.matches(stems);
@@ -72,13 +78,13 @@ final class HybridRanker {
         Map<String, Integer> vectorRanks = ranks(Candidate::similarity);
         return candidates.values().stream()
                 .map(candidate -> {
-                    Integer wordsRank = bm25Ranks.get(candidate.pattern().id());
-                    Integer meaningRank = vectorRanks.get(candidate.pattern().id());
+                    Integer bm25Rank = bm25Ranks.get(candidate.pattern().id());
+                    Integer vectorRank = vectorRanks.get(candidate.pattern().id());
                     // Do not penalize a pattern for a missing vector.
                     double score =
-                            reciprocalRank(wordsRank) + reciprocalRank(candidate.hasVector() ? meaningRank : wordsRank);
+                            reciprocalRank(bm25Rank) + reciprocalRank(candidate.hasVector() ? vectorRank : bm25Rank);
                     return new SemanticPatternSearch.Match(
-                            candidate.pattern(), score, wordsRank, meaningRank, candidate.similarity());
+                            candidate.pattern(), score, bm25Rank, vectorRank, candidate.similarity());
                 })
                 .filter(match -> match.score() > 0)
                 .sorted(Comparator.comparingDouble(SemanticPatternSearch.Match::score)

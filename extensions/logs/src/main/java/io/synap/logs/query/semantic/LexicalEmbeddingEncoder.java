@@ -64,17 +64,19 @@ public final class LexicalEmbeddingEncoder implements Encoder {
             return;
         }
         add(values, stem, STEM_WEIGHT);
-        String marked = "<" + stem + ">";
-        int ngrams = Character.isDigit(stem.charAt(0)) ? 0 : marked.length() - NGRAM_CHARS + 1;
+        String stemWithBoundaries = "<" + stem + ">";
+        int ngrams = Character.isDigit(stem.charAt(0)) ? 0 : stemWithBoundaries.length() - NGRAM_CHARS + 1;
         for (int i = 0; i < ngrams; i++) {
-            add(values, "~" + marked.substring(i, i + NGRAM_CHARS), NGRAMS_WEIGHT / Math.sqrt(ngrams));
+            add(values, "~" + stemWithBoundaries.substring(i, i + NGRAM_CHARS), NGRAMS_WEIGHT / Math.sqrt(ngrams));
         }
     }
 
     private static void add(Map<Integer, Double> values, String feature, double weight) {
+        // The top 24 bits of the feature's hash are its dimension.
         values.merge((int) (EmbeddingCache.hash(feature) >> 40), weight, Math::max);
     }
 
+    /** Returns the dot product of two sparse vectors, by merging their sorted dimensions. */
     @Override
     public double similarity(byte[] first, byte[] second) {
         ByteBuffer left = ByteBuffer.wrap(first);

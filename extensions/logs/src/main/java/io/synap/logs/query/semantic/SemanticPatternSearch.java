@@ -46,7 +46,8 @@ public final class SemanticPatternSearch implements AutoCloseable {
      */
     public record Result(
             List<Match> matches, String encoder, long patterns, long patternsWithoutVector, boolean timedOut) {
-        public static final Result NONE = new Result(List.of(), "", 0, 0, false);
+        public static final Result NONE =
+                new Result(List.of(), "", /* patterns= */ 0, /* patternsWithoutVector= */ 0, /* timedOut= */ false);
     }
 
     public static final int LIMIT_MAX = HybridRanker.RANKS_MAX;
@@ -63,7 +64,10 @@ public final class SemanticPatternSearch implements AutoCloseable {
     private final long bytesMax;
     private final Duration encodingBudget;
     private final Duration timeout;
+
+    /** Whether a background thread is computing missing vectors. */
     private final AtomicBoolean isFilling = new AtomicBoolean();
+
     private volatile boolean isClosed;
     private @Nullable Encoder loadedEncoder;
     /** A soft reference, because the vectors can be recomputed after memory pressure. */
@@ -118,7 +122,7 @@ public final class SemanticPatternSearch implements AutoCloseable {
         HybridRanker ranking = new HybridRanker(new SemanticQuery(query));
         EmbeddingCache embeddingCache = embeddingCache();
         long round = embeddingCache.nextRound();
-        long nanosLeft = encodingBudget.toNanos();
+        long encodingNanosLeft = encodingBudget.toNanos();
         long deadline = System.nanoTime() + timeout.toNanos();
         long count = 0;
         long missing = 0;
@@ -126,11 +130,11 @@ public final class SemanticPatternSearch implements AutoCloseable {
             PatternSummary pattern = iterator.next();
             String text = textOf(pattern);
             byte[] vector = embeddingCache.get(project, text);
-            if (vector == null && nanosLeft > 0) {
+            if (vector == null && encodingNanosLeft > 0) {
                 long start = System.nanoTime();
                 vector = encoder.encode(text);
                 var _ = embeddingCache.put(project, text, vector);
-                nanosLeft -= System.nanoTime() - start;
+                encodingNanosLeft -= System.nanoTime() - start;
             }
             missing += vector == null ? 1 : 0;
             double similarity = vector == null ? 0 : encoder.similarity(queryVector, vector);
@@ -141,7 +145,10 @@ public final class SemanticPatternSearch implements AutoCloseable {
             embeddingCache.keepUsedSince(project, round);
         }
         if (missing > 0 && isFilling.compareAndSet(false, true)) {
-            Thread.ofPlatform().daemon().name("synap-logs-vectors").start(() -> fill(project, encoder, embeddingCache));
+            Thread.ofPlatform()
+                    .daemon()
+                    .name("synap-logs-vectors")
+                    .start(() -> computeMissingVectors(project, encoder, embeddingCache));
         }
         return new Result(ranking.matches(limit), encoder.name(), count, missing, timedOut);
     }
@@ -161,7 +168,7 @@ public final class SemanticPatternSearch implements AutoCloseable {
     }
 
     /** Computes a project's missing vectors until the cache is full. */
-    private void fill(String project, Encoder encoder, EmbeddingCache embeddingCache) {
+    private void computeMissingVectors(String project, Encoder encoder, EmbeddingCache embeddingCache) {
         try {
             for (Iterator<PatternSummary> iterator = searchablePatterns(project); !isClosed && iterator.hasNext(); ) {
                 String text = textOf(iterator.next());

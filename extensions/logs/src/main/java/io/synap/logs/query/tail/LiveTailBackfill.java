@@ -53,7 +53,7 @@ final class LiveTailBackfill {
         if (offset < rooms.records().info().firstOffset()) {
             return false;
         }
-        ReadOptions backwards = new ReadOptions(From.offset(offset), STEP_EVENTS, Duration.ZERO, true);
+        ReadOptions backwards = new ReadOptions(From.offset(offset), STEP_EVENTS, Duration.ZERO, /* backwards= */ true);
         List<RoomEvent<byte[]>> events = rooms.records().read(backwards).events();
         long sliceEndNanos = System.nanoTime() + LiveTailSubscription.TIME_SLICE.toNanos();
         for (RoomEvent<byte[]> event : events) {

@@ -86,7 +86,10 @@ public final class LiveTailSubscription {
     private @Nullable LogRecordQuery query;
     private LiveTailBuffer buffer;
     private @Nullable Future<?> periodicCheck;
+
+    /** The size of the records that were serialized for the client since it last called {@link #next}. */
     private long heldBytes;
+
     private boolean hasDemand;
     private boolean closed;
 
@@ -227,6 +230,7 @@ public final class LiveTailSubscription {
             if (json == null) {
                 continue;
             }
+            // When the budget shared by all tails is full, a tail may still hold one record or its guaranteed bytes.
             if (heldBytes > 0 && heldBytes + json.length > LiveTailService.GUARANTEED_BYTES && service.isFull()) {
                 return false;
             }

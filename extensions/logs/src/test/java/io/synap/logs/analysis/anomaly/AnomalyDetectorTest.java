@@ -160,7 +160,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void patternsThatAppearTogetherAreOneFinding() {
+    void newLogPatternsAppearingTogetherAreGroupedIntoOneAnomaly() {
         log.usual(6 * HOUR, 500, time -> 1);
         for (int i = 0; i < 20; i++) {
             log.add(5 * HOUR + i, "starting " + i);
@@ -197,7 +197,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void scoresOscillatingAroundThresholdFormOneEpisode() {
+    void scoresOscillatingAroundThresholdAreMergedIntoOneAnomalyInterval() {
         assertThat(AnomalyEpisode.of(new double[] {0.8, 1, 0.8, 0.7, 0.9, 1.2, 0.8, 0, 0, 1}))
                 .containsExactly(new AnomalyEpisode(1, 5, 5), new AnomalyEpisode(9, 9, 9));
     }
@@ -259,7 +259,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aLogThatEndedLongBeforeTheRangeIsSilent() {
+    void sourceThatStoppedLoggingDaysBeforeQueryRangeIsReportedAsSilent() {
         log.usual(6 * HOUR, 1000, time -> 1);
 
         assertThat(findings(9 * DAY, 10 * DAY))
@@ -268,7 +268,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aSilentSourceIsOneFinding() {
+    void sourceThatStopsLoggingYieldsOneAnomalyInsteadOfOnePerPattern() {
         log.usual(6 * HOUR, 1000, time -> 1).source = "db";
         log.usual(6 * HOUR, 500, time -> time / HOUR == 3 ? 0 : 1);
 
@@ -288,7 +288,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void detectsSessionsWithMissingExtraOrLoopingSteps() {
+    void detectsTracesWithMissingExtraOrLoopingSteps() {
         orders(log, 2000);
         Map.of(
                         "unshipped",
@@ -369,7 +369,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void aHigherSensitivityFindsMore() {
+    void higherSensitivityReportsMoreAnomalies() {
         log.usual(6 * HOUR, 1000, time -> 1);
         for (int i = 0; i < 4; i++) {
             for (int count = 0; count < 8 + 4 * i; count++) {
@@ -384,7 +384,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void theOrderOfTheRecordsDoesNotMatter() {
+    void shuffledLogRecordsYieldTheSameAnomalies() {
         log.usual(6 * HOUR, 1000, time -> 1).stream("failed app3", 4 * HOUR, 4 * HOUR + MINUTE, 3000, time -> 1);
         log.add(5 * HOUR, "failed to open");
         List<AnomalyFinding> inOrder = findings();

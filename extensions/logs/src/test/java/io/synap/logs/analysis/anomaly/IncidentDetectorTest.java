@@ -37,7 +37,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void anOutageThatFillsMostOfThreeMinutesIsOneFinding() {
+    void http502OutageCoveringMostOfAShortLogIsReportedOnceAsOngoing() {
         logs.stream("web.log", 0, 180, 1, at -> logs.request("/items", at > 60 ? 502 : 200, 10));
         AnomalyFinding outage = assertFindings("status web").getFirst();
         assertBegins(outage, 60, 4);
@@ -97,7 +97,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void idleDownstreamServiceRanksBelowUpstreamErrors() {
+    void upstreamErrorsRankAsRootCauseAboveDownstreamServiceThatWentIdle() {
         traffic(240);
         logs.stream("mailer.log", 0, 240, 1, _ -> "INFO a mail was sent");
         logs.stream("app.log", 240, END, 2, _ -> REFUSED);
@@ -180,7 +180,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void continuousProcessStartsDoNotSuppressOutageFinding() {
+    void outageIsReportedEvenWhileProcessStartMessagesKeepAppearing() {
         traffic(240);
         for (int i = 0; i < 13; i++) {
             logs.add("init.log", 240 + 10 * i, "INFO spawned the task 7" + (char) ('a' + i));
@@ -204,7 +204,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void restartsInALongLogAreNoNewPatterns() {
+    void restartMessagesInALongLogAreNotReportedAsNewPatterns() {
         logs.stream("web.log", 0, 1200, 2, _ -> logs.request("/items", 200, 10));
         logs.add("init.log", 0, "INFO spawned the app");
         logs.add("init.log", 700, "INFO waiting for app to stop");
@@ -262,7 +262,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aPauseOfAllServicesIsOneFinding() {
+    void simultaneousLoggingGapInAllServicesIsReportedOnce() {
         List.of("app.log", "mailer.log", "web.log").forEach(each -> pause(each, 180));
         assertThat(logs.findings())
                 .singleElement()
@@ -272,7 +272,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aServiceThatStaysSilentAfterAPauseHasItsOwnFinding() {
+    void serviceStillSilentAfterOthersResumeLoggingIsReportedSeparately() {
         pause("app.log", 180);
         pause("web.log", 180);
         pause("mailer.log", END);
@@ -284,7 +284,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void errorContinuingAfterIncidentIsNotAttributedToIt() {
+    void sporadicErrorSeenBeforeAndAfterAnOutageIsNotReportedAsPartOfTheOutage() {
         pause("web.log", 180);
         List.of(105, 230, 260, 340).forEach(at -> logs.add("app.log", at, "ERROR the coupon is unknown"));
         assertFindings("silence web");
@@ -301,7 +301,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void silentServiceRanksAboveTimeoutsWithoutPeerAddress() {
+    void serviceThatStoppedLoggingRanksAsRootCauseAboveTimeoutErrorsThatNameNoHost() {
         traffic(242);
         logs.stream("payments.log", 0, 240, 1, _ -> logs.request("/charges", 200, 10));
         logs.stream(
@@ -314,7 +314,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void hungServiceRanksAboveEarlierLatencyIncrease() {
+    void hungServiceRanksAsRootCauseAboveEarlierLatencyIncrease() {
         logs.stream("web.log", 0, END, 2, at -> logs.request("/items", 200, at > 180 ? 900 : 50));
         logs.stream("app.log", 0, 260, 1, _ -> logs.request("/items", 200, 10));
         assertFindings("silence app", "latency web");
@@ -376,7 +376,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void restartsJobsScannersAndSteadyErrorsAreNoIncident() {
+    void healthyLogWithRestartsCronJobsWebScannersAndSteadyErrorsYieldsNoIncident() {
         assertThat(SyntheticLog.seeds(3).mapToObj(seed -> healthy(seed, END)))
                 .as("seeds from 1")
                 .allMatch(List::isEmpty);
@@ -384,7 +384,7 @@ class IncidentDetectorTest {
 
     @Test
     @Tag("nightly")
-    void fewOfAHundredHealthyRunsHaveAFinding() {
+    void hundredHealthyLogsYieldAtMostFiveFalsePositives() {
         assertThat(SyntheticLog.seeds(100).boxed().flatMap(seed -> healthy(seed, END).stream()))
                 .as("seeds from 1")
                 .hasSizeLessThanOrEqualTo(5);

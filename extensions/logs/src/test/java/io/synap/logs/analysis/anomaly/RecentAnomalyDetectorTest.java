@@ -71,7 +71,7 @@ class RecentAnomalyDetectorTest {
     }
 
     @Test
-    void aWhollySilentProjectIsOneFinding() {
+    void allLoggingStoppingYieldsOneSilenceAnomalyInsteadOfOnePerPattern() {
         log.usual(3 * HOUR, 2000, time -> 1);
 
         assertThat(findings(181 * MINUTE)).isEmpty();

@@ -145,7 +145,7 @@ class ClassificationAccuracyTest {
     }
 
     @Test
-    void categoryAccuracyExceeds85PercentOnAgreedLabels() {
+    void errorCategoryAccuracyExceeds85PercentOnSamplesWhereBothLabelingPassesAgree() {
         Set<String> tuned = Set.of("Android", "BGL", "Hadoop", "Linux");
         groups(SAMPLES, each -> each.label().set()).forEach(ClassificationAccuracyTest::report);
         groups(SAMPLES, each -> "A says " + each.label().a().text()).forEach(ClassificationAccuracyTest::report);

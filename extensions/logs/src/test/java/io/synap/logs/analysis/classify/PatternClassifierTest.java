@@ -27,7 +27,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void evidenceIsTruncatedAtCodePointBoundary() {
+    void reportedMatchedTextIsTruncatedAtCodePointBoundary() {
         PatternClassifier classifier = with("rules: [{id: ledger, category: external, any: ledger broken}]");
         assertThat(classify(classifier, "error", "ledger " + "😀".repeat(120) + " broken")
                         .evidence())
@@ -68,7 +68,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void theEvidenceNamesTheRuleTheWordsAndTheWeight() {
+    void classificationReportsMatchingRuleIdMatchedTextAndRuleWeight() {
         PatternClassification classification = classify(BUILT_IN, "warn", "write: No Space left");
 
         assertThat(classification)
@@ -85,7 +85,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void unmatchedErrorDefaultsToCodeCategoryWithZeroConfidence() {
+    void errorMatchingNoRuleIsClassifiedAsCodeDefectWithZeroConfidence() {
         assertThat(classify(BUILT_IN, "error", "Zahlung fehlgeschlagen"))
                 .isEqualTo(new PatternClassification(
                         LogErrorCategory.CODE,

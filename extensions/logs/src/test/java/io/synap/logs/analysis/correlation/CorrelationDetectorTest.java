@@ -61,7 +61,7 @@ class CorrelationDetectorTest {
     }
 
     @Test
-    void subSecondLagIsUnresolvedWithSecondPrecisionTimestamps() {
+    void orderOfCorrelatedPatternsIsUnclearWhenLagIsBelowTimestampPrecision() {
         log.at(0, DAY, 5, time -> 1, time -> {
             log.add(time / 1000 * 1000, "proxy");
             log.add(time, "failed");

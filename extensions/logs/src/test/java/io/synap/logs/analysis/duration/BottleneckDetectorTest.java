@@ -78,7 +78,7 @@ class BottleneckDetectorTest {
     }
 
     @Test
-    void fieldKeySuppliesDurationNameAndOptionalUnit() {
+    void durationInKeyValueFieldIsNamedAfterTheKeyAndUsesItsUnitSuffix() {
         assertThat(extractDurations("db=3ms render: 4 ms total_us=9000 after 2 s and 3 s", Map.of("db", "3ms")))
                 .isEqualTo(Map.of("db", 3.0, "render", 4.0, "total_us", 9.0, "message", 2000.0, "message 2", 3000.0));
         assertThat(extractDurations("", Map.of("elapsedMillis", "7", "request_time", "0.250", "latency", "2s")))
@@ -132,7 +132,7 @@ class BottleneckDetectorTest {
     }
 
     @Test
-    void aSlowPeriodHasTwoChangePoints() {
+    void temporarySlowdownYieldsChangePointsAtItsStartAndEnd() {
         List<BottleneckDetector.Change> changes =
                 hour(1, second -> second >= 1200 && second < 1800 ? 300 : 100).changePoints();
 

@@ -45,7 +45,7 @@ class ShareLinkRateLimiterTest {
     }
 
     @Test
-    void aTokenMustMatchTheWholeHashAndNotOnlyTheId() {
+    void shareTokenIsRejectedWhenOnlyThePrefixOfItsHashMatches() {
         ShareLinkToken token = ShareLinkToken.random();
 
         assertThat(token.matches(link(token.id(), token.hash()))).isTrue();

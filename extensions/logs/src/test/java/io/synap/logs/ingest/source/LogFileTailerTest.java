@@ -175,7 +175,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void detectsTruncationWhenOnlyNulBytesWereConsumed() throws IOException {
+    void copytruncateIsDetectedEvenIfOnlyLeadingNulBytesWereReadSoFar() throws IOException {
         append("app.log", "\0".repeat(1000) + "on");
         follow();
         append("app.log", "e\n");
@@ -229,7 +229,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void csvGrowthLargerThanOneCommitIsReadCompletely() throws IOException {
+    void appendedCsvRowsExceedingOneIngestBatchAreAllRead() throws IOException {
         // Each row repeats the names, in which JSON needs six characters for a control character.
         append("app.log", "message" + (",a" + "\1".repeat(126) + "z").repeat(20) + "\n");
         follow();
@@ -290,7 +290,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void aLongLineIsCutOnceAndManyLinesTakeSeveralCommits() throws IOException {
+    void oversizedLineIsTruncatedOnceAndLinesBeyondOneBatchAreAllRead() throws IOException {
         append("app.log", "x".repeat(1_500_000));
         follow();
         stop();
@@ -317,7 +317,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void nothingIsReadWhileTheBacklogIsFull() throws IOException {
+    void tailingPausesWhileIngestBacklogIsFullAndResumesAfterwards() throws IOException {
         project.backlogFull = true;
         append("app.log", "one\n");
         assertThat(follow().status()).isEqualTo(LogSourceStatus.BACKLOG_FULL);

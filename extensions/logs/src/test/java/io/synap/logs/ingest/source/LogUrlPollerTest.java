@@ -122,8 +122,8 @@ class LogUrlPollerTest {
         "ba ba cba edcb edcb fedc, bacedf",
         "jihgfedcba kjihgfedcba mlkjihgfedc, jihgfedcbakml"
     })
-    void overlappingExportsAreDeduplicatedInAscendingOrDescendingOrder(String responses, String expected)
-            throws IOException {
+    void entriesRepeatedAcrossJsonResponsesAreDeduplicatedWhetherOldestOrNewestComesFirst(
+            String responses, String expected) throws IOException {
         for (String each : responses.split(" ", -1)) {
             poller = poller("logs.example");
             poll("{\"took\":" + network.requests.size() + ",\"events\":" + entries(each) + "}");

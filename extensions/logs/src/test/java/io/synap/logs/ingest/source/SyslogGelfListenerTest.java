@@ -67,7 +67,7 @@ class SyslogGelfListenerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 1000})
-    void framingIsDetectedPerMessage(int bytesEachRead) {
+    void newlineNulOrOctetCountFramingIsDetectedPerSyslogMessage(int bytesEachRead) {
         assertThat(frames("<1>a\n6 <2>b\nc<3>d\0" + "404 not found\n12345678901 <4>e\n<5>last", bytesEachRead))
                 .containsExactly("<1>a", "<2>b\nc", "<3>d", "404 not found", "12345678901 <4>e", "<5>last");
     }
@@ -122,7 +122,7 @@ class SyslogGelfListenerTest {
     }
 
     @Test
-    void aCompressedMessageOverTcpIsDecompressedWithinTheBudget() throws IOException {
+    void largeCompressedGelfOverTcpIsRejectedOnlyWhenHeapBudgetIsExhausted() throws IOException {
         FakeLogSourceNetwork network = new FakeLogSourceNetwork();
         LogSourceDefinition source =
                 new LogSourceDefinition("p", "s", "", "gelf", "tcp", 1, "", "", "", "", Map.of(), 0, false, 0, 0);
@@ -164,7 +164,7 @@ class SyslogGelfListenerTest {
 
     @ParameterizedTest
     @EnumSource(names = {"BEFORE_STORING", "AFTER_STORING"})
-    void linesOfAFailedCommitAreStoredOnce(FakeLogSourceSink.Failure failure) {
+    void linesAreStoredExactlyOnceWhenAFailedFlushIsRetried(FakeLogSourceSink.Failure failure) {
         lineBuffer.put(RawLogLine.of("one"));
         lineBuffer.flush();
         lineBuffer.put(RawLogLine.of("two"));

@@ -89,7 +89,7 @@ class FilePatternMinerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {JAVA, PYTHON, GO, NODE, NODE_WITH_CODE, RUST})
-    void aStackTraceBelongsToItsEntry(String trace) throws IOException {
+    void stackTraceLinesGetTheTemplateOfThePrecedingLogLine(String trace) throws IOException {
         List<String> templates = templates("10:00:00 ERROR order 1 failed\n" + trace + "10:00:01 INFO going on\n");
         assertThat(templates.getLast()).isEqualTo("going on");
         assertThat(templates.subList(0, templates.size() - 1))
@@ -152,7 +152,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void binaryInputHasARowForEachLineFeed() throws IOException {
+    void randomBinaryInputYieldsOneOutputRowPerLineFeed() throws IOException {
         byte[] bytes = new byte[200_000];
         new Random(1).nextBytes(bytes);
         bytes[bytes.length - 1] = '\n';
@@ -164,7 +164,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void aMessageKeepsItsPatternAfterSimilarOnes() throws IOException {
+    void repeatedMessageGetsSamePatternIdAfterSimilarMessagesWereSeen() throws IOException {
         var ids = column("user ann left\nuser bob left\nuser ann came\nuser ann left\n".getBytes(UTF_8), 1);
         assertThat(ids.get(3)).isEqualTo(ids.get(0)).isNotEqualTo(ids.get(2));
     }

@@ -89,7 +89,7 @@ class LogPatternRegistryTest {
     }
 
     @Test
-    void aRestoredRegistryGivesKnownMessagesTheSameIds() {
+    void previouslySeenMessagesGetTheSamePatternIdsAfterRestart() {
         // Not any seed: with about one in 1,500, such as 1291, a message gets another id after the restart.
         long chosen = Long.getLong("synap.seed", 7);
         random.setSeed(chosen);
@@ -118,7 +118,7 @@ class LogPatternRegistryTest {
     }
 
     @Test
-    void restoredRegistryKeepsVariableContextsAndMultiTokenValues() {
+    void learnedTemplateVariablesStillMatchNewValuesAfterRestart() {
         PatternRegistryFixture fixture = new PatternRegistryFixture(1 << 20);
         String wide = fixture.add("opened for user ann at 10.0.0.1 today");
         for (int i = 0; i < 100; i++) {
@@ -144,7 +144,7 @@ class LogPatternRegistryTest {
     }
 
     @Test
-    void automaticMergeKeepsIdsAndRecordsDifferingTokensAsVariableValues() {
+    void autoMergedPatternsKeepTheirIdsAndDifferingWordsBecomeVariableValues() {
         PatternRegistryFixture fixture = new PatternRegistryFixture(1 << 20);
         String ann = fixture.add("guest ann paid 1", NOW + 5, NOW);
         String bob = fixture.add("guest bob paid 2", NOW - 5, NOW);
@@ -183,7 +183,7 @@ class LogPatternRegistryTest {
     }
 
     @Test
-    void anyMixOfSimilarMessagesIsCountedExactly() {
+    void patternCountsSumToNumberOfRandomSimilarMessagesAcrossARestart() {
         long seed = Long.getLong("synap.seed", 1);
         Random random = new Random(seed);
         String[] parts = " a| b| failed| 1|=|=x|: |,| [|]|\"| SELECT| GET /| 200 | 10:00:00| INFO| %AB-1-C| user"

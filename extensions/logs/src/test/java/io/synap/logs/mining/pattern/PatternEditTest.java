@@ -36,7 +36,7 @@ class PatternEditTest {
     }
 
     @Test
-    void aMergeCountsLaterMessagesAndIsUndoneExactly() {
+    void mergedPatternCountsNewMessagesAndUndoRestoresExactPerPatternCounts() {
         String started = fixture.add("service started after 3 s");
         String stopped = fixture.add("service stopped after 4 s");
         String killed = fixture.add("service was killed after 5 s");
@@ -74,7 +74,7 @@ class PatternEditTest {
     }
 
     @Test
-    void splitAppliesToNewMessagesAndToAllMessagesAfterRemining() {
+    void splittingPatternByVariableAffectsNewMessagesAndOldMessagesOnlyAfterReprocessing() {
         List<String> messages = List.of("page 1 gave 200", "page 2 gave 500", "page 3 gave 200");
         String whole = fixture.add(messages.getFirst());
         assertRefused(PatternEdit.split(whole, 3), "has no variable 3; it has 2");
@@ -102,7 +102,7 @@ class PatternEditTest {
     }
 
     @Test
-    void aSplitMakesABoundedNumberOfPatternsWhichCanBeSplit() {
+    void splittingByVariableCreatesAtMost50SubpatternsThatCanBeSplitAgain() {
         String whole = fixture.add("page 0 gave 200");
         fixture.edit(PatternEdit.split(whole, 1));
         for (int page = 0; page < 60; page++) {
@@ -120,7 +120,7 @@ class PatternEditTest {
     }
 
     @Test
-    void storedPatternIdResolvesAfterReminingWithoutItsFirstMessage() {
+    void patternIdStaysValidWhenLogsAreReprocessedWithoutTheMessageThatCreatedIt() {
         String id = fixture.add("user zoe has left");
         NAMES.forEach(name -> fixture.add("user " + name + " has left"));
         fixture.registry.reset();

@@ -46,7 +46,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void leadingOrMultipleVariablesNeedEightDistinctValues() {
+    void messagesDifferingInFirstWordOrSeveralWordsMergeOnlyAfterEightVariants() {
         for (String format : List.of("% has logged in", "copy from % to % is done")) {
             addNames(format, 0, 7);
         }
@@ -58,7 +58,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void twoTokenMessagesMergeAtSixteenValuesAndOneTokenMessagesNever() {
+    void twoWordMessagesMergeAfterSixteenVariantsAndOneWordMessagesNeverMerge() {
         addNames("removing %", 0, 15);
         assertThat(templates()).hasSize(15);
         addNames("removing %", 15, 16);
@@ -68,7 +68,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void plainWordMatchesAnExistingVariablePosition() {
+    void hostnameMatchesTemplateWildcardLearnedFromAnIpAddress() {
         add("connected to 10.0.0.1 at once");
         add("connected to localhost at once");
         add("connected to LOCAL(0) at once");
@@ -89,7 +89,7 @@ class PatternMinerTest {
         running query: % | SELECT a FROM b ~ DELETE FROM c WHERE d ~ COMMIT ~ UPDATE e SET f | running query: <*>
         % cache cleared | 10:00:00.123 [main] INFO c.e.Shop - ~ WARN [a b] 2026-03-01 10:00:00,1 A.java:7 - | cache cleared
         """)
-    void valuesOfAnyLengthAreVariables(String format, String values, String template) {
+    void fieldValuesWithDifferentWordCountsMapToOneTemplateWildcard(String format, String values, String template) {
         for (String value : values.split(" ~ ?", -1)) {
             add(format.replace("%", value));
         }
@@ -120,7 +120,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void httpAttributesRefineThePatternOnlyForGenericMessages() {
+    void genericRequestMessageIsSplitByHttpRouteAndStatusButSpecificMessageIsNot() {
         for (String message : List.of("handled request", "request has no session")) {
             for (String status : List.of("200", "204", "502")) {
                 miner.add(message, "", Map.of("req.method", "GET", "req.url", "/orders/" + status, "status", status));
@@ -154,7 +154,7 @@ class PatternMinerTest {
         the cluster is % again | ACTIVE | CLOSED
         closing Box{owner=%, size=<*>} | ann | bob
         """)
-    void twoDistinctValuesCreateAVariableInLikelyValuePositions(String format, String one, String other) {
+    void twoMessagesDifferingOnlyInAReasonOrStateValueShareOneTemplate(String format, String one, String other) {
         String first = format.replace("%", one);
         assertThat(add(first.replace("<*>", "1")).template()).isEqualTo(first.replace("7", "<*>"));
         add(format.replace("%", other).replace("<*>", "1"));
@@ -186,7 +186,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void errorDetailsContainingVariablesKeepSeparatePatterns() {
+    void errorsWithSamePrefixButDifferentParameterizedCausesKeepSeparatePatterns() {
         List<String> texts =
                 List.of("card 7 was declined", "no answer from 7", "cart 7 is empty", "disk 7 has no space left");
         texts.forEach(each -> add("the request has failed: " + each));
@@ -194,7 +194,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void knownVariableValuesAreRecognizedInOtherPatterns() {
+    void wordsSeenAsWildcardValuesInOneTemplateBecomeWildcardsInOtherTemplates() {
         addNames("mail to % sent", 0, 2);
         add("mail to nobody bounced");
         add("mail to ann bounced");
@@ -212,7 +212,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void restoredMinerRecognizesKnownVariableValues() {
+    void wordsSeenAsWildcardValuesBeforeRestartBecomeWildcardsInNewTemplates() {
         addNames("guest % has left", 0, 4);
         PatternMiner next = new PatternMiner(1 << 20, ended::add);
         miner.patterns()
@@ -261,7 +261,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void numberedNamesShareAPatternThatOtherWordsDoNotMatch() {
+    void namesDifferingOnlyInNumericSuffixShareAPatternButOtherNamesDoNot() {
         assertThat(add("vm1 is down")).isSameAs(add("vm2 is down")).isNotSameAs(add("wm is down"));
     }
 

@@ -40,7 +40,7 @@ class PatternStatisticsTest {
     }
 
     @Test
-    void outlierTimestampsDoNotDegradeRecentOrBackfilledTimeline() {
+    void outlierTimestampsDoNotCoarsenPerMinuteCountsOfRecentOrBackfilledLogs() {
         long old = NOW - 2_000 * DAY;
         String id = "";
         for (int i = 0; i < 60 * 20; i++) {
@@ -89,7 +89,7 @@ class PatternStatisticsTest {
     }
 
     @Test
-    void variableStatisticsNormalizeUnitsAndKeepCompoundValuesIntact() {
+    void variableStatisticsConvertDurationsToMillisAndKeepHostPortValuesIntact() {
         String id = fixture.add("from 10.0.0.7:5432 on eth0 in 1.5 s at -0.25");
         fixture.add("from 10.0.0.7:5432 on eth1 in 300ms at -7");
         fixture.add("from 10.0.0.7:5432 on eth1 in 600 ms at 0");

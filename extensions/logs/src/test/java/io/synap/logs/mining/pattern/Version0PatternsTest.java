@@ -46,7 +46,7 @@ class Version0PatternsTest {
     }
 
     @Test
-    void linesThatMatchedAStoredPatternKeepItsIdAndTemplate() throws IOException {
+    void linesKeepThePatternIdsAndTemplatesStoredByAnOlderRelease() throws IOException {
         List<String> templates = List.copyOf(project.counts().keySet());
         for (int restarts = 0; restarts < 2; restarts++) {
             PatternRegistryFixture.NAMES.forEach(name -> add("dropped zone=" + name + " port=1"));
@@ -68,7 +68,7 @@ class Version0PatternsTest {
     }
 
     @Test
-    void auditRecordMatchesLegacyPatternStoredWithoutItsPrefix() {
+    void auditdLineMatchesPatternThatAnOlderReleaseStoredWithoutTheAuditHeader() {
         PatternMiner miner = new PatternMiner(1 << 20, _ -> {});
         LogPattern stored = store(miner, "avc: denied { search } for pid=1");
         String line = "type=AVC msg=audit(1772360109.202:4): avc: denied { search } for pid=7";
@@ -76,7 +76,7 @@ class Version0PatternsTest {
     }
 
     @Test
-    void legacyGenericPatternIsNotSplitByHttpRoute() {
+    void requestPatternStoredByAnOlderReleaseIsNotSplitByHttpRoute() {
         PatternMiner miner = new PatternMiner(1 << 20, _ -> {});
         LogPattern stored = store(miner, "handled request");
         for (String path : List.of("/a", "/b")) {
@@ -86,7 +86,7 @@ class Version0PatternsTest {
     }
 
     @Test
-    void reminingRegroupsAndRedirectsTheId() {
+    void reprocessingLogsMapsPatternIdOfAnOlderReleaseToTheNewTemplate() {
         String message = "\"GET /cart HTTP/1.1\" 502 7";
         String stored = project.add(message);
 

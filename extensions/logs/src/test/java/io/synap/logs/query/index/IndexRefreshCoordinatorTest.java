@@ -18,7 +18,7 @@ class IndexRefreshCoordinatorTest {
 
     /** This state occurs when stream history is unreadable, because the indexer retries only after a minute. */
     @Test
-    void laggingViewIsReturnedWithoutWaitingIfNotMarkedStale() {
+    void searchDoesNotWaitForLaggingIndexIfNothingChangedSinceLastRefresh() {
         coordinator.markStale();
         coordinator.publish(LogIndexView.NONE);
 
@@ -26,7 +26,7 @@ class IndexRefreshCoordinatorTest {
     }
 
     @Test
-    void laggingViewIsReturnedWithoutWaitingIfRecentlyRefreshed() {
+    void searchDoesNotWaitForLaggingIndexThatWasRefreshedRecently() {
         IndexRefreshCoordinator recent = new IndexRefreshCoordinator(WAIT);
         recent.publish(LogIndexView.NONE);
         recent.markStale();
@@ -36,7 +36,7 @@ class IndexRefreshCoordinatorTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void staleLaggingViewIsRefreshedOnce(boolean hasCaughtUp) throws Exception {
+    void searchOnOutdatedIndexWaitsForOneRefreshEvenIfIndexStillLagsAfterwards(boolean hasCaughtUp) throws Exception {
         coordinator.publish(LogIndexView.NONE);
         coordinator.markStale();
         LogIndexView refreshed = new LogIndexView(Map.of("shop", ProjectCoverage.NONE));

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class TemporaryIndexDirectoryTest {
     @Test
-    void onlyTheFolderOfAKilledServerIsRemoved(@TempDir Path parent) throws IOException {
+    void startupDeletesTempIndexOfKilledServerButKeepsThatOfRunningServer(@TempDir Path parent) throws IOException {
         Path other = Files.createDirectories(parent.resolve("other/index"));
         Path link = Files.createSymbolicLink(parent.resolve("synap-log-index1"), other.getParent());
         try (TemporaryIndexDirectory running = TemporaryIndexDirectory.createIn(parent)) {

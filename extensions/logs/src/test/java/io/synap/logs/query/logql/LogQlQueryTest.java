@@ -52,7 +52,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void scanPushdownContainsOnlySubstringsRequiredInTheRawLine() {
+    void onlyMandatorySubstringFiltersOnTheRawLineArePushedDownToStorage() {
         LogQlPipeline pipeline = LogQlQuery.parse(
                         "{a=`b`} |= `one` != `no` |= `x` or `y` |~ `(?i)z` | json |~ `t\\.o` | unpack |= `inner`")
                 .pipeline();
@@ -73,7 +73,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void errorOfAStageFailsAMetricQueryUnlessItIsFiltered() {
+    void pipelineErrorFailsMetricQueryUnlessFilteredOutByErrorLabel() {
         String query = "sum(sum_over_time({app=`api`} | logfmt | unwrap duration(took) %s [1m]))";
         assertThatThrownBy(() -> lines.instant(query.formatted(""), 9 * SECOND))
                 .hasMessageStartingWith("pipeline error: 'SampleExtractionErr'");
@@ -129,7 +129,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void seriesAndStepsAreLimited() {
+    void metricQueryExceedingSeriesOrDataPointLimitIsRejected() {
         InMemoryLineSource many = repeated(501, i -> "id=" + i);
         String query = "count_over_time({app=`api`} | logfmt [1m])";
         assertThatThrownBy(() -> many.instant(query, SECOND)).hasMessageContaining("maximum number of series (500)");
@@ -213,7 +213,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void nestedKeysDoNotMultiplyTheMemoryOfALine() {
+    void flatteningDeeplyNestedJsonUnderALongKeyAllocatesBoundedMemory() {
         String text = "{\"" + "k".repeat(45_000) + "\":" + "{\"a\":".repeat(900) + "1" + "}".repeat(900) + ",\"b\":2}";
         LogQlPipeline json = LogQlQuery.parse("{app=`api`} | json").pipeline();
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -226,7 +226,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void regexReplaceAllChargesTemplateBudgetPerMatch() {
+    void lineFormatRegexReplaceAllWithManyMatchesHitsTheTemplateWorkLimit() {
         String query =
                 "{app=`db`} | line_format `{{regexReplaceAll \"a\" (repeat 100 \"a\") (printf \"$%s\" (repeat 30000"
                         + " \"x\"))}}`";

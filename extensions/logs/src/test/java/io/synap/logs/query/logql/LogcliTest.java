@@ -42,7 +42,7 @@ final class LogcliTest {
     }
 
     @Test
-    void lokiAcceptsTheSameQueries() {
+    void lokiAcceptsAndRejectsTheSameLogQlQueriesAsSynap() {
         assertSoftly(softly -> LogQlCorpus.queries().forEach(query -> {
             Answer answer = logcli(query.text(), "fmt");
             // Loki finds the mistakes inside of stages only when it builds the pipeline.
@@ -56,7 +56,7 @@ final class LogcliTest {
     }
 
     @Test
-    void lokiGivesTheSameLinesAndLabels() {
+    void lokiPipelinesReturnTheSameLinesAndLabelsAsSynap() {
         assertSoftly(softly -> LogQlCorpus.runs().forEach(run -> {
             Answer answer = logcli(
                     String.join("\n", run.lines()) + "\n",
@@ -81,7 +81,7 @@ final class LogcliTest {
     }
 
     @Test
-    void lokiCalculatesTheSameValues() {
+    void lokiEvaluatesLogQlOperatorsToTheSameValuesAsSynap() {
         assertSoftly(softly -> LogQlCorpus.calculations().forEach((query, value) -> {
             Answer answer = logcli("", "--stdin", "instant-query", "--quiet", "--", query);
             String result = !answer.isAccepted()

@@ -110,7 +110,7 @@ class SemanticPatternSearchTest {
     }
 
     @Test
-    void onlyChangedPatternsAreEncodedAgain() {
+    void embeddingsAreRecomputedOnlyForChangedPatterns() {
         SemanticPatternSearch search = search(1 << 20, ENOUGH);
         var _ = search.find("a", "disk", 5);
         encoder.texts.clear();
@@ -146,7 +146,7 @@ class SemanticPatternSearchTest {
     }
 
     @Test
-    void embeddingCacheEvictsOtherProjectsButNotOwnVectorsInUse() {
+    void fullEmbeddingCacheEvictsOtherProjectsButKeepsVectorsTheCurrentProjectUses() {
         EmbeddingCache embeddingCache = new EmbeddingCache(3500);
         byte[] vector = new byte[1000];
         for (String project : List.of("old", "recent", "new", "new")) {

@@ -23,7 +23,7 @@ public final class BitmapDescriptors {
             .redisOnly("BITPOS", -3, KeySpec.ONE);
     static final CommandSpec BITOP = ALL.modify(
                     "bitmap.bitop", "Combines bitmaps with AND, OR, XOR or NOT, and stores the result.")
-            .redisOnly("BITOP", -4, KeySpec.range(2, -1, 1), DENYOOM);
+            .redisOnly("BITOP", -4, KeySpec.range(/* first= */ 2, /* last= */ -1, /* step= */ 1), DENYOOM);
     static final CommandSpec BITFIELD = ALL.modify(
                     "bitmap.bitfield", "Reads, sets and increments integers within a string.")
             .redisOnly("BITFIELD", -2, KeySpec.ONE, DENYOOM);

@@ -20,6 +20,13 @@ import java.util.Arrays;
  * </pre>
  */
 final class HyperLogLog {
+    /** The offset of the header byte that is 0 for dense and 1 for sparse. */
+    private static final int ENCODING_OFFSET = 4;
+
+    private static final int CACHED_COUNT_OFFSET = 8;
+
+    /** The six bits of a dense register. */
+    private static final int REGISTER_MASK = 63;
 
     static final int INDEX_BITS = 14;
     static final int REGISTERS = 1 << INDEX_BITS;
@@ -43,7 +50,7 @@ final class HyperLogLog {
     private static final int MERGE_STEPS = 5;
 
     private final NativeBuffer buffer = new NativeBuffer(BYTES_MAX + Long.BYTES);
-    private final long start = buffer.address();
+    private final long bufferAddress = buffer.address();
 
     /** The decoded registers while the encoding is sparse. */
     private final byte[] unpacked = new byte[REGISTERS];
@@ -51,15 +58,16 @@ final class HyperLogLog {
     private int length;
 
     /**
-     * The offset and the first register of the run before the last change. The search for a higher register resumes
+     * The byte offset of the sparse run that precedes the last changed run. The search for a higher register resumes
      * there.
      */
     private int recentRun;
 
+    /** The first register of {@link #recentRun}; REGISTERS if nothing has changed since loading. */
     private int recentIndex;
 
     long address() {
-        return start;
+        return bufferAddress;
     }
 
     int length() {
@@ -67,7 +75,7 @@ final class HyperLogLog {
     }
 
     boolean isDense() {
-        return byteAt(4) == 0;
+        return byteAt(ENCODING_OFFSET) == 0;
     }
 
     /**
@@ -77,14 +85,14 @@ final class HyperLogLog {
      */
     long cachedCount(long entry) {
         length = KeyValueEntry.valueLength(entry);
-        KeyValueEntry.copyValue(entry, 0, Math.min(length, HEADER_BYTES), start);
+        KeyValueEntry.copyValue(entry, 0, Math.min(length, HEADER_BYTES), bufferAddress);
         if (length < HEADER_BYTES
-                || RawMemory.getInt(start) != MAGIC
-                || byteAt(4) > 1
+                || RawMemory.getInt(bufferAddress) != MAGIC
+                || byteAt(ENCODING_OFFSET) > 1
                 || (isDense() && length != DENSE_BYTES)) {
             throw new SynapException(ErrorCode.WRONG_TYPE, "Key is not a valid HyperLogLog string value.");
         }
-        return RawMemory.getLong(start + 8);
+        return RawMemory.getLong(bufferAddress + CACHED_COUNT_OFFSET);
     }
 
     /**
@@ -94,13 +102,14 @@ final class HyperLogLog {
      */
     void load(long entry) {
         if (entry == 0) {
-            RawMemory.putLong(start, MAGIC | 1L << 32);
-            RawMemory.putLong(start + 8, 0);
+            // Write the magic, followed by the encoding byte 1 (sparse).
+            RawMemory.putLong(bufferAddress, MAGIC | 1L << 32);
+            RawMemory.putLong(bufferAddress + CACHED_COUNT_OFFSET, 0);
             length = putRun(HEADER_BYTES, 0, REGISTERS);
         } else {
             var _ = cachedCount(entry);
             ensureIntact(length <= BYTES_MAX);
-            KeyValueEntry.copyValue(entry, 0, length, start);
+            KeyValueEntry.copyValue(entry, 0, length, bufferAddress);
         }
         if (!isDense()) {
             unpack();
@@ -139,10 +148,10 @@ final class HyperLogLog {
     }
 
     private int denseValue(int index) {
-        return RawMemory.getUnsignedShort(start + denseOffset(index)) >>> denseShift(index) & 63;
+        return RawMemory.getUnsignedShort(bufferAddress + denseOffset(index)) >>> denseShift(index) & REGISTER_MASK;
     }
 
-    /** Raises each of the maxima to the register with its index. */
+    /** Merges this HyperLogLog into an array of registers, by taking the maximum of each pair. */
     void mergeInto(byte[] maxima) {
         boolean isDense = isDense();
         for (int i = 0; i < REGISTERS; i++) {
@@ -153,7 +162,7 @@ final class HyperLogLog {
     /** Marks the cached count as stale, and returns whether it was valid before. */
     boolean invalidateCachedCount() {
         int before = byteAt(STALE_FLAG_OFFSET);
-        RawMemory.putByte(start + STALE_FLAG_OFFSET, (byte) (before | 0x80));
+        RawMemory.putByte(bufferAddress + STALE_FLAG_OFFSET, (byte) (before | 0x80));
         return before < 0x80;
     }
 
@@ -171,7 +180,7 @@ final class HyperLogLog {
 
     void makeDense() {
         if (!isDense()) {
-            RawMemory.putByte(start + 4, (byte) 0);
+            RawMemory.putByte(bufferAddress + ENCODING_OFFSET, (byte) 0);
             length = DENSE_BYTES;
             for (int i = 0; i < REGISTERS; i++) {
                 putDense(i, unpacked[i]);
@@ -180,9 +189,10 @@ final class HyperLogLog {
     }
 
     private void putDense(int index, int value) {
-        long address = start + denseOffset(index);
+        long address = bufferAddress + denseOffset(index);
         int shift = denseShift(index);
-        RawMemory.putShort(address, (short) ((RawMemory.getUnsignedShort(address) & ~(63 << shift)) | value << shift));
+        RawMemory.putShort(
+                address, (short) ((RawMemory.getUnsignedShort(address) & ~(REGISTER_MASK << shift)) | value << shift));
     }
 
     /** Splits the run of a register into up to three. Returns false if the string would become too long for this format. */
@@ -207,6 +217,7 @@ final class HyperLogLog {
             return false;
         }
         shiftTail(end, growth);
+        // Write three runs: the registers before the changed one, the changed register, and those after it.
         var _ = putRun(putRun(putRun(offset, oldValue, before), value, 1), oldValue, after);
         unpacked[index] = (byte) value;
         mergeRuns(recentRun);
@@ -230,7 +241,7 @@ final class HyperLogLog {
 
     /** Moves the bytes from an offset on. */
     private void shiftTail(int from, int distance) {
-        RawMemory.copy(start + from, start + from + distance, length - from);
+        RawMemory.copy(bufferAddress + from, bufferAddress + from + distance, length - from);
         length += distance;
     }
 
@@ -241,9 +252,10 @@ final class HyperLogLog {
     /** Writes a run unless it is empty, and returns the offset after it. */
     private int putRun(int offset, int value, int count) {
         if (count > SHORT_ZERO_RUN_MAX) {
-            RawMemory.putShort(start + offset, Short.reverseBytes((short) (0x4000 | (count - 1))));
+            RawMemory.putShort(bufferAddress + offset, Short.reverseBytes((short) (0x4000 | (count - 1))));
         } else if (count > 0) {
-            RawMemory.putByte(start + offset, (byte) ((value == 0 ? 0 : 0x80 | (value - 1) << 2) | (count - 1)));
+            RawMemory.putByte(
+                    bufferAddress + offset, (byte) ((value == 0 ? 0 : 0x80 | (value - 1) << 2) | (count - 1)));
         }
         return offset + bytesOf(count);
     }
@@ -262,6 +274,6 @@ final class HyperLogLog {
     }
 
     private int byteAt(int offset) {
-        return RawMemory.getUnsignedByte(start + offset);
+        return RawMemory.getUnsignedByte(bufferAddress + offset);
     }
 }

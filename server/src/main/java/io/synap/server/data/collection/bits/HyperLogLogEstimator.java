@@ -20,6 +20,7 @@ final class HyperLogLogEstimator {
 
     private HyperLogLogEstimator() {}
 
+    /** MurmurHash64A with Redis's seed. */
     static long hash(long address, int length) {
         long hash = SEED ^ (length * MULTIPLIER);
         int alignedLength = length & ~7;
@@ -39,7 +40,10 @@ final class HyperLogLogEstimator {
         return (int) hash & (HyperLogLog.REGISTERS - 1);
     }
 
-    /** Returns the value for the register, which is at least 1. */
+    /**
+     * Returns the value for the register: one plus the number of trailing zeros in the hash bits above the register
+     * index.
+     */
     static int rank(long hash) {
         return Math.min(RANK_BITS, Long.numberOfTrailingZeros(hash >>> HyperLogLog.INDEX_BITS)) + 1;
     }
@@ -58,6 +62,10 @@ final class HyperLogLogEstimator {
                 ALPHA * registerCount * registerCount / (sum + registerCount * sigma(counts[0] / registerCount)));
     }
 
+    /**
+     * Ertl's sigma series, which corrects for the fraction of registers that are zero. It is summed until it stops
+     * changing.
+     */
     private static double sigma(double fraction) {
         double sum = fraction;
         double power = fraction;
@@ -69,6 +77,7 @@ final class HyperLogLogEstimator {
         return fraction < 1 ? sum : Double.POSITIVE_INFINITY;
     }
 
+    /** Ertl's tau series, which corrects for saturated registers. It is summed until it stops changing. */
     private static double tau(double fraction) {
         double sum = 1 - fraction;
         double root = fraction;

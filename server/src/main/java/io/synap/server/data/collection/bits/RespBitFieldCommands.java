@@ -40,8 +40,8 @@ final class RespBitFieldCommands {
     private Verb verb = Verb.GET;
     private Overflow overflow = Overflow.WRAP;
     private boolean isSigned;
-    private int bits;
-    private long offset;
+    private int bitWidth;
+    private long bitOffset;
     private long operand;
 
     /** The keyspace event of the next write. Only a command's first write has one. */
@@ -63,7 +63,7 @@ final class RespBitFieldCommands {
         event = KeyspaceEventType.SETBIT;
         long entry = StringValueAccessor.find(request, 1);
         long oldValue = load(entry);
-        if (oldValue != bit || offset / 8 >= StringValueAccessor.length(entry)) {
+        if (oldValue != bit || bitOffset / 8 >= StringValueAccessor.length(entry)) {
             store(request, bit);
         }
         request.reply().integer(oldValue);
@@ -71,8 +71,8 @@ final class RespBitFieldCommands {
 
     private void parseBitOffset(RespCommandContext request) {
         isSigned = false;
-        bits = 1;
-        offset = checkedOffset(request.integerOr(2, -1), 1);
+        bitWidth = 1;
+        bitOffset = checkedOffset(request.integerOr(2, -1), 1);
     }
 
     private static long checkedOffset(long number, int unit) {
@@ -83,11 +83,12 @@ final class RespBitFieldCommands {
     }
 
     void bitField(RespCommandContext request, boolean isReadOnly) {
+        // The subcommands are parsed twice: first to validate them all, and then to execute them.
         int count = 0;
         long lastWrittenBit = -1;
         for (int at = parseNextSubcommand(request, 2); at > 0; at = parseNextSubcommand(request, at)) {
             count++;
-            lastWrittenBit = verb == Verb.GET ? lastWrittenBit : Math.max(lastWrittenBit, offset + bits - 1);
+            lastWrittenBit = verb == Verb.GET ? lastWrittenBit : Math.max(lastWrittenBit, bitOffset + bitWidth - 1);
         }
         boolean writes = lastWrittenBit >= 0;
         if (writes && isReadOnly) {
@@ -105,7 +106,8 @@ final class RespBitFieldCommands {
         request.access().begin(request.shardsOf(1, 1));
         try {
             long entry = writes ? StringValueAccessor.find(request, 1) : StringValueAccessor.read(request, 1);
-            // The string grows first, because only that can be refused.
+            // Grow the string to its final length first. Only growth can be refused, so the command cannot fail
+            // halfway.
             if (writes && lastWrittenBit / 8 >= StringValueAccessor.length(entry)) {
                 RawMemory.putByte(window.address(), (byte) 0);
                 patch(request, lastWrittenBit / 8, 1);
@@ -145,9 +147,9 @@ final class RespBitFieldCommands {
                     "Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but"
                             + " i64 is.");
         }
-        bits = (int) width;
+        bitWidth = (int) width;
         long index = integerAfterPrefix(request, at + 2, '#');
-        offset = index >= 0 ? checkedOffset(index, bits) : checkedOffset(request.integerOr(at + 2, -1), 1);
+        bitOffset = index >= 0 ? checkedOffset(index, bitWidth) : checkedOffset(request.integerOr(at + 2, -1), 1);
         operand = verb == Verb.GET ? 0 : request.integer(at + 3);
         return end;
     }
@@ -176,12 +178,13 @@ final class RespBitFieldCommands {
             request.reply().integer(oldValue);
             return;
         }
-        long max = -1L >>> (64 - bits) >>> (isSigned ? 1 : 0);
+        // The largest value of the field has all bits set, except the sign bit.
+        long max = -1L >>> (64 - bitWidth) >>> (isSigned ? 1 : 0);
         long min = isSigned ? ~max : 0;
         long base = verb == Verb.SET ? 0 : oldValue;
         long newValue = base + operand;
-        boolean wraps = ((base ^ newValue) & (operand ^ newValue)) < 0;
-        if (wraps || newValue < min || newValue > max) {
+        boolean overflowsLong = ((base ^ newValue) & (operand ^ newValue)) < 0;
+        if (overflowsLong || newValue < min || newValue > max) {
             if (overflow == Overflow.FAIL) {
                 request.reply().nullBulk();
                 return;
@@ -197,37 +200,39 @@ final class RespBitFieldCommands {
     }
 
     private long truncateToWidth(long value) {
-        return isSigned ? value << (64 - bits) >> (64 - bits) : value << (64 - bits) >>> (64 - bits);
+        return isSigned ? value << (64 - bitWidth) >> (64 - bitWidth) : value << (64 - bitWidth) >>> (64 - bitWidth);
     }
 
     private int windowBytes() {
-        return ((int) (offset % 8) + bits + 7) / 8;
+        return ((int) (bitOffset % 8) + bitWidth + 7) / 8;
     }
 
     /** Fills the window, with zeros beyond the end of the string, and returns the field. */
     private long load(long entry) {
-        long bytes = window.address();
-        RawMemory.putLong(bytes, 0);
-        RawMemory.putByte(bytes + 8, (byte) 0);
-        long availableBytes = Math.min(windowBytes(), StringValueAccessor.length(entry) - offset / 8);
+        long windowAddress = window.address();
+        RawMemory.putLong(windowAddress, 0);
+        RawMemory.putByte(windowAddress + 8, (byte) 0);
+        long availableBytes = Math.min(windowBytes(), StringValueAccessor.length(entry) - bitOffset / 8);
         if (availableBytes > 0) {
-            KeyValueEntry.copyValue(entry, (int) (offset / 8), (int) availableBytes, bytes);
+            KeyValueEntry.copyValue(entry, (int) (bitOffset / 8), (int) availableBytes, windowAddress);
         }
-        int skipped = (int) (offset % 8);
-        long word = Long.reverseBytes(RawMemory.getLong(bytes)) << skipped
-                | RawMemory.getUnsignedByte(bytes + 8) >>> (8 - skipped);
-        return truncateToWidth(word >>> (64 - bits));
+        int skipped = (int) (bitOffset % 8);
+        // Read the window as big-endian, and shift the field's first bit to the top. The ninth byte supplies the lowest
+        // bits.
+        long word = Long.reverseBytes(RawMemory.getLong(windowAddress)) << skipped
+                | RawMemory.getUnsignedByte(windowAddress + 8) >>> (8 - skipped);
+        return truncateToWidth(word >>> (64 - bitWidth));
     }
 
     private void store(RespCommandContext request, long value) {
-        for (int i = 0; i < bits; i++) {
-            int position = (int) (offset % 8) + i;
+        for (int i = 0; i < bitWidth; i++) {
+            int position = (int) (bitOffset % 8) + i;
             long address = window.address() + position / 8;
             int mask = 0x80 >>> (position % 8);
             int others = RawMemory.getByte(address) & ~mask;
-            RawMemory.putByte(address, (byte) ((value >>> (bits - 1 - i) & 1) == 0 ? others : others | mask));
+            RawMemory.putByte(address, (byte) ((value >>> (bitWidth - 1 - i) & 1) == 0 ? others : others | mask));
         }
-        patch(request, offset / 8, windowBytes());
+        patch(request, bitOffset / 8, windowBytes());
     }
 
     private void patch(RespCommandContext request, long at, int length) {

@@ -31,7 +31,7 @@ final class RespBitOpCommand implements ResumableCommand {
         NOT
     }
 
-    private final long buffer;
+    private final long scratchAddress;
 
     /** Whether the command may yield between steps. */
     private final boolean mayYield;
@@ -39,16 +39,19 @@ final class RespBitOpCommand implements ResumableCommand {
     private final NativeBuffer result = new NativeBuffer(0);
     private final ArrayDeque<LargeValueHandle> remainingSources = new ArrayDeque<>();
     private Operator operator = Operator.AND;
+
+    /** The versions of the source keys when the computation started; empty before the first step. */
     private long[] versions = {};
+
     private boolean isRunning;
     private int resultLength;
 
     /** The number of bytes of the first remaining source that have been combined. */
     private int sourceOffset;
 
-    /** @param buffer the address of a scratch buffer of {@link RespBitScanCommand#STEP_BYTES} bytes */
-    RespBitOpCommand(long buffer, boolean mayYield) {
-        this.buffer = buffer;
+    /** @param scratchAddress the address of a scratch buffer of {@link RespBitScanCommand#STEP_BYTES} bytes */
+    RespBitOpCommand(long scratchAddress, boolean mayYield) {
+        this.scratchAddress = scratchAddress;
         this.mayYield = mayYield;
     }
 
@@ -106,7 +109,10 @@ final class RespBitOpCommand implements ResumableCommand {
         }
     }
 
-    /** The order of the sources does not matter, so the small ones are combined at once. */
+    /**
+     * Initializes the result, combines the small sources at once, and queues the large ones for later steps. The
+     * operators are commutative, so the order does not matter.
+     */
     private void start(RespCommandContext request, long[] entries) {
         var lengths =
                 Arrays.stream(entries).mapToInt(StringValueAccessor::length).summaryStatistics();
@@ -118,12 +124,13 @@ final class RespBitOpCommand implements ResumableCommand {
 
         long target = result.ensure(resultLength + (long) Long.BYTES, 0);
         RawMemory.fill(target, resultLength, (byte) 0);
+        // AND starts from all ones, up to the length of the shortest source. NOT is computed as XOR with all ones.
         RawMemory.fill(target, operator == Operator.AND || operator == Operator.NOT ? lengths.getMin() : 0, (byte) -1);
         for (int i = 0; i < entries.length; i++) {
             if (entries[i] != 0 && KeyValueEntry.isLarge(entries[i])) {
                 remainingSources.add(StringValueAccessor.retain(request, FIRST_SOURCE + i, entries[i]));
             } else if (entries[i] != 0) {
-                KeyValueEntry.copyValue(entries[i], 0, KeyValueEntry.valueLength(entries[i]), buffer);
+                KeyValueEntry.copyValue(entries[i], 0, KeyValueEntry.valueLength(entries[i]), scratchAddress);
                 combine(0, KeyValueEntry.valueLength(entries[i]));
             }
         }
@@ -132,7 +139,7 @@ final class RespBitOpCommand implements ResumableCommand {
     private void advance() {
         LargeValueHandle source = remainingSources.getFirst();
         int length = Math.min(RespBitScanCommand.STEP_BYTES, source.length() - sourceOffset);
-        source.copy(sourceOffset, length, buffer);
+        source.copy(sourceOffset, length, scratchAddress);
         combine(sourceOffset, length);
         sourceOffset += length;
         if (sourceOffset == source.length()) {
@@ -142,11 +149,12 @@ final class RespBitOpCommand implements ResumableCommand {
     }
 
     private void combine(int offset, int length) {
-        RawMemory.fill(buffer + length, -length & 7, (byte) 0);
+        // Pad with zeros to a multiple of eight bytes.
+        RawMemory.fill(scratchAddress + length, -length & 7, (byte) 0);
         long target = result.address() + offset;
         for (int i = 0; i < length; i += Long.BYTES) {
             long left = RawMemory.getLong(target + i);
-            long right = RawMemory.getLong(buffer + i);
+            long right = RawMemory.getLong(scratchAddress + i);
             RawMemory.putLong(
                     target + i,
                     operator == Operator.AND ? left & right : operator == Operator.OR ? left | right : left ^ right);
@@ -157,7 +165,8 @@ final class RespBitOpCommand implements ResumableCommand {
         if (resultLength == 0) {
             StringValueAccessor.delete(request, DESTINATION);
         } else {
-            StringValueAccessor.set(request, DESTINATION, KeyspaceEventType.SET, result.address(), resultLength, false);
+            StringValueAccessor.set(
+                    request, DESTINATION, KeyspaceEventType.SET, result.address(), resultLength, /* keepsTtl= */ false);
         }
         request.reply().integer(resultLength);
     }

@@ -14,67 +14,70 @@ final class RespBitScanCommand implements ResumableCommand {
     /** The size of the buffer, and so of a step. */
     static final int STEP_BYTES = 64 * 1024;
 
+    /** The value of {@link #targetBit} for BITCOUNT. */
     private static final int COUNT = -1;
 
     /** The bit that BITPOS looks for, or {@link #COUNT}. */
     private final int targetBit;
 
-    private final long buffer;
-    private @Nullable LargeValueHandle retained;
+    private final long bufferAddress;
+    private @Nullable LargeValueHandle valueSnapshot;
 
-    /** The first and the last of the bits that remain. */
-    private long from;
+    /** The inclusive range of bits that remain to be scanned. The scan is complete when firstBit exceeds lastBit. */
+    private long firstBit;
 
-    private long to = -1;
+    private long lastBit = -1;
 
     /** BITCOUNT: the count so far. BITPOS: the position, or the "not found" reply until the bit is found. */
     private long result;
 
-    private RespBitScanCommand(int targetBit, long buffer) {
+    private RespBitScanCommand(int targetBit, long bufferAddress) {
         this.targetBit = targetBit;
-        this.buffer = buffer;
+        this.bufferAddress = bufferAddress;
     }
 
-    static void count(RespCommandContext request, long buffer) {
-        request.run(new RespBitScanCommand(COUNT, buffer));
+    static void count(RespCommandContext request, long bufferAddress) {
+        request.run(new RespBitScanCommand(COUNT, bufferAddress));
     }
 
-    static void position(RespCommandContext request, long buffer) {
+    static void position(RespCommandContext request, long bufferAddress) {
         long bit = request.integer(2);
         if (bit != 0 && bit != 1) {
             throw CollectionArgumentParser.error("The bit argument must be 1 or 0.");
         }
-        request.run(new RespBitScanCommand((int) bit, buffer));
+        request.run(new RespBitScanCommand((int) bit, bufferAddress));
     }
 
     @Override
     public boolean step(RespCommandContext request) {
-        if (retained == null) {
+        if (valueSnapshot == null) {
             start(request);
         } else {
-            retained.copy((int) (from / 8), stepBytes(), buffer);
+            valueSnapshot.copy((int) (firstBit / 8), stepBytes(), bufferAddress);
             scanBuffer();
         }
-        if (from > to) {
+        if (firstBit > lastBit) {
             request.reply().integer(result);
         }
-        return from > to;
+        return firstBit > lastBit;
     }
 
     private void start(RespCommandContext request) {
         request.access().begin(request.shardsOf(1, 1));
         try {
             long entry = StringValueAccessor.read(request, 1);
+            // A count starts at 0. A search starts at -1 (not found), except that a missing key has a 0 bit at position
+            // 0.
             result = targetBit == COUNT || (entry == 0 && targetBit == 0) ? 0 : -1;
             if (entry != 0) {
                 parseRange(request, KeyValueEntry.valueLength(entry));
             }
-            if (from <= to) {
-                KeyValueEntry.copyValue(entry, (int) (from / 8), stepBytes(), buffer);
+            if (firstBit <= lastBit) {
+                KeyValueEntry.copyValue(entry, (int) (firstBit / 8), stepBytes(), bufferAddress);
                 scanBuffer();
             }
-            if (from <= to) {
-                retained = StringValueAccessor.retain(request, 1, entry);
+            if (firstBit <= lastBit) {
+                valueSnapshot = StringValueAccessor.retain(request, 1, entry);
             }
         } finally {
             request.access().commit();
@@ -88,52 +91,57 @@ final class RespBitScanCommand implements ResumableCommand {
             throw CollectionArgumentParser.syntaxError();
         }
         long start = rangeArguments > 0 ? request.integer(first) : 0;
-        // The two commands check their arguments in different orders.
+        // As in Redis, BITCOUNT returns 0 for a reversed negative range before it validates the BIT or BYTE argument.
         if (targetBit == COUNT && rangeArguments > 1 && start > request.integer(first + 1) && start < 0) {
             return;
         }
-        int unit = rangeArguments == 3 && CollectionArgumentParser.isFirstOf(request, first + 2, "BIT", "BYTE") ? 1 : 8;
+        int bitsPerUnit =
+                rangeArguments == 3 && CollectionArgumentParser.isFirstOf(request, first + 2, "BIT", "BYTE") ? 1 : 8;
         long end = rangeArguments > 1 ? request.integer(first + 1) : -1;
-        long units = length * 8 / unit;
-        from = Math.clamp(start < 0 ? units + start : start, 0, units) * unit;
-        to = Math.min(units - 1, Math.max(0, end < 0 ? units + end : end)) * unit + unit - 1;
-        if (targetBit == 0 && rangeArguments < 2 && from <= to) {
+        long units = length * 8 / bitsPerUnit;
+        firstBit = Math.clamp(start < 0 ? units + start : start, 0, units) * bitsPerUnit;
+        lastBit = Math.min(units - 1, Math.max(0, end < 0 ? units + end : end)) * bitsPerUnit + bitsPerUnit - 1;
+        if (targetBit == 0 && rangeArguments < 2 && firstBit <= lastBit) {
             // Without an end argument, the string counts as padded with zeros.
-            result = to + 1;
+            result = lastBit + 1;
         }
     }
 
     private int stepBytes() {
-        return (int) Math.min(STEP_BYTES, to / 8 - from / 8 + 1);
+        return (int) Math.min(STEP_BYTES, lastBit / 8 - firstBit / 8 + 1);
     }
 
-    /** Examines the words in the buffer, which starts with the byte of the first bit. */
+    /**
+     * Counts or searches the bits in the buffer, 64 at a time. The buffer starts with the byte that contains firstBit.
+     */
     private void scanBuffer() {
-        long base = from / 8 * 8;
+        long base = firstBit / 8 * 8;
         int words = Math.ceilDiv(stepBytes(), 8);
+        // To find a 0 bit, invert each word and look for a 1.
         long inverse = targetBit == 0 ? -1 : 0;
         long count = 0;
         for (int i = 0; i < words; i++) {
-            long word = Long.reverseBytes(RawMemory.getLong(buffer + 8L * i)) ^ inverse;
+            long word = Long.reverseBytes(RawMemory.getLong(bufferAddress + 8L * i)) ^ inverse;
             if (i == 0 || i == words - 1) {
                 long start = base + 64L * i;
-                word &= -1L >>> Math.max(0, from - start) & -1L << Math.max(0, start + 63 - to);
+                // Clear the bits before and after the range.
+                word &= -1L >>> Math.max(0, firstBit - start) & -1L << Math.max(0, start + 63 - lastBit);
             }
             if (targetBit != COUNT && word != 0) {
                 result = base + 64L * i + Long.numberOfLeadingZeros(word);
-                from = to + 1;
+                firstBit = lastBit + 1;
                 return;
             }
             count += Long.bitCount(word);
         }
         result += count;
-        from = base + 64L * words;
+        firstBit = base + 64L * words;
     }
 
     @Override
     public void close() {
-        if (retained != null) {
-            retained.close();
+        if (valueSnapshot != null) {
+            valueSnapshot.close();
         }
     }
 }

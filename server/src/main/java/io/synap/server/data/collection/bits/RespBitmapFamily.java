@@ -18,15 +18,15 @@ public final class RespBitmapFamily {
         RespBitFieldCommands fields = new RespBitFieldCommands();
         table.add(BitmapDescriptors.GETBIT, CollectionAccessor.locked(1, fields::getBit));
         table.add(BitmapDescriptors.SETBIT, CollectionAccessor.locked(1, fields::setBit));
-        table.add(BitmapDescriptors.BITFIELD, request -> fields.bitField(request, false));
-        table.add(BitmapDescriptors.BITFIELD_RO, request -> fields.bitField(request, true));
+        table.add(BitmapDescriptors.BITFIELD, request -> fields.bitField(request, /* isReadOnly= */ false));
+        table.add(BitmapDescriptors.BITFIELD_RO, request -> fields.bitField(request, /* isReadOnly= */ true));
 
         NativeBuffer buffer = new NativeBuffer(RespBitScanCommand.STEP_BYTES);
         table.add(BitmapDescriptors.BITCOUNT, request -> RespBitScanCommand.count(request, buffer.address()));
         table.add(BitmapDescriptors.BITPOS, request -> RespBitScanCommand.position(request, buffer.address()));
         // Only one BITOP at a time runs in steps, because it holds its result's memory between them.
-        RespBitOpCommand sliced = new RespBitOpCommand(buffer.address(), true);
-        RespBitOpCommand unsliced = new RespBitOpCommand(buffer.address(), false);
+        RespBitOpCommand sliced = new RespBitOpCommand(buffer.address(), /* mayYield= */ true);
+        RespBitOpCommand unsliced = new RespBitOpCommand(buffer.address(), /* mayYield= */ false);
         table.add(BitmapDescriptors.BITOP, request -> (sliced.isRunning() ? unsliced : sliced).execute(request));
 
         RespHyperLogLogCommands sketches = new RespHyperLogLogCommands();

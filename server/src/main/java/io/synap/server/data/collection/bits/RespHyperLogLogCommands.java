@@ -7,7 +7,10 @@ import java.util.Arrays;
 /** PFADD, PFCOUNT and PFMERGE. Confined to one event loop. */
 final class RespHyperLogLogCommands {
 
-    /** Up to this many changed registers of a dense HyperLogLog are logged one by one. */
+    /**
+     * If at most this many registers of a dense HyperLogLog change, each is written as a two-byte patch. Otherwise the
+     * whole value is rewritten.
+     */
     private static final int PATCHES_MAX = 64;
 
     private final HyperLogLog sketch = new HyperLogLog();
@@ -23,6 +26,7 @@ final class RespHyperLogLogCommands {
         for (int i = 2; i < request.count(); i++) {
             long hash = HyperLogLogEstimator.hash(request.address(i), request.length(i));
             if (sketch.raise(HyperLogLogEstimator.registerIndex(hash), HyperLogLogEstimator.rank(hash))) {
+                // The modulo only keeps the index in bounds: with more changes, the array is not used.
                 changedRegisters[changes++ % PATCHES_MAX] = HyperLogLogEstimator.registerIndex(hash);
             }
         }
@@ -49,7 +53,8 @@ final class RespHyperLogLogCommands {
 
     private void store(RespCommandContext request) {
         var _ = sketch.invalidateCachedCount();
-        StringValueAccessor.set(request, 1, KeyspaceEventType.PFADD, sketch.address(), sketch.length(), true);
+        StringValueAccessor.set(
+                request, 1, KeyspaceEventType.PFADD, sketch.address(), sketch.length(), /* keepsTtl= */ true);
     }
 
     /** PFCOUNT. Unlike Redis, it does not cache the count, so that a read changes nothing. */

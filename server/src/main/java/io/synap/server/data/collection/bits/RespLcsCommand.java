@@ -108,35 +108,38 @@ final class RespLcsCommand {
     }
 
     /**
-     * Builds the table. Bit j of row i is 0 if byte j of the right string lengthens the LCS with the first i bytes of
-     * the left string.
+     * Builds the table and returns its address. Bit j of row i is 0 if byte j of the right string lengthens the LCS
+     * with the first i bytes of the left string.
      */
     private long buildTable(Arena arena) {
         long rowBytes = rowBytes();
-        long occurrences = arena.allocate(256 * rowBytes + 1, 8).address();
+        // For each of the 256 byte values, build a bit mask of its positions in the right string.
+        long matchMasksAddress = arena.allocate(256 * rowBytes + 1, 8).address();
         for (int j = 0; j < right.length; j++) {
-            long word = occurrences + (right[j] & 0xff) * rowBytes + j / 64 * 8L;
-            RawMemory.putLong(word, RawMemory.getLong(word) | 1L << j);
+            long wordAddress = matchMasksAddress + (right[j] & 0xff) * rowBytes + j / 64 * 8L;
+            RawMemory.putLong(wordAddress, RawMemory.getLong(wordAddress) | 1L << j);
         }
-        long table = arena.allocate((left.length + 1) * rowBytes + 1, 8).address();
-        RawMemory.fill(table, rowBytes, (byte) -1);
+        long tableAddress = arena.allocate((left.length + 1) * rowBytes + 1, 8).address();
+        RawMemory.fill(tableAddress, rowBytes, (byte) -1);
         for (int i = 0; i < left.length; i++) {
-            long row = table + i * rowBytes;
-            long equal = occurrences + (left[i] & 0xff) * rowBytes;
+            long rowAddress = tableAddress + i * rowBytes;
+            long matchMaskAddress = matchMasksAddress + (left[i] & 0xff) * rowBytes;
             long carry = 0;
             for (long at = 0; at < rowBytes; at += 8) {
-                long above = RawMemory.getLong(row + at);
-                long matched = above & RawMemory.getLong(equal + at);
+                // Hyyrö's recurrence: next = (above + matched) | (above & ~matched), with the carry passed from word to
+                // word.
+                long above = RawMemory.getLong(rowAddress + at);
+                long matched = above & RawMemory.getLong(matchMaskAddress + at);
                 long sum = above + matched + carry;
                 carry = (matched | (above & ~sum)) >>> 63;
-                RawMemory.putLong(row + rowBytes + at, sum | (above & ~matched));
+                RawMemory.putLong(rowAddress + rowBytes + at, sum | (above & ~matched));
             }
         }
-        return table;
+        return tableAddress;
     }
 
     /** Returns the matches from last to first. Ties between results of equal length are broken as in Redis. */
-    private List<Match> backtrack(long table) {
+    private List<Match> backtrack(long tableAddress) {
         List<Match> matches = new ArrayList<>();
         int i = left.length;
         int j = right.length;
@@ -149,7 +152,7 @@ final class RespLcsCommand {
                 i -= length;
                 j -= length;
                 matches.add(new Match(i, j, length));
-            } else if ((RawMemory.getLong(table + i * rowBytes() + (j - 1) / 64 * 8L) & 1L << (j - 1)) == 0) {
+            } else if ((RawMemory.getLong(tableAddress + i * rowBytes() + (j - 1) / 64 * 8L) & 1L << (j - 1)) == 0) {
                 i--;
             } else {
                 j--;

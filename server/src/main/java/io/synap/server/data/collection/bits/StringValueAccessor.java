@@ -12,7 +12,10 @@ import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.transport.resp.RespCommandContext;
 
-/** Reads and writes the strings that the arguments of a command name, within a shard transaction. Stateless. */
+/**
+ * Reads and writes the string values whose keys are arguments of a command, within a shard transaction. Entries and
+ * values are passed as native memory addresses. Stateless.
+ */
 final class StringValueAccessor {
 
     private StringValueAccessor() {}
@@ -69,7 +72,15 @@ final class StringValueAccessor {
     }
 
     static void delete(RespCommandContext request, int keyIndex) {
-        write(request, keyIndex, KeyspaceEventType.DEL, OperationType.DELETE, 0, 0, 0, 0);
+        write(
+                request,
+                keyIndex,
+                KeyspaceEventType.DEL,
+                OperationType.DELETE,
+                /* flags= */ 0,
+                /* argument= */ 0,
+                0,
+                /* length= */ 0);
     }
 
     private static void write(

@@ -32,7 +32,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** The named commands of collections and scripts. Most derive from {@link RespCommandMappings} and their Redis commands. Immutable. */
+/**
+ * Declares the collection and script commands of the JSON and protobuf APIs ("named commands", such as
+ * {@code hash.set}). Most are derived from a {@link RespCommandMapping}, which translates the command to a Redis
+ * command. Immutable.
+ */
 public final class CollectionDescriptors {
     static final Field ARGS = array("args", JsonType.ANY, "The name of a Redis command, and its arguments.");
     static final Field RESP = integer("resp", "Return the reply encoded in this version of RESP, as a string.")
@@ -90,8 +94,8 @@ public final class CollectionDescriptors {
     private CollectionDescriptors() {}
 
     /**
-     * Returns the given Redis commands and the named commands. A Redis command gets the prefix {@code resp.} if a
-     * mapping needs its name.
+     * Returns the given Redis commands, followed by the named commands. If a named command has the same catalogue name
+     * as a Redis command, the latter gets the prefix {@code resp.}.
      */
     public static List<CommandSpec> withNamedCommands(CommandGroup... redisCommands) {
         Map<String, CommandSpec> byRedisName = new HashMap<>();
@@ -113,6 +117,7 @@ public final class CollectionDescriptors {
     }
 
     private static CommandSpec mappedSpec(RespCommandMapping mapping, CommandSpec redis) {
+        // Copy the Redis command's descriptor, and clear its Redis name, arity and key positions.
         CommandSpec spec =
                 redis.renamed(mapping.name()).redis("", 0, KeySpec.NONE).named();
         for (RespCommandMapping.Argument argument : mapping.fields()) {

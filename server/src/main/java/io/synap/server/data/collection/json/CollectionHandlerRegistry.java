@@ -25,7 +25,7 @@ public final class CollectionHandlerRegistry {
     public record Shared(
             RedisCommandBridge.Source redis, CollectionCommandCounters counts, OpenTransactionRegistry transactions) {
         public Shared(DataNode node, RedisCommandBridge.Source redis) {
-            this(redis, new CollectionCommandCounters(), new OpenTransactionRegistry().discardedAtLeaderChange(node));
+            this(redis, new CollectionCommandCounters(), new OpenTransactionRegistry().abortingOnLeaderChange(node));
         }
     }
 
@@ -36,7 +36,7 @@ public final class CollectionHandlerRegistry {
         for (RespCommandMapping mapping : RespCommandMappings.ALL) {
             registry.add(
                     CommandCatalogue.get(mapping.name()),
-                    call -> bridgeHandlers.execute(mapping, call, call.payload(), false));
+                    call -> bridgeHandlers.execute(mapping, call, call.payload(), /* mustExist= */ false));
         }
         for (CommandSpec spec : RespBridgeHandlers.PASS_THROUGH_COMMANDS) {
             registry.add(spec, call -> bridgeHandlers.executePassThrough(spec, call));
@@ -61,13 +61,14 @@ public final class CollectionHandlerRegistry {
         }
     }
 
-    /** The estimate of a HyperLogLog; 0 for a string that only begins like one. */
+    /** Returns the PFCOUNT of a key; 0 if its value has the HyperLogLog magic but is invalid. */
     private long cardinality(byte[] key, PendingReply client) {
         try {
             byte[] reply = bridgeHandlers
                     .redis()
                     .execute(List.of(JsonToRespTranslator.ascii("PFCOUNT"), key), client)
                     .resultNow();
+            // A RESP integer is a colon, the digits, and CRLF.
             return reply[0] == ':'
                     ? Long.parseLong(new String(reply, 1, reply.length - 3, StandardCharsets.US_ASCII))
                     : 0;

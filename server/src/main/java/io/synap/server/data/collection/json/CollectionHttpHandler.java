@@ -13,7 +13,10 @@ import io.synap.server.transport.http.RouteHandler;
 import java.util.List;
 import java.util.Map;
 
-/** Executes a mapped command at one of its routes. The path, the query and the body together are its payload. Confined to one event loop. */
+/**
+ * Handles one HTTP route of a collection command, by merging the query, the body and the path variables into one
+ * payload and executing it as a Redis command. Confined to one event loop.
+ */
 final class CollectionHttpHandler implements RouteHandler {
     /** By path: the fields whose default differs from that of the command. */
     private static final Map<String, Map<String, String>> DEFAULTS =
@@ -35,8 +38,8 @@ final class CollectionHttpHandler implements RouteHandler {
 
     @Override
     public void handle(HttpServerExchange exchange) {
-        boolean isResource = !hasBody && exchange.dialect() == ApiDialect.REST;
-        bridge.execute(mapping, new RestCommandCall(exchange, 0), payload(exchange), isResource);
+        boolean isNullReplyNotFound = !hasBody && exchange.dialect() == ApiDialect.REST;
+        bridge.execute(mapping, new RestCommandCall(exchange, 0), payload(exchange), isNullReplyNotFound);
     }
 
     private JsonObjectReader payload(HttpServerExchange exchange) {

@@ -22,11 +22,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates a JSON payload to RESP commands. Confined to one event loop. Only value fields accept arbitrary text, so
- * no field can inject a command option.
+ * Translates a JSON payload to one or more Redis commands, called steps, by filling in the argument templates of a
+ * {@link RespCommandMapping}. Only key and value fields accept arbitrary text, so no field can inject a command option.
+ * Confined to one event loop.
  */
 final class JsonToRespTranslator {
+    /** A Redis score or range bound: a decimal or inf, with a leading parenthesis if it is exclusive. */
     private static final Pattern NUMBER = Pattern.compile("\\(?[+-]?(?:inf|[\\d.]++(?:[eE][+-]?\\d++)?)");
+
     private static final List<String> UNITS = List.of("m", "km", "mi", "ft");
 
     private final JsonObjectReader payload;
@@ -58,8 +61,8 @@ final class JsonToRespTranslator {
     }
 
     /**
-     * Whether the end and unit arguments of BITPOS can be omitted. Only without them does BITPOS find the 0 bit after
-     * the end of the value.
+     * Whether the last two arguments of BITPOS, end and unit, can be dropped without changing the range. Only without
+     * an end does BITPOS treat the value as padded with 0 bits.
      */
     private boolean hasOpenEnd() {
         return !payload.has("end") && (payload.has("unit") ? fieldEquals("unit", "byte") : fieldEquals("start", "0"));
@@ -84,25 +87,26 @@ final class JsonToRespTranslator {
     }
 
     private void readField(Argument field) {
-        List<byte[]> found = new ArrayList<>(1);
+        List<byte[]> arguments = new ArrayList<>(1);
+        // Two cases that the loop below would miss: a value sent as value_base64, and an explicit JSON null.
         if (field.type() == RespArgumentType.VALUE
                 && field.name().equals("value")
                 && (payload.has("value_base64") || (payload.find("value") != null && !payload.has("value")))) {
             ValueJsonCodec.read(payload, scratch);
-            found.add(scratch.toArray());
+            arguments.add(scratch.toArray());
         }
         for (String name : field.names()) {
-            if (payload.has(name) && found.isEmpty()) {
-                convert(field, name, payload.any(name), found);
+            if (payload.has(name) && arguments.isEmpty()) {
+                convert(field, name, payload.any(name), arguments);
             }
         }
-        if (!found.isEmpty()) {
-            values.put(field.name(), found);
+        if (!arguments.isEmpty()) {
+            values.put(field.name(), arguments);
         } else if (field.required()) {
             throw JsonObjectReader.invalid("field '" + field.name() + "' is missing or empty");
         }
         if (field.type() == RespArgumentType.KEY || field.type() == RespArgumentType.KEYS) {
-            keys.addAll(found);
+            keys.addAll(arguments);
         }
     }
 
@@ -124,6 +128,7 @@ final class JsonToRespTranslator {
         }
     }
 
+    /** Whether the payload has a value for this part, or for any part of this optional group. Keys do not count. */
     private boolean isPresent(Part part) {
         return part instanceof RespCommandMapping.Group group
                 ? group.parts().stream().anyMatch(this::isPresent)
@@ -224,6 +229,8 @@ final class JsonToRespTranslator {
     }
 
     private static String word(String name, JsonNode node, List<String> words) {
+        // LINSERT's position can also be given as the boolean "before": true selects the first keyword, and false the
+        // second.
         String word = name.equals("before")
                 ? words.get(flag(name, node) ? 0 : 1)
                 : plainText(node).toLowerCase(Locale.ROOT);
@@ -269,6 +276,7 @@ final class JsonToRespTranslator {
         }
     }
 
+    /** Accepts a list of objects with member and score, or a list of members with a parallel list named scores. */
     private void addScoredMembers(String name, List<byte[]> target) {
         JsonNode members = list(name);
         @Nullable JsonNode scores = payload.has("scores") ? list("scores") : null;

@@ -26,8 +26,11 @@ public final class OpenTransactionRegistry {
     static final long TRANSACTION_BYTES_MAX = 4L << 20;
     static final long TOTAL_BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
     static final long IDLE_MILLIS = 60_000;
+
+    /** The idle time after which even an aborted transaction is forgotten. */
     static final long RETENTION_MILLIS = 600_000;
 
+    /** The estimated heap overhead of one JSON node, field name or watched key. */
     private static final int NODE_BYTES = 64;
 
     /** Identifies the client that owns a transaction. */
@@ -51,7 +54,10 @@ public final class OpenTransactionRegistry {
     static final class OpenTransaction {
         final List<Step> steps = new ArrayList<>();
         final List<Watched> watched = new ArrayList<>();
+
+        /** Whether MULTI was sent; false while the client only watches keys. */
         private boolean isQueueing;
+
         private @Nullable String abortReason;
         private long bytes;
         private long lastUsedMillis;
@@ -64,10 +70,10 @@ public final class OpenTransactionRegistry {
     private long lastSweepMillis;
     private volatile boolean hasAny;
 
-    OpenTransactionRegistry discardedAtLeaderChange(DataNode node) {
+    OpenTransactionRegistry abortingOnLeaderChange(DataNode node) {
         node.onRoleChange(() -> {
             if (node.isNonLeaderMember()) {
-                discardAll();
+                abortAll();
             }
         });
         return this;
@@ -84,6 +90,8 @@ public final class OpenTransactionRegistry {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "this client_id already has a transaction");
         }
         if (transaction.isQueueing) {
+            // MULTI restarts an aborted transaction. An abort before MULTI is kept, because it has dropped the watched
+            // keys.
             transaction.abortReason = null;
         }
         transaction.isQueueing = true;
@@ -114,7 +122,7 @@ public final class OpenTransactionRegistry {
      * Aborts all transactions. If this node became the leader again, they would lack the commands that were sent in
      * between.
      */
-    private synchronized void discardAll() {
+    private synchronized void abortAll() {
         transactions.values().forEach(transaction -> abort(transaction, "the leader has changed"));
     }
 

@@ -64,6 +64,7 @@ public final class RespBridgeHandlers {
     /** The server commands that need no connection and change nothing. */
     private static final Set<String> STATELESS = Set.of("PING", "ECHO", "TIME", "INFO", "COMMAND");
 
+    /** The estimated write-ahead log overhead of one argument. */
     private static final int ARGUMENT_LOG_BYTES = 96;
 
     private final CommandExecutor executor;
@@ -82,6 +83,8 @@ public final class RespBridgeHandlers {
      * One request, translated to Redis commands.
      *
      * @param resultStep the index of the step whose reply is the result
+     * @param shards the shards of its keys; bit i is shard i
+     * @param session deduplicates retries of the request; null if there is no idempotency session
      */
     private record Job(
             CommandSpec spec,
@@ -132,6 +135,7 @@ public final class RespBridgeHandlers {
             respTranslator.keys().forEach(key -> allowed.require(scratch.set(key)));
         }
         int resultStep = mapping.steps().size() - 1;
+        // The result is the reply of the last step that is not optional.
         while (mapping.steps().get(resultStep).getFirst() instanceof RespCommandMapping.Group) {
             resultStep--;
         }
@@ -186,6 +190,7 @@ public final class RespBridgeHandlers {
             encoded = JsonToRespTranslator.ascii("_\r\n");
         }
         IdempotencySequencer session = job.session();
+        // A RESP3 null starts with an underscore.
         boolean shouldRespond = isLastAttempt || encoded[0] != '_' || (session != null && session.isDecided());
         if (shouldRespond) {
             writeResult(job, encoded, out, writer);
@@ -302,7 +307,7 @@ public final class RespBridgeHandlers {
 
     private void executeAndRespond(Job job, CommandCall call, BiConsumer<ResultEncoder, RespReplyTree> writer) {
         CompletableFuture<byte[]> encoded = job.steps().size() > 1 || job.session() != null
-                ? executeAtomically(job, true)
+                ? executeAtomically(job, /* isLastAttempt= */ true)
                 : redis().execute(job.steps().getFirst(), job.client(), job.connection(), this::checkReplyFits);
         if (encoded.isDone()) {
             writeResult(job, encoded.resultNow(), call.out(), writer);
@@ -368,6 +373,8 @@ public final class RespBridgeHandlers {
         if (!accessor.hasLogSpace(bytes)) {
             throw new WalFullException();
         }
+        // Only a final reply is stored for retries: neither a null after which the request keeps waiting, nor a
+        // transient error.
         Predicate<byte[]> isDefinite = encoded -> (isLastAttempt || encoded[0] != '_') && !isTemporaryError(encoded);
         List<CompletableFuture<byte[]>> replies = new ArrayList<>();
         byte[] result = sessions.executeOnce(
@@ -378,6 +385,8 @@ public final class RespBridgeHandlers {
                     for (List<byte[]> step : job.steps()) {
                         replies.add(redis().execute(step, job.client(), job.connection(), this::checkReplyFits));
                         if (!replies.getLast().isDone()) {
+                            // The script is suspended. This placeholder is not used, because the pending future is
+                            // returned below.
                             return new byte[0];
                         }
                         if (replies.getLast().resultNow()[0] == '-') {
@@ -391,8 +400,12 @@ public final class RespBridgeHandlers {
                 : replies.getLast();
     }
 
+    /**
+     * Throws if a reply would exceed the heap budget or the parser's limits. The trial reservation and the scratch
+     * memory are released at once.
+     */
     private void checkReplyFits(byte[] encoded) {
-        RequestHeapBudget.GLOBAL.release(reserveHeap(encoded, false));
+        RequestHeapBudget.GLOBAL.release(reserveHeap(encoded, /* isWriteResult= */ false));
         try {
             var _ = RespReplyTree.read(reply.set(encoded).address());
         } finally {
@@ -444,11 +457,12 @@ public final class RespBridgeHandlers {
     private long heapBytes(byte[] encoded) {
         long escaped = 0;
         for (byte octet : encoded) {
+            // In JSON a control character takes six bytes. Quotes, backslashes and non-ASCII bytes count as two.
             escaped += octet >= 0 && octet < ' '
                     ? TransactionStepCall.ESCAPED_BYTES
                     : octet < 0 || octet == '"' || octet == '\\' ? 2 : 1;
         }
-        // An output reserves space for the worst case, and its content is copied for the socket.
+        // The JSON encoder reserves space for worst-case escaping, and its output is copied once more for the socket.
         long heap = (2L + TransactionStepCall.ESCAPED_BYTES) * encoded.length + 2 * escaped;
         return escaped > limits.replyBytesMax() ? RequestHeapBudget.GLOBAL.bytesMax() + 1 : heap;
     }

@@ -10,9 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A RESP2 or RESP3 reply as a tree. It is valid as long as the memory that it was read from.
+ * A RESP2 or RESP3 reply as a tree that points into the native memory it was parsed from.
  *
- * @param type the first byte of its encoding
+ * @param type the RESP type marker; all nulls become {@code _}, sets become arrays, and verbatim strings become
+ *     bulk strings
  * @param address the address of its text, if it has no elements
  * @param elements for a map, alternating names and values
  */

@@ -20,8 +20,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Writes a reply of the Redis protocol as the result of a named command. Confined to one event loop. */
+/**
+ * Converts a Redis reply to the result of a JSON or protobuf command, as its {@link RespCommandMapping} specifies.
+ * Confined to one event loop.
+ */
 final class RespToJsonTranslator {
+    /** JavaScript's Number.MAX_SAFE_INTEGER. */
     private static final long SAFE_INTEGER_MAX = (1L << 53) - 1;
 
     private final ResultEncoder out;
@@ -62,7 +66,7 @@ final class RespToJsonTranslator {
             case FLAG -> out.flag(value.integer() != 0);
             case FLAGS -> writeList(value, element -> out.flag(element.integer() != 0));
             case INTEGER, VALUE -> writeAny(out, value);
-            case SUM -> sum(result.name(), value.integer());
+            case SUM -> writeExactInteger(result.name(), value.integer());
             case POSITION -> out.any(value.isNull() || value.integer() < 0 ? null : value.integer());
             case NUMBER -> writeNumber(out, value);
             case VALUES -> writeList(value, element -> writeAny(out, element));
@@ -145,7 +149,7 @@ final class RespToJsonTranslator {
         return Long.parseLong(new String(digits, StandardCharsets.US_ASCII));
     }
 
-    private void sum(String name, long sum) {
+    private void writeExactInteger(String name, long sum) {
         out.number(sum);
         if (sum > SAFE_INTEGER_MAX || sum < -SAFE_INTEGER_MAX) {
             out.name(name + "_text").text(Long.toString(sum));
@@ -170,6 +174,7 @@ final class RespToJsonTranslator {
         out.endArray();
     }
 
+    /** Writes an HMGET reply as an object, by pairing each distinct requested field with its value. */
     private void writeRequestedFields(String name, RespReplyTree replyTree) {
         List<byte[]> fields = respTranslator.argumentsOf("fields");
         long address =
@@ -188,6 +193,10 @@ final class RespToJsonTranslator {
         writeObject(name, pairs);
     }
 
+    /**
+     * Writes alternating names and values as an object. Names that are not UTF-8 go into a second object,
+     * {@code name_base64}.
+     */
     private void writeObject(String name, List<RespReplyTree> pairs) {
         List<Integer> binaryNameIndexes = new ArrayList<>();
         out.beginObject();

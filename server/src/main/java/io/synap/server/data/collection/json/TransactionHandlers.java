@@ -159,7 +159,7 @@ final class TransactionHandlers {
             if (executor.currentReply().session() != null) {
                 throw new SynapException(ErrorCode.NOT_SUPPORTED, "a queued command cannot have a number");
             }
-            var _ = plan(step, false);
+            var _ = plan(step, /* isFirstAccessCheck= */ false);
         } catch (SynapException e) {
             openTransactions.fail(owner, spec.name() + " was refused");
             throw e;
@@ -241,14 +241,14 @@ final class TransactionHandlers {
             call.identity().permissions().require(PermissionDomain.STREAM, Permission.READ, scratch.set(room));
             rooms.put(Bytes.of(scratch.toArray()), offset);
         }
-        execute(call, steps, watched, rooms, true);
+        execute(call, steps, watched, rooms, /* isFirstAccessCheck= */ true);
     }
 
     private void exec(CommandCall call) {
         Owner owner = owner(call);
         OpenTransactionRegistry.OpenTransaction transaction = openTransactions.take(owner, accessor.now());
         try {
-            execute(call, transaction.steps, transaction.watched, Map.of(), false);
+            execute(call, transaction.steps, transaction.watched, Map.of(), /* isFirstAccessCheck= */ false);
         } catch (WalFullException | ShardBusyException e) {
             openTransactions.restore(owner, transaction);
             throw e;
@@ -289,9 +289,8 @@ final class TransactionHandlers {
                 .verbatim(bridge.sessions()
                         .executeOnce(executor.currentReply().session(), "transaction", shards, needsAllShards, () -> {
                             if (needsAllShards) {
-                                // The enclosing shard transaction keeps these locks. Any wait for a long script
-                                // therefore comes before
-                                // the first write.
+                                // Lock all shards up front, so that any wait for a long script comes before the first
+                                // write. The enclosing shard transaction keeps the locks after this nested commit.
                                 accessor.begin(accessor.groups().servedShards());
                                 accessor.commit();
                             }
@@ -329,7 +328,8 @@ final class TransactionHandlers {
     }
 
     /**
-     * Performs a dry run if a command after the first change could be refused.
+     * Simulates the commands if one that follows the first write could be refused, so that the transaction fails before
+     * it changes anything.
      *
      * @throws SynapException see {@link TransactionDryRun#check}
      */
@@ -337,7 +337,7 @@ final class TransactionHandlers {
         if (planned.stream()
                 .dropWhile(plannedStep -> !TransactionDryRun.hasEffects(plannedStep.effective()))
                 .skip(1)
-                .noneMatch(this::needsCheck)) {
+                .noneMatch(this::needsDryRun)) {
             return;
         }
         JsonResultEncoder results = new JsonResultEncoder(256);
@@ -350,7 +350,7 @@ final class TransactionHandlers {
                         .forEach(name ->
                                 dryRun.recordName(spec, scratch.set(name).address(), name.length));
                 int size = results.size();
-                if (needsCheck(plannedStep) && !dryRun.check(spec, () -> handle(call, plannedStep, results))) {
+                if (needsDryRun(plannedStep) && !dryRun.check(spec, () -> handle(call, plannedStep, results))) {
                     results.truncate(size);
                 }
                 dryRun.endCommand(spec);
@@ -358,6 +358,7 @@ final class TransactionHandlers {
         }
     }
 
+    /** Whether a command's key names an existing room (a stream) for which the client may lack permission. */
     private boolean mayBeDeniedRoom(PlannedStep step) {
         return TransactionDryRun.needsCheckOnRoom(
                         step.effective(), executor.currentReply().identity().permissions())
@@ -366,11 +367,11 @@ final class TransactionHandlers {
                                 accessor.rooms().exists(scratch.set(name).address(), name.length));
     }
 
-    private boolean needsCheck(PlannedStep step) {
+    private boolean needsDryRun(PlannedStep step) {
         CommandSpec spec = step.effective();
         boolean hasResult = TransactionDryRun.canCheck(spec) && (!spec.writes() || spec.returnsData());
-        // A character has up to three bytes. Internal queues are exempt: jobs record a refused message as a failed run,
-        // so they need a result for each command.
+        // The size is tripled because a character takes up to three bytes in UTF-8. Internal job queues are not
+        // checked: a refused message must fail only its own command, which the job records as a failed run.
         return (hasResult || mayBeDeniedRoom(step) || TransactionDryRun.needsCheck(accessor, spec, 3 * step.bytes()))
                 && !(spec.domain() == PermissionDomain.QUEUE
                         && step.names().stream().anyMatch(InternalQueues::isInternal));
@@ -429,10 +430,16 @@ final class TransactionHandlers {
         TransactionStepCall step = new TransactionStepCall(
                 call, allowed, planned.payload(), out, spec.writes() ? Integer.MAX_VALUE : RESULTS_BYTES_MAX);
         planned.command().handler().handle(step);
+        // Fail if the result that was just written exceeds the limit.
         step.ensureCapacity(0);
     }
 
-    /** False for a write that returns data if the results, which have this size so far, would exceed their limit. */
+    /**
+     * Returns false if the command is a write that returns data, and that data would push the results beyond their
+     * limit.
+     *
+     * @param size the size of the results so far
+     */
     private boolean hasSpaceForResult(PlannedStep planned, int size) {
         long returned = returnedBytes(planned);
         CommandSpec carried = planned.effective();
@@ -441,7 +448,7 @@ final class TransactionHandlers {
         return !returnsData || size + returned <= RESULTS_BYTES_MAX;
     }
 
-    /** Returns an upper bound for the bytes that a write returns of the strings that it replaces or removes. */
+    /** Returns an upper bound for the JSON size of the old values that a string write such as GETDEL returns. */
     private long returnedBytes(PlannedStep planned) {
         CommandSpec spec = planned.command().spec();
         if (!spec.writes()
@@ -464,9 +471,10 @@ final class TransactionHandlers {
             throw executor.registry().unknownCommandError(step.command());
         }
         CommandSpec spec = command.spec();
-        boolean isOnKeys = spec.domain() == PermissionDomain.KV && !spec.names().isEmpty();
+        boolean hasKeyArguments =
+                spec.domain() == PermissionDomain.KV && !spec.names().isEmpty();
         boolean isPassThrough = RespBridgeHandlers.PASS_THROUGH_COMMANDS.contains(spec);
-        if (!(isOnKeys || isPassThrough || spec.retry() == RetrySafety.IN_SESSION)
+        if (!(hasKeyArguments || isPassThrough || spec.retry() == RetrySafety.IN_SESSION)
                 || spec.name().startsWith("transaction.")) {
             throw notInTransactions(spec.name());
         }
@@ -494,7 +502,7 @@ final class TransactionHandlers {
         ResourceAccessFilter allowed =
                 ResourceAccessFilter.of(spec, executor.currentReply().identity().permissions());
         names.forEach(name -> allowed.require(scratch.set(name)));
-        // The estimate counts two bytes for a character.
+        // Halve the heap estimate, which counts two bytes per character.
         long bytes = OpenTransactionRegistry.bytesOf(step.payload()) / 2;
         return new PlannedStep(command, spec, payload, names, bridge.shards(names), bytes);
     }

@@ -68,6 +68,7 @@ record TransactionStepCall(
                 out.bytes(value.address(), length);
             }
             body.frame().after(out, isText);
+            // Shrink the buffer, to free the copy of the value.
             var _ = value.reserve(0);
         } finally {
             body.close();
@@ -81,6 +82,7 @@ record TransactionStepCall(
         }
     }
 
+    /** Throws REPLY_TOO_LARGE if the results so far, plus this many bytes, exceed the limit. */
     void ensureCapacity(long bytes) {
         if (out.size() + bytes > sizeMax) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
@@ -89,7 +91,7 @@ record TransactionStepCall(
 
     @Override
     public void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
-        var _ = poll.write(out, true);
+        var _ = poll.write(out, /* isLastAttempt= */ true);
     }
 
     @Override

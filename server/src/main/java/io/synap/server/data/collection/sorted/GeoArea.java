@@ -9,7 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A circle or a box around a position.
+ * The circle or box of a geo search, and the geohash cells that cover it. The choice of cells follows Redis's
+ * geohash_helper.c.
  *
  * @param halfWidth in meters; the radius of a circle
  * @param halfHeight in meters; the radius of a circle
@@ -25,7 +26,10 @@ record GeoArea(double longitude, double latitude, double halfWidth, double halfH
         {0, 0}, {0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}
     };
 
-    /** The distance of a position from the centre; negative if it lies outside. */
+    /**
+     * Returns the distance in meters from the centre to the position that a geohash score encodes; -1 if it lies
+     * outside the area.
+     */
     double metersTo(double score) {
         double otherLongitude = Geohash.longitude(score);
         double otherLatitude = Geohash.latitude(score);
@@ -40,17 +44,19 @@ record GeoArea(double longitude, double latitude, double halfWidth, double halfH
 
     /** Up to nine cells of one size that cover the area. */
     List<Scores> cells() {
-        double north = halfHeight / EARTH_RADIUS_METERS / RADIANS_PER_DEGREE;
-        double nearPole = latitude < 0 ? latitude - north : latitude + north;
-        double east = halfWidth / EARTH_RADIUS_METERS / Math.cos(nearPole * RADIANS_PER_DEGREE) / RADIANS_PER_DEGREE;
+        double latitudeDelta = halfHeight / EARTH_RADIUS_METERS / RADIANS_PER_DEGREE;
+        double polewardLatitude = latitude < 0 ? latitude - latitudeDelta : latitude + latitudeDelta;
+        double longitudeDelta =
+                halfWidth / EARTH_RADIUS_METERS / Math.cos(polewardLatitude * RADIANS_PER_DEGREE) / RADIANS_PER_DEGREE;
         int bits = bits();
+        // If the 3 by 3 cells do not cover the area, double the cell size.
         if (bits > 1
-                && !(new Axis(longitude, east, LONGITUDE_MAX, bits).isCovered()
-                        && new Axis(latitude, north, LATITUDE_MAX, bits).isCovered())) {
+                && !(new Axis(longitude, longitudeDelta, LONGITUDE_MAX, bits).isCovered()
+                        && new Axis(latitude, latitudeDelta, LATITUDE_MAX, bits).isCovered())) {
             bits--;
         }
-        Axis columns = new Axis(longitude, east, LONGITUDE_MAX, bits);
-        Axis rows = new Axis(latitude, north, LATITUDE_MAX, bits);
+        Axis columns = new Axis(longitude, longitudeDelta, LONGITUDE_MAX, bits);
+        Axis rows = new Axis(latitude, latitudeDelta, LATITUDE_MAX, bits);
         int shift = 2 * (Geohash.BITS - bits);
         List<Scores> cells = new ArrayList<>();
         for (int[] step : NEIGHBOURS) {
@@ -63,12 +69,17 @@ record GeoArea(double longitude, double latitude, double halfWidth, double halfH
         return cells;
     }
 
-    /** The bits of each coordinate for cells that are about as large as the area. Cells are narrower near the poles. */
+    /**
+     * Estimates the geohash bits per coordinate at which a cell is about as large as the area, like Redis's
+     * geohashEstimateStepsByRadius.
+     */
     private int bits() {
         double meters = isBox ? Math.sqrt(halfWidth * halfWidth + halfHeight * halfHeight) : halfWidth;
         if (meters == 0) {
             return Geohash.BITS;
         }
+        // Start one level coarser as a margin. Cells narrow towards the poles, so drop another level beyond 66 degrees,
+        // and again beyond 80.
         int bits = Math.abs(latitude) > 80 ? -3 : Math.abs(latitude) > 66 ? -2 : -1;
         for (; meters < HALF_EQUATOR_METERS; meters *= 2) {
             bits++;
@@ -76,7 +87,10 @@ record GeoArea(double longitude, double latitude, double halfWidth, double halfH
         return Math.clamp(bits, 1, Geohash.BITS);
     }
 
-    /** The extent of the area in one coordinate, in degrees, on a grid that wraps around. */
+    /**
+     * The area's extent along one coordinate, {@code centre ± reach} degrees, on a wrapping grid from {@code -max} to
+     * {@code max}. A step of -1, 0 or 1 selects the cell before, at or after the centre.
+     */
     private record Axis(double centre, double reach, double max, int bits) {
         long cell(int step) {
             long centreCell = Geohash.cell(centre, max, bits);
@@ -88,6 +102,7 @@ record GeoArea(double longitude, double latitude, double halfWidth, double halfH
             return end(1) >= centre + reach && start(-1) <= centre - reach;
         }
 
+        /** Whether the area extends into the cell at this step. */
         boolean reaches(int step) {
             return step == 0 || bits == 1 || (step > 0 ? end(0) <= centre + reach : start(0) >= centre - reach);
         }

@@ -7,9 +7,9 @@ import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.transport.resp.RespCommandContext;
 
-/** The arguments of a search for positions. Confined to one event loop. */
+/** Parses the arguments of GEOSEARCH, GEORADIUS and their variants. Confined to one event loop. */
 final class GeoQuery {
-    /** The commands, by their names. */
+    /** The command variants, each with the argument indexes of its source key and of its first option. */
     @SuppressWarnings("ImmutableEnumChecker") // Descriptors are frozen.
     enum Form {
         GEORADIUS(GeoDescriptors.GEORADIUS, 1, 6),
@@ -68,7 +68,7 @@ final class GeoQuery {
     private double halfWidth;
     private double halfHeight;
 
-    /** @param source the sorted set to search; its content decides which error is reported first */
+    /** @param source the sorted set to search, in which a member given as the centre is looked up */
     GeoQuery(RespCommandContext request, Form form, CollectionCursor source) {
         this.form = form;
         this.destination = form == Form.GEOSEARCHSTORE ? 1 : 0;

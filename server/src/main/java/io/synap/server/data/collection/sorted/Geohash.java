@@ -46,7 +46,10 @@ final class Geohash {
         return Math.clamp((edge(cell, max, BITS) + edge(cell + 1, max, BITS)) / 2, -max, max);
     }
 
-    /** The standard geohash, whose latitudes go to the poles. The bits of a score fill ten of its eleven characters. */
+    /**
+     * Returns the standard base-32 geohash, which uses a latitude range of ±90 degrees. As in Redis, the score's bits
+     * fill ten characters, and the eleventh is always 0.
+     */
     static String text(double score) {
         long bits = interleave(cell(longitude(score), LONGITUDE_MAX, BITS), cell(latitude(score), 90, BITS));
         StringBuilder text = new StringBuilder();
@@ -72,14 +75,16 @@ final class Geohash {
 
     /** The distance on a sphere, by the haversine formula. */
     static double meters(double longitude, double latitude, double otherLongitude, double otherLatitude) {
-        double across = Math.sin((otherLongitude * RADIANS_PER_DEGREE - longitude * RADIANS_PER_DEGREE) / 2);
-        if (across == 0) {
+        double sinHalfLongitudeDelta =
+                Math.sin((otherLongitude * RADIANS_PER_DEGREE - longitude * RADIANS_PER_DEGREE) / 2);
+        if (sinHalfLongitudeDelta == 0) {
             return metersNorth(latitude, otherLatitude);
         }
         double from = latitude * RADIANS_PER_DEGREE;
         double to = otherLatitude * RADIANS_PER_DEGREE;
-        double along = Math.sin((to - from) / 2);
-        double haversine = along * along + Math.cos(from) * Math.cos(to) * across * across;
+        double sinHalfLatitudeDelta = Math.sin((to - from) / 2);
+        double haversine = sinHalfLatitudeDelta * sinHalfLatitudeDelta
+                + Math.cos(from) * Math.cos(to) * sinHalfLongitudeDelta * sinHalfLongitudeDelta;
         return 2 * EARTH_RADIUS_METERS * Math.asin(Math.sqrt(Math.min(1, haversine)));
     }
 

@@ -16,6 +16,11 @@ import java.math.RoundingMode;
 
 /** The geo commands. Confined to one event loop. */
 final class RespGeoCommands {
+    private static final double METERS_PER_FOOT = 0.3048;
+
+    /** The rounded value that Redis uses. */
+    private static final double METERS_PER_MILE = 1609.34;
+
     private static final int COORDINATE_DECIMALS = 17;
 
     private final CollectionAccessor collections;
@@ -76,7 +81,7 @@ final class RespGeoCommands {
             return request.is(index, "M") ? 1 : 1000;
         }
         if (request.is(index, "FT") || request.is(index, "MI")) {
-            return request.is(index, "FT") ? 0.3048 : 1609.34;
+            return request.is(index, "FT") ? METERS_PER_FOOT : METERS_PER_MILE;
         }
         throw CollectionArgumentParser.error("unsupported unit provided. please use M, KM, FT, MI");
     }

@@ -12,7 +12,11 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.Collections;
 import java.util.Iterator;
 
-/** A search for the members in an area. Confined to one event loop; an instance is one command. */
+/**
+ * Executes GEOSEARCH or GEORADIUS: scans the score range of each geohash cell that covers the area, and keeps the
+ * members that lie inside. A {@code row} is the native address of a match in the {@link SortBuffer}. Confined to one
+ * event loop; an instance is one command.
+ */
 final class RespGeoSearchCommand extends SortedResultCommand {
     private final GeoQuery.Form form;
     private GeoQuery query;
@@ -64,7 +68,7 @@ final class RespGeoSearchCommand extends SortedResultCommand {
             } else if (cells.hasNext()) {
                 GeoArea.Scores cell = cells.next();
                 cellEnd = (double) cell.to();
-                hasMember = items.seek(items.countBelow((double) cell.from(), false));
+                hasMember = items.seek(items.countBelow((double) cell.from(), /* orEqual= */ false));
             } else {
                 return true;
             }
@@ -73,8 +77,8 @@ final class RespGeoSearchCommand extends SortedResultCommand {
     }
 
     /**
-     * Adds the current member if it is in the area. Its row has the distance as the sort key, and the position as the
-     * detail.
+     * Adds the current member if it is in the area, with its distance as the sort key and its geohash score as extra
+     * bytes.
      */
     private void addIfInArea(CollectionCursor items) {
         double meters = area.metersTo(items.score());

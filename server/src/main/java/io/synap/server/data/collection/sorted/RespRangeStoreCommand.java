@@ -10,12 +10,16 @@ import java.util.List;
 
 /** ZRANGESTORE. Confined to one event loop; an instance is one command. */
 final class RespRangeStoreCommand extends SlicedCollectionCommand {
+    private static final int SOURCE_ARGUMENT = 2;
+    private static final int DESTINATION_ARGUMENT = 1;
+    private static final int MIN_BOUND_ARGUMENT = 3;
+
     private final SortedSetRangeQuery query = new SortedSetRangeQuery();
     private List<CollectionCursor> sources = List.of();
 
     RespRangeStoreCommand(CollectionAccessor collections, RespCommandContext request) {
-        super(collections, ValueType.SORTED_SET, 2, 2, 1);
-        query.parse(request, 3, null, false, true);
+        super(collections, ValueType.SORTED_SET, SOURCE_ARGUMENT, SOURCE_ARGUMENT, DESTINATION_ARGUMENT);
+        query.parse(request, MIN_BOUND_ARGUMENT, /* boundUnit= */ null, /* backwards= */ false, /* isStore= */ true);
     }
 
     @Override

@@ -19,7 +19,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
 
-/** SORT and SORT_RO. Confined to one event loop; an instance is one command. */
+/**
+ * Executes SORT or SORT_RO in time slices: collects the elements with their weights (the BY values), sorts them, and
+ * looks up the GET patterns. Weights and values are passed as a native address and a length, where -1 means missing.
+ * Confined to one event loop; an instance is one command.
+ */
 final class RespSortCommand extends SortedResultCommand {
     /** Up to this many elements and lookups are handled in one step, so that all keys are read at the same moment. */
     private static final int ATOMIC_VALUES_MAX = 4096;
@@ -77,6 +81,7 @@ final class RespSortCommand extends SortedResultCommand {
                 destination = index + 1;
             } else if (request.is(index, "BY") && remaining >= 1) {
                 by = SortPattern.parse(request, index + 1, "BY");
+                // A BY pattern without an asterisk turns sorting off.
                 sorts &= by.star() >= 0;
             } else if (request.is(index, "GET") && remaining >= 1) {
                 if (gets.size() == PATTERNS_MAX) {
@@ -101,10 +106,12 @@ final class RespSortCommand extends SortedResultCommand {
         NativeByteString keyBuffer = new NativeByteString();
         table.add(
                 SortedSetDescriptors.SORT,
-                request -> request.run(new RespSortCommand(collections, parse(request, true), keyBuffer)));
+                request ->
+                        request.run(new RespSortCommand(collections, parse(request, /* mayStore= */ true), keyBuffer)));
         table.add(
                 SortedSetDescriptors.SORT_RO,
-                request -> request.run(new RespSortCommand(collections, parse(request, false), keyBuffer)));
+                request -> request.run(
+                        new RespSortCommand(collections, parse(request, /* mayStore= */ false), keyBuffer)));
     }
 
     private static Options parse(RespCommandContext request, boolean mayStore) {
@@ -139,7 +146,8 @@ final class RespSortCommand extends SortedResultCommand {
         CollectionCursor items = sources.getFirst();
         long size = items.size();
         boolean isSet = size > 0 && items.type() == ValueType.SET;
-        // A set has no order of its own that a stored list or a script could rely on.
+        // A set's iteration order is not deterministic. As in Redis, it is sorted alphabetically despite "BY nosort" if
+        // the result is stored or used in a script or transaction.
         boolean needsOrder = !options.sorts && isSet && (options.destination > 0 || request.isAtomic());
         sorts = options.sorts || needsOrder;
         alpha = options.alpha || needsOrder;
@@ -151,6 +159,7 @@ final class RespSortCommand extends SortedResultCommand {
             checkStoreSize(request, count * options.gets.size());
         }
         values.close();
+        // Sorting needs all elements and applies LIMIT afterwards. Without sorting, only the LIMIT range is read.
         first = sorts ? skipped : 0;
         remainingElements = sorts ? size : count;
         if (remainingElements > 0) {
@@ -175,14 +184,17 @@ final class RespSortCommand extends SortedResultCommand {
     /** Adds the current element with its weight. A missing weight counts as 0, or with ALPHA sorts before all texts. */
     private void addWeighted(long weight, int length) {
         CollectionCursor items = sources.getFirst();
-        double score = alpha ? prefix(weight, length) : number(weight, length);
+        double score = alpha ? alphaSortKey(weight, length) : parseWeight(weight, length);
         if (rows.mayBeInTopK(first + count, score, options.descending)) {
             rows.add(items, score, weight, alpha && !by.isElement() ? Math.max(0, length) : 0);
         }
     }
 
-    /** The first bytes of a text as a number, which decides most comparisons. */
-    private static double prefix(long text, int length) {
+    /**
+     * Packs the first bytes of a text into a number with the same order, so that most ALPHA comparisons need not read
+     * the text; -1 for a missing value.
+     */
+    private static double alphaSortKey(long text, int length) {
         long prefix = 0;
         for (int i = 0; i < PREFIX_BYTES; i++) {
             prefix = prefix << Byte.SIZE | (i < length ? RawMemory.getUnsignedByte(text + i) : 0);
@@ -190,7 +202,7 @@ final class RespSortCommand extends SortedResultCommand {
         return length < 0 ? -1 : (double) prefix;
     }
 
-    private static double number(long weight, int length) {
+    private static double parseWeight(long weight, int length) {
         double score = length < 0 ? 0 : DoubleTextCodec.parseLeniently(weight, length);
         // Only a literal infinity is accepted, not a number that overflows.
         if (Double.isNaN(Double.isInfinite(score) ? DoubleTextCodec.parse(weight, length) : score)) {
@@ -206,14 +218,14 @@ final class RespSortCommand extends SortedResultCommand {
         if (!(sorts ? rows.sortStep(ties, options.descending) : rows.indexStep())) {
             return false;
         }
-        int width = options.gets.size();
-        for (int i = 0; i < ITEMS_PER_STEP && values.size() < count * width; i++) {
-            long row = rows.row((int) first + values.size() / width);
+        int valuesPerRow = options.gets.size();
+        for (int i = 0; i < ITEMS_PER_STEP && values.size() < count * valuesPerRow; i++) {
+            long row = rows.row((int) first + values.size() / valuesPerRow);
             options.gets
-                    .get(values.size() % width)
+                    .get(values.size() % valuesPerRow)
                     .lookUp(collections, request, row, OffHeapMemberBuffer.length(row), keyBuffer, valueConsumer);
         }
-        return values.size() == count * width;
+        return values.size() == count * valuesPerRow;
     }
 
     private void appendValue(long value, int length) {
@@ -232,6 +244,7 @@ final class RespSortCommand extends SortedResultCommand {
     @Override
     protected void finish(RespCommandContext request) {
         request.reply().array(values.size());
+        // The reply takes ownership of the buffer, so close() must not free it.
         OffHeapMemberBuffer replied = values;
         values = new OffHeapMemberBuffer();
         replied.replyAndClose(request, (reply, value, length) -> {

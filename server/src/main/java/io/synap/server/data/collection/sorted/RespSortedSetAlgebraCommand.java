@@ -60,7 +60,10 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     private final List<Input> inputs = new ArrayList<>();
     private Aggregate aggregate = Aggregate.SUM;
     private boolean withScores;
+
+    /** The LIMIT of ZINTERCARD; 0 for none. */
     private long countMax;
+
     private long counted;
 
     /** The index of the input that is being iterated. */
@@ -204,8 +207,8 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     }
 
     /**
-     * Looks the current member up in one input, and adds it to the result after the last. Returns whether more inputs
-     * must be probed.
+     * Looks the current member up in the next input. ZINTER drops the member if it is missing there, and ZDIFF if it is
+     * present; after the last input it joins the result. Returns whether more inputs must be probed.
      */
     private boolean probeNext(CollectionCursor first) {
         Input input = inputs.get(probeIndex);
@@ -229,7 +232,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
 
     @Override
     boolean sort(RespCommandContext request) {
-        return rows.sortStep(SortBuffer.TieBreak.BY_MEMBER, false);
+        return rows.sortStep(SortBuffer.TieBreak.BY_MEMBER, /* descending= */ false);
     }
 
     @Override

@@ -74,8 +74,8 @@ public final class RespSortedSetCommands {
                 request -> request.reply().integer(read(request).size()));
         lockingTable.add(SortedSetDescriptors.ZSCORE, request -> score(request, read(request), 2));
         lockingTable.add(SortedSetDescriptors.ZMSCORE, this::scores);
-        lockingTable.add(SortedSetDescriptors.ZRANK, request -> rank(request, false));
-        lockingTable.add(SortedSetDescriptors.ZREVRANK, request -> rank(request, true));
+        lockingTable.add(SortedSetDescriptors.ZRANK, request -> rank(request, /* reversed= */ false));
+        lockingTable.add(SortedSetDescriptors.ZREVRANK, request -> rank(request, /* reversed= */ true));
         lockingTable.add(
                 SortedSetDescriptors.ZRANDMEMBER,
                 request -> RespRandomMemberCommand.execute(
@@ -84,12 +84,12 @@ public final class RespSortedSetCommands {
                 SortedSetDescriptors.ZSCAN,
                 request -> RespCollectionScanCommand.execute(
                         collections, request, SORTED_SET, "NOSCORES", MEMBER_AND_TEXT));
-        lockingTable.add(SortedSetDescriptors.ZPOPMIN, request -> pop(request, true));
-        lockingTable.add(SortedSetDescriptors.ZPOPMAX, request -> pop(request, false));
-        table.add(SortedSetDescriptors.BZPOPMIN, request -> popOrWait(request, true));
-        table.add(SortedSetDescriptors.BZPOPMAX, request -> popOrWait(request, false));
-        table.add(SortedSetDescriptors.ZMPOP, request -> multiPop(request, false));
-        table.add(SortedSetDescriptors.BZMPOP, request -> multiPop(request, true));
+        lockingTable.add(SortedSetDescriptors.ZPOPMIN, request -> pop(request, /* lowest= */ true));
+        lockingTable.add(SortedSetDescriptors.ZPOPMAX, request -> pop(request, /* lowest= */ false));
+        table.add(SortedSetDescriptors.BZPOPMIN, request -> popOrWait(request, /* lowest= */ true));
+        table.add(SortedSetDescriptors.BZPOPMAX, request -> popOrWait(request, /* lowest= */ false));
+        table.add(SortedSetDescriptors.ZMPOP, request -> multiPop(request, /* isBlocking= */ false));
+        table.add(SortedSetDescriptors.BZMPOP, request -> multiPop(request, /* isBlocking= */ true));
     }
 
     private CollectionCursor read(RespCommandContext request) {
@@ -138,7 +138,8 @@ public final class RespSortedSetCommands {
     }
 
     private static int parseOption(RespCommandContext request, int index) {
-        // Scores begin with a digit or a sign, which come before the letters.
+        // Fast path: options have at most four letters, whereas scores usually begin with a digit or a sign, which sort
+        // before 'A'.
         if (request.length(index) == 0
                 || request.length(index) > 4
                 || RawMemory.getByte(request.address(index)) < 'A') {
@@ -177,6 +178,7 @@ public final class RespSortedSetCommands {
         try {
             CollectionCursor items = collections.open(request, 1, SORTED_SET);
             boolean exists = items.find(member, length);
+            // Comparisons with NaN are false, so GT and LT never prevent adding a member.
             double oldScore = exists ? items.score() : Double.NaN;
             double score = exists ? oldScore + amount : amount;
             if ((options & (exists ? IF_ABSENT : IF_PRESENT)) != 0
@@ -254,7 +256,7 @@ public final class RespSortedSetCommands {
         CollectionCursor items = collections.open(request, 1, SORTED_SET);
         long count = Math.min(requested, items.size());
         if (request.count() == 3) {
-            popAndReply(request, 1, items, count, lowest, beginList(request.reply(), count, true));
+            popAndReply(request, 1, items, count, lowest, beginList(request.reply(), count, /* withScores= */ true));
         } else {
             request.reply().array(2 * (int) count);
             popAndReply(request, 1, items, count, lowest, MEMBER_AND_SCORE);

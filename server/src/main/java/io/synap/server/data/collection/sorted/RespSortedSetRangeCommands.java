@@ -23,12 +23,16 @@ final class RespSortedSetRangeCommands {
 
     void register(RespCommandTable table) {
         RespCommandTable lockingTable = table.decorated((_, handler) -> locked(1, handler));
-        lockingTable.add(SortedSetDescriptors.ZRANGE, request -> range(request, null, false));
-        lockingTable.add(SortedSetDescriptors.ZREVRANGE, request -> range(request, Unit.RANK, true));
-        lockingTable.add(SortedSetDescriptors.ZRANGEBYSCORE, request -> range(request, Unit.SCORE, false));
-        lockingTable.add(SortedSetDescriptors.ZREVRANGEBYSCORE, request -> range(request, Unit.SCORE, true));
-        lockingTable.add(SortedSetDescriptors.ZRANGEBYLEX, request -> range(request, Unit.MEMBER, false));
-        lockingTable.add(SortedSetDescriptors.ZREVRANGEBYLEX, request -> range(request, Unit.MEMBER, true));
+        lockingTable.add(SortedSetDescriptors.ZRANGE, request -> range(request, null, /* reversed= */ false));
+        lockingTable.add(SortedSetDescriptors.ZREVRANGE, request -> range(request, Unit.RANK, /* reversed= */ true));
+        lockingTable.add(
+                SortedSetDescriptors.ZRANGEBYSCORE, request -> range(request, Unit.SCORE, /* reversed= */ false));
+        lockingTable.add(
+                SortedSetDescriptors.ZREVRANGEBYSCORE, request -> range(request, Unit.SCORE, /* reversed= */ true));
+        lockingTable.add(
+                SortedSetDescriptors.ZRANGEBYLEX, request -> range(request, Unit.MEMBER, /* reversed= */ false));
+        lockingTable.add(
+                SortedSetDescriptors.ZREVRANGEBYLEX, request -> range(request, Unit.MEMBER, /* reversed= */ true));
         lockingTable.add(SortedSetDescriptors.ZCOUNT, request -> count(request, Unit.SCORE));
         lockingTable.add(SortedSetDescriptors.ZLEXCOUNT, request -> count(request, Unit.MEMBER));
         lockingTable.add(
@@ -46,7 +50,7 @@ final class RespSortedSetRangeCommands {
     }
 
     private void range(RespCommandContext request, @Nullable Unit unit, boolean reversed) {
-        query.parse(request, 2, unit, reversed, false);
+        query.parse(request, 2, unit, reversed, /* isStore= */ false);
         CollectionCursor items = collections.read(request, 1, SORTED_SET);
         query.select(request, items);
         query.reply(request, items);

@@ -34,21 +34,25 @@ final class SortBuffer implements AutoCloseable {
      */
     private final OffHeapMemberBuffer data = new OffHeapMemberBuffer();
 
+    /** A max-heap of the k best sort keys so far. */
     private final PriorityQueue<Double> topScores = new PriorityQueue<>(Comparator.reverseOrder());
 
-    /** Holds {@link #slots} and {@link #merged}; 0 until the sorting starts. */
+    /**
+     * The address of one allocation that holds two slot arrays; 0 until the sorting starts. Each merge pass reads
+     * {@link #slots} and writes {@link #merged}, and then the two are swapped.
+     */
     private long block;
 
     private long slots;
     private long merged;
-    private int filled;
+    private int filledSlots;
 
     // The merge sort's state: the length of the sorted runs, the next index in each of the two runs being merged, and
     // the next output index.
     private int runLength = 1;
     private int left;
     private int right = 1;
-    private int target;
+    private int outputIndex;
 
     int size() {
         return data.size() / 2;
@@ -63,7 +67,7 @@ final class SortBuffer implements AutoCloseable {
         RawMemory.copy(detail, add(item, score, length), length);
     }
 
-    /** Returns where the caller writes the detail. */
+    /** Adds a row, and returns the address at which the caller writes its detail. */
     long add(CollectionCursor item, double score, int detailLength) {
         data.add(item.member(), item.memberLength());
         return addScore(score, detailLength);
@@ -100,11 +104,11 @@ final class SortBuffer implements AutoCloseable {
         if (k > TOP_K_MAX) {
             return true;
         }
-        double rank = descending ? -score : score;
-        if (topScores.size() == k && (k == 0 || rank > topScores.element())) {
+        double sortKey = descending ? -score : score;
+        if (topScores.size() == k && (k == 0 || sortKey > topScores.element())) {
             return false;
         }
-        topScores.add(rank);
+        topScores.add(sortKey);
         if (topScores.size() > k) {
             topScores.remove();
         }
@@ -138,14 +142,15 @@ final class SortBuffer implements AutoCloseable {
         int moves = fillSlots(size);
         int sign = descending ? -1 : 1;
         for (; runLength < size && moves < MOVES_PER_STEP; moves++) {
-            int middle = (target & -(2 * runLength)) + runLength;
+            // Round the output index down to the start of the current pair of runs; runLength is a power of two.
+            int middle = (outputIndex & -(2 * runLength)) + runLength;
             int stop = Math.min(size, middle + runLength);
             boolean isLeft = right >= stop || (left < middle && sign * compare(left, right, ties) <= 0);
             long from = slot(isLeft ? left++ : right++);
-            long to = merged + (long) target++ * SLOT_BYTES;
+            long to = merged + (long) outputIndex++ * SLOT_BYTES;
             RawMemory.putLong(to, RawMemory.getLong(from));
             RawMemory.putLong(to + Double.BYTES, RawMemory.getLong(from + Double.BYTES));
-            if (target == stop) {
+            if (outputIndex == stop) {
                 beginMerge();
             }
         }
@@ -157,6 +162,7 @@ final class SortBuffer implements AutoCloseable {
         return fillSlots(size()) < MOVES_PER_STEP;
     }
 
+    /** Creates the slots of the next rows, in insertion order, and returns how many it has created. */
     private int fillSlots(int size) {
         if (block == 0 && size > 0) {
             block = OffHeapMemberBuffer.allocate(2L * size * SLOT_BYTES);
@@ -164,24 +170,26 @@ final class SortBuffer implements AutoCloseable {
             merged = slot(size);
         }
         int moves = 0;
-        for (; filled < size && moves < MOVES_PER_STEP; moves++, filled++) {
-            long row = filled == 0 ? data.first() : OffHeapMemberBuffer.next(OffHeapMemberBuffer.next(row(filled - 1)));
-            RawMemory.putLong(slot(filled), RawMemory.getLong(OffHeapMemberBuffer.next(row)));
-            RawMemory.putLong(slot(filled) + Double.BYTES, row);
+        for (; filledSlots < size && moves < MOVES_PER_STEP; moves++, filledSlots++) {
+            long row = filledSlots == 0
+                    ? data.first()
+                    : OffHeapMemberBuffer.next(OffHeapMemberBuffer.next(row(filledSlots - 1)));
+            RawMemory.putLong(slot(filledSlots), RawMemory.getLong(OffHeapMemberBuffer.next(row)));
+            RawMemory.putLong(slot(filledSlots) + Double.BYTES, row);
         }
         return moves;
     }
 
     private void beginMerge() {
-        if (target == size()) {
+        if (outputIndex == size()) {
             long sorted = merged;
             merged = slots;
             slots = sorted;
             runLength *= 2;
-            target = 0;
+            outputIndex = 0;
         }
-        left = target;
-        right = target + runLength;
+        left = outputIndex;
+        right = outputIndex + runLength;
     }
 
     private int compare(int one, int other, TieBreak ties) {

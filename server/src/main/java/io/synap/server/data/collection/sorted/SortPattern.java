@@ -23,7 +23,8 @@ import io.synap.server.transport.resp.RespCommandContext;
  * @param arrow the position of the arrow; the length of the pattern if there is none
  */
 record SortPattern(int argument, boolean isElement, int star, int arrow) {
-    static final SortPattern ELEMENT = new SortPattern(0, true, -1, 0);
+    static final SortPattern ELEMENT =
+            new SortPattern(/* argument= */ 0, /* isElement= */ true, /* star= */ -1, /* arrow= */ 0);
 
     private static final int ARROW_BYTES = 2;
 
@@ -79,6 +80,7 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
         }
         long pattern = request.address(argument);
         long key = keyBuffer.reserve(length + arrow - 1);
+        // Build the key: the pattern up to the star, the element, and the rest of the pattern up to the arrow.
         RawMemory.copy(pattern, key, star);
         RawMemory.copy(element, key + star, length);
         RawMemory.copy(pattern + star + 1, key + star + length, arrow - star - 1L);

@@ -21,10 +21,16 @@ import java.util.stream.IntStream;
 
 /** A command that collects rows from its sources and sorts them. Confined to one event loop; an instance is one command. */
 abstract class SortedResultCommand extends SlicedCollectionCommand {
-    /** A result may be stored in one step under the lock of its shard, so even a short member counts as this size. */
+    /**
+     * The size that each stored member counts towards the transaction size limit. This caps the number of members,
+     * because all may be inserted in one step under the shard lock.
+     */
     private static final int MEMBER_BYTES = 64;
 
-    /** The longest computation, in steps, that is repeated under the locks: about a million members. */
+    /**
+     * If a source changes during the command, the result is recomputed under the shard locks only if it took at most
+     * this many steps (about a million members).
+     */
     private static final int RECOMPUTED_STEPS_MAX = 4096;
 
     /** A reply with more rows is streamed as the client reads it. */
@@ -90,6 +96,7 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
 
     /** Ends the reply with the first rows. */
     void reply(RespCommandContext request, int count, ObjLongConsumer<RespReplyEncoder> rowWriter) {
+        // The reply takes ownership of the buffer, so close() must not free it.
         SortBuffer replied = rows;
         rows = new SortBuffer();
         StreamedReplyElements elements = new StreamedReplyElements() {

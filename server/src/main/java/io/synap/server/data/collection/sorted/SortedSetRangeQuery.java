@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The arguments of a command on a range of a sorted set, and the ranks that they select. Confined to its owner, which reuses it. */
 final class SortedSetRangeQuery {
-    /** The type of a range's bounds. */
+    /** The type of a range's bounds: indexes, scores (BYSCORE) or member strings (BYLEX). */
     enum Unit {
         RANK,
         SCORE,
@@ -38,7 +38,7 @@ final class SortedSetRangeQuery {
 
     /** Parses the two bounds, starting at an argument index. */
     void parseBounds(RespCommandContext request, int index, Unit boundUnit) {
-        reset(boundUnit, false);
+        reset(boundUnit, /* backwards= */ false);
         readBounds(request, index);
     }
 
@@ -87,7 +87,8 @@ final class SortedSetRangeQuery {
         upper = swapped ? index : index + 1;
         switch (unit) {
             case RANK -> {
-                // Ranks have no LIMIT, so its fields hold the two indexes.
+                // A range by rank cannot have a LIMIT clause, so the fields offset and limit are reused for its start
+                // and stop index.
                 offset = request.integer(lower);
                 limit = request.integer(upper);
             }
@@ -133,6 +134,7 @@ final class SortedSetRangeQuery {
             first = reversed ? items.size() - skipped - count : skipped;
             return;
         }
+        // Convert the bounds to the rank range [from, to). A leading parenthesis makes a bound exclusive.
         long from = countUpTo(request, items, lower, lowerScore, firstByte(request, lower) == '(');
         long to = countUpTo(request, items, upper, upperScore, firstByte(request, upper) != '(');
         long available = offset < 0 || offset >= to - from ? 0 : to - from - offset;

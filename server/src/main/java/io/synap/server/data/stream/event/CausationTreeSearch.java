@@ -40,14 +40,17 @@ final class CausationTreeSearch implements SlicedReplyWriter {
     private final int limit;
     private final NativeByteString causeId = new NativeByteString();
     private final NativeByteString roomName = new NativeByteString();
-    /** The path from the requested event to the one whose effects are searched. */
+    /** The stack of the depth-first search, from the requested event to the one whose children are being searched. */
     private final Deque<Cause> path = new ArrayDeque<>();
 
     private RoomIdentity matchedRoom = new RoomIdentity("", 0);
     private int count;
     private int bytes;
 
-    /** An event, and the position of the search for its effects. */
+    /**
+     * An event on the search path, with the shard and the position in that shard at which the search for its children
+     * continues.
+     */
     private static final class Cause {
         final String id;
         int shard;
@@ -105,6 +108,8 @@ final class CausationTreeSearch implements SlicedReplyWriter {
             try {
                 step(out, path.getLast());
             } catch (HistoryMissException e) {
+                // The event must be loaded from disk. End this slice if it has made progress, and otherwise let the
+                // caller wait.
                 return e.endSliceOrThrow(step > 0);
             }
         }
@@ -116,7 +121,7 @@ final class CausationTreeSearch implements SlicedReplyWriter {
             path.removeLast();
             return;
         }
-        long next = search(cause);
+        long next = findNextChild(cause);
         if (next < 0) {
             cause.shard++;
             cause.position = 0;
@@ -146,7 +151,11 @@ final class CausationTreeSearch implements SlicedReplyWriter {
         }
     }
 
-    private long search(Cause cause) {
+    /**
+     * Copies at most one child of the event into the adapter's batch. Returns the next position in the shard, or a
+     * negative number at its end.
+     */
+    private long findNextChild(Cause cause) {
         causeId.set(cause.id);
         try {
             Shard shard = adapter.access().openIfServed(cause.shard);
@@ -178,6 +187,7 @@ final class CausationTreeSearch implements SlicedReplyWriter {
         ListPagination.end(out, limit, path.isEmpty() ? null : cursor());
     }
 
+    /** Encodes the path in base64url, with one line {@code shard position id} per event. */
     private String cursor() {
         StringBuilder plainCursor = new StringBuilder();
         for (Iterator<Cause> iterator = path.iterator(); iterator.hasNext(); ) {

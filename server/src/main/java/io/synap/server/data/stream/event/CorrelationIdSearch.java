@@ -51,10 +51,7 @@ public final class CorrelationIdSearch {
         this.adapter = adapter;
     }
 
-    /**
-     * Responds with matching events of the adapter's current room. The caller has checked the permission, which a topic
-     * or a hook can grant.
-     */
+    /** Responds with matching events of the adapter's current room. The caller has already authorized the read. */
     void searchRoom(CommandCall call, String correlation, @Nullable String cursor, int limit) {
         RoomIdentity room = adapter.withRoom(RoomIdentity::of);
         int shard = HashSlots.shardOf(adapter.room.address(), adapter.room.length());
@@ -111,6 +108,7 @@ public final class CorrelationIdSearch {
             startShard = shard;
         }
 
+        /** Parses a cursor of the form {@code shard.position}. */
         private void restoreCursor(String cursor, int firstShard) {
             int dot = cursor.indexOf('.');
             try {
@@ -130,10 +128,14 @@ public final class CorrelationIdSearch {
                 try {
                     step();
                 } catch (HistoryMissException e) {
+                    // Events must be loaded from disk. End this slice if it has made progress, and otherwise let the
+                    // caller wait.
                     return e.endSliceOrThrow(step > 0);
                 }
                 steps++;
                 if (shardIsRemote && shard == startShard) {
+                    // The page starts at a shard of another shard group. This throws, so that the request is routed
+                    // there.
                     adapter.access().ensureServed(1L << shard);
                 } else if (shardIsRemote || isFull() || shard > lastShard) {
                     end(out);
@@ -166,6 +168,10 @@ public final class CorrelationIdSearch {
             }
         }
 
+        /**
+         * Copies the next matches of the current shard into the adapter's batch. Returns the next position, or a
+         * negative number at the shard's end.
+         */
         private long search() {
             id.set(correlation);
             int countMax = Math.min(SLICE_EVENTS, limit - matches.size());

@@ -90,6 +90,7 @@ public final class EventJsonParser {
         ValueJsonCodec.read(
                 addsTraceparent ? headers.deepCopy().put(RequestTracer.HEADER, traceparent) : headers, value);
         streamService.field(StreamEventFieldFormat.HEADERS, value);
+        // A trace header that the server adds does not make an event non-empty.
         fieldCount += hasHeaders ? 1 : 0;
     }
 

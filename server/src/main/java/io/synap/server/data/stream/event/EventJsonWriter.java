@@ -33,6 +33,10 @@ public final class EventJsonWriter {
         OCTETS
     }
 
+    /**
+     * A bit set of the field codes that are not written under {@code metadata}. Each predefined field name has a code,
+     * and code 0 is a custom name.
+     */
     private static final int TOP_LEVEL_FIELDS = bit(StreamEventFieldFormat.EVENT)
             | bit(StreamEventFieldFormat.DATA)
             | bit(StreamEventFieldFormat.DATA_TEXT)
@@ -41,7 +45,7 @@ public final class EventJsonWriter {
 
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
     private final NativeByteString scratch = new NativeByteString();
-    private long fields;
+    private long fieldsAddress;
     private int fieldsLength;
 
     /** Writes one event of a batch. */
@@ -53,7 +57,7 @@ public final class EventJsonWriter {
 
     /** Writes an event's JSON members into an object that the caller has begun. */
     public void writeMembers(ResultEncoder out, RoomIdentity room, StreamEventCopyBuffer batch, int index, Data form) {
-        fields = batch.fields(index);
+        fieldsAddress = batch.fields(index);
         fieldsLength = batch.fieldsLength(index);
         out.name("id").text(room.id(batch.offset(index)));
         out.name("stream_id").text(StreamIdCodec.text(batch.millis(index), batch.sequence(index)));
@@ -86,7 +90,7 @@ public final class EventJsonWriter {
     }
 
     private StreamEventFieldCursor rewind() {
-        return cursor.of(fields, fieldsLength);
+        return cursor.of(fieldsAddress, fieldsLength);
     }
 
     private boolean seek(int code) {
@@ -94,21 +98,22 @@ public final class EventJsonWriter {
     }
 
     private void writeData(ResultEncoder out, Data form) {
-        boolean plain = seek(StreamEventFieldFormat.DATA);
-        boolean string = !plain && seek(StreamEventFieldFormat.DATA_TEXT);
-        boolean present = plain || string;
+        // DATA holds JSON or raw bytes. DATA_TEXT holds a string, which stays a string even if it looks like JSON.
+        boolean hasData = seek(StreamEventFieldFormat.DATA);
+        boolean hasTextData = !hasData && seek(StreamEventFieldFormat.DATA_TEXT);
+        boolean present = hasData || hasTextData;
         long value = present ? cursor.valueAddress() : 0;
         int length = present ? cursor.valueLength() : 0;
         if (form == Data.OCTETS) {
             out.name("data").beginArray();
             if (present) {
-                scratch.set(ValueJsonCodec.toDocument(value, length, string));
+                scratch.set(ValueJsonCodec.toDocument(value, length, hasTextData));
                 out.octets(scratch.address(), scratch.length());
             }
             out.endArray();
         } else if (!present) {
             out.name("data").nullValue();
-        } else if (plain && Utf8.isValid(value, length)) {
+        } else if (hasData && Utf8.isValid(value, length)) {
             ValueJsonCodec.writeAsJson(out.name("data"), value, length);
         } else {
             ValueJsonCodec.writeNamed(out, "data", value, length);
@@ -141,6 +146,7 @@ public final class EventJsonWriter {
         out.endObject();
     }
 
+    /** Writes the fields with custom names, and every occurrence of a predefined name after its first. */
     private void writeCustomFields(ResultEncoder out) {
         var _ = rewind();
         int seen = 0;

@@ -28,18 +28,18 @@ public final class JsonEventAppender {
 
     /** Appends one event; see {@link EventJsonParser#add}. */
     public OperationOutcome appendOne(JsonObjectReader event, boolean compatibleApi, @Nullable String traceparent) {
-        adapter.streamService().beginAppend(adapter.room, false);
+        adapter.streamService().beginAppend(adapter.room, /* create= */ false);
         parser.add(event, compatibleApi, traceparent);
         return append(1);
     }
 
     /** Appends all events or none. */
     OperationOutcome appendBatch(JsonNode events, @Nullable String traceparent) {
-        adapter.streamService().beginAppend(adapter.room, false);
+        adapter.streamService().beginAppend(adapter.room, /* create= */ false);
         for (JsonNode event : events) {
             JsonObjectReader fields = JsonObjectReader.of(event);
             fields.allowOnly(StreamDescriptors.NEW_EVENT);
-            parser.add(fields, false, traceparent);
+            parser.add(fields, /* compatibleApi= */ false, traceparent);
         }
         return append(events.size());
     }

@@ -57,7 +57,7 @@ public final class PartitionEventCodec {
     public long encode(
             byte[] room, List<JsonObjectReader> events, boolean compatibleApi, @Nullable String traceparent) {
         adapter.room.set(room);
-        adapter.streamService().beginAppend(adapter.room, false);
+        adapter.streamService().beginAppend(adapter.room, /* create= */ false);
         for (JsonObjectReader event : events) {
             parser.add(
                     compatibleApi ? event : event.allowOnly(StreamDescriptors.NEW_TOPIC_EVENT),
@@ -79,7 +79,7 @@ public final class PartitionEventCodec {
         new StreamPageLongPoll(
                         adapter,
                         new StreamPageStart.Offset(from),
-                        false,
+                        /* reverse= */ false,
                         Math.min(adapter.limit(call.arguments()), PAGE_EVENTS_MAX),
                         eventWriter,
                         out -> begin(out, partition),
@@ -99,12 +99,12 @@ public final class PartitionEventCodec {
         int limit = Math.min(adapter.limit(query), PAGE_EVENTS_MAX);
         new StreamPageLongPoll(
                         adapter,
-                        StreamEventHandlers.start(query, false).inNodeTime(adapter.access()),
-                        false,
+                        StreamEventHandlers.start(query, /* reverse= */ false).inNodeTime(adapter.access()),
+                        /* reverse= */ false,
                         limit,
                         new CountingEventWriter(partition, Data.NATURAL),
                         out -> out.beginObject().name("data").beginArray(),
-                        (out, next, more) -> StreamEventHandlers.endPage(out, limit, false, next, more))
+                        (out, next, more) -> StreamEventHandlers.endPage(out, limit, /* reverse= */ false, next, more))
                 .respond(call, IntegerArguments.millis(query, CommonCommandFields.WAIT_MS));
     }
 

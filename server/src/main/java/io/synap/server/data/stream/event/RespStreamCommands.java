@@ -25,7 +25,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** XADD and the other commands on one room's events. Confined to one event loop. */
+/**
+ * The RESP handlers of XADD, XLEN, XRANGE, XREVRANGE, XDEL, XTRIM and XSETID. A room is this server's term for a
+ * stream, and an event is a stream entry. Confined to one event loop.
+ */
 public final class RespStreamCommands {
     /** Maximum number of events that one operation removes or acknowledges; other commands run between two operations. */
     public static final int IDS_PER_STEP = 2048;
@@ -36,7 +39,10 @@ public final class RespStreamCommands {
     private final StreamService streamService;
     private final RespStreamReader reader;
     private final StreamTrimArguments options = new StreamTrimArguments();
+
+    /** With {@link #end}, a reusable id. They hold the bounds of XRANGE, and serve XDEL and XSETID as scratch space. */
     private final StreamIdCodec start = new StreamIdCodec();
+
     private final StreamIdCodec end = new StreamIdCodec();
     private final OperationResultSink idRecorder = this::recordId;
     private long addedMillis;
@@ -50,15 +56,15 @@ public final class RespStreamCommands {
     public void register(RespCommandTable table) {
         table.add(StreamDescriptors.PUBLISH, this::add);
         table.add(StreamDescriptors.XLEN, this::length);
-        table.add(StreamDescriptors.XRANGE, call -> range(call, false));
-        table.add(StreamDescriptors.XREVRANGE, call -> range(call, true));
+        table.add(StreamDescriptors.XRANGE, call -> range(call, /* reverse= */ false));
+        table.add(StreamDescriptors.XREVRANGE, call -> range(call, /* reverse= */ true));
         table.add(StreamDescriptors.XDEL, this::remove);
         table.add(StreamDescriptors.XTRIM, this::trim);
         table.add(StreamDescriptors.XSETID, this::setId);
     }
 
     private void add(RespCommandContext call) {
-        int idIndex = options.read(call, true);
+        int idIndex = options.read(call, /* isXadd= */ true);
         int fields = call.count() - idIndex - 1;
         if (fields < 2 || fields % 2 != 0) {
             throw call.arityError();
@@ -70,10 +76,11 @@ public final class RespStreamCommands {
             dryRunAdd(call, idIndex);
             return;
         }
-        // Rooms nearly always exist, so the limit of rooms is checked only when one is missing.
-        OperationOutcome outcome = append(call, idIndex, false);
+        // Try without creating the room first. It nearly always exists, and only a creation needs the check of the room
+        // limit.
+        OperationOutcome outcome = append(call, idIndex, /* create= */ false);
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND && !options.existingOnly) {
-            outcome = reader.writeCreatingRoom(call, 1, () -> append(call, idIndex, true));
+            outcome = reader.writeCreatingRoom(call, 1, () -> append(call, idIndex, /* create= */ true));
         }
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
             // Throws WRONG_TYPE if the name belongs to a key.
@@ -86,13 +93,13 @@ public final class RespStreamCommands {
     }
 
     /**
-     * Checks XADD in a transaction's dry run. That applies no operation, so the room's existence must be checked
-     * explicitly.
+     * Validates XADD in the dry run that precedes a transaction. A dry run executes no operations and so never yields
+     * ROOM_NOT_FOUND, which is why the room's existence is checked explicitly.
      */
     private void dryRunAdd(RespCommandContext call, int idIndex) {
-        encode(call, idIndex, false);
+        encode(call, idIndex, /* create= */ false);
         if (!options.existingOnly && !reader.exists(call.nameAt(1))) {
-            var _ = reader.writeCreatingRoom(call, 1, () -> append(call, idIndex, true));
+            var _ = reader.writeCreatingRoom(call, 1, () -> append(call, idIndex, /* create= */ true));
         }
         call.reply().nullBulk();
     }
@@ -176,8 +183,8 @@ public final class RespStreamCommands {
     }
 
     private void range(RespCommandContext call, boolean reverse) {
-        readBound(call, reverse ? 3 : 2, start, false);
-        readBound(call, reverse ? 2 : 3, end, true);
+        readBound(call, reverse ? 3 : 2, start, /* isEnd= */ false);
+        readBound(call, reverse ? 2 : 3, end, /* isEnd= */ true);
         long count = -1;
         for (int i = 4; i < call.count(); i += 2) {
             if (i + 1 == call.count() || !call.is(i, "COUNT")) {
@@ -228,16 +235,16 @@ public final class RespStreamCommands {
         }
         long events = reader.count(room, first, last, countMax);
         if (!RespStreamReader.fitsSingleRead(room, events)) {
-            SlicedStreamRead slicedRead = new SlicedStreamRead(call, reader, false);
+            SlicedStreamRead slicedRead = new SlicedStreamRead(call, reader, /* withRoomNames= */ false);
             return reverse
-                    ? slicedRead.add(room, true, last, first, countMax)
-                    : slicedRead.add(room, false, first, last, countMax);
+                    ? slicedRead.add(room, /* reverse= */ true, last, first, countMax)
+                    : slicedRead.add(room, /* reverse= */ false, first, last, countMax);
         }
         call.reply().array((int) events);
         if (reverse) {
-            reader.readAll(call.reply(), room, true, last, first, (int) events);
+            reader.readAll(call.reply(), room, /* reverse= */ true, last, first, (int) events);
         } else {
-            reader.readAll(call.reply(), room, false, first, last, (int) events);
+            reader.readAll(call.reply(), room, /* reverse= */ false, first, last, (int) events);
         }
         return null;
     }
@@ -247,6 +254,7 @@ public final class RespStreamCommands {
         long address = call.address(argument);
         int length = call.length(argument);
         boolean excluded = length > 1 && RawMemory.getByte(address) == '(';
+        // A missing sequence is 0 for the start, and the unsigned maximum (-1) for the end.
         boolean isId = excluded
                 ? bound.read(address + 1, length - 1, isEnd ? -1 : 0)
                 : bound.readBound(call.argument(argument), isEnd ? -1 : 0);
@@ -258,8 +266,12 @@ public final class RespStreamCommands {
         }
     }
 
+    /**
+     * XDEL. It runs in time slices: after a return without a reply it is called again, and continues from its progress.
+     */
     private void remove(RespCommandContext call) {
         SlicedCommandProgress progress = call.progress();
+        // The first slice validates all ids before anything is removed.
         if (progress.nextArgument() < 2) {
             if (!reader.exists(call.nameAt(1))) {
                 call.recordMiss();
@@ -269,6 +281,7 @@ public final class RespStreamCommands {
             for (int i = 2; i < call.count(); i++) {
                 readId(call, i, start);
             }
+            // Advances past the room's name.
             progress.addResults(0);
         }
         while (progress.nextArgument() < call.count()) {
@@ -295,9 +308,10 @@ public final class RespStreamCommands {
     }
 
     private void trim(RespCommandContext call) {
-        var _ = options.read(call, false);
+        var _ = options.read(call, /* isXadd= */ false);
         OperationOutcome outcome = streamService.trim(call.nameAt(1), options.trim());
         boolean missing = outcome.rejection() == ErrorCode.ROOM_NOT_FOUND;
+        // exists() throws WRONG_TYPE if the name belongs to a key.
         if (missing) {
             var _ = reader.exists(call.nameAt(1));
             call.recordMiss();
@@ -329,6 +343,7 @@ public final class RespStreamCommands {
         OperationOutcome outcome = streamService.setId(call.nameAt(1), start, entriesAdded, end);
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
             var _ = reader.exists(call.nameAt(1));
+            // exists() has thrown WRONG_TYPE instead if the name belongs to a key.
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }
         if (!call.replyIfRejected(outcome)) {

@@ -14,44 +14,65 @@ import java.lang.foreign.Arena;
 import java.util.function.LongFunction;
 
 /**
- * Writes events into replies as Redis does: an id, and an array of names and values. Confined to one event loop. Events are
- * read while their shard is locked. Only large events need allocations.
+ * Encodes stream events as the RESP entries of XRANGE and XREAD. Events are read while their shard is locked, and only
+ * large ones need allocations. Confined to one event loop.
+ *
+ * <p>An entry starts with a head, {@code *2 CRLF $<length> CRLF <millis>-<sequence> CRLF *<2 * fields> CRLF}. Each
+ * field's name and value follow as bulk strings. For speed, the start of the head and the predefined field names are
+ * encoded once and then copied.
+ *
+ * <p>The {@code long} values {@code event}, {@code target} and {@code position} are native addresses. A {@code put}
+ * method that returns a value returns the address after its output.
  */
 public final class RespStreamEntryWriter {
+    /** The length of {@code <millis>-} from which every id has at least ten characters. */
+    private static final int CACHED_ID_PREFIX_CHARS_MIN = 9;
+
     /**
      * Maximum size of an entry's head, which precedes its fields: the two-element array header, the id, and the header
      * of the field array.
      */
     private static final int HEAD_BYTES_MAX = 4 + StreamIdCodec.BULK_BYTES_MAX + 1 + RespText.LONG_DIGITS_MAX + 2;
 
-    /** Maximum size that the reply adds to a field: the syntax of two bulk strings, and a predefined name. */
+    /**
+     * Maximum encoding overhead of a field: two bulk strings, each with '$', five length digits and two CRLFs, plus 16
+     * bytes for a predefined name.
+     */
     private static final int FIELD_BYTES_MAX = 2 * (1 + 5 + 2 + 2) + 16;
 
     /** Maximum size of values that are copied while the shard is locked. */
     private static final int COPIED_BYTES_MAX = 16 * 1024;
 
     private static final int RETAINED_BYTES_MAX = 64 * 1024;
+
+    /** The four bytes {@code *2 CRLF} as a little-endian int. */
     private static final int ARRAY_OF_TWO = '*' | '2' << 8 | '\r' << 16 | '\n' << 24;
 
     /** The offset of the id's text in an entry: after the array header and a bulk header with a two-digit length. */
     private static final int ID_OFFSET = 4 + 5;
 
     /** The size of the cached head, which reaches up to the id's dash. It is always copied in full. */
-    private static final int HEAD_BYTES = 32;
+    private static final int CACHED_HEAD_BYTES = 32;
 
     /**
      * The size of a slot in {@link #NAMES}, which holds a predefined name as a bulk string. It is always copied in
      * full.
      */
-    private static final int NAME_BYTES = 24;
+    private static final int NAME_SLOT_BYTES = 24;
 
     private static final int[] NAME_LENGTHS = new int[StreamEventFieldFormat.codes()];
-    private static final long NAMES =
-            Arena.global().allocate((long) NAME_BYTES * NAME_LENGTHS.length).address();
+
+    /**
+     * The address of a table of the predefined field names as bulk strings, indexed by field code. Code 0 is a custom
+     * name.
+     */
+    private static final long NAMES = Arena.global()
+            .allocate((long) NAME_SLOT_BYTES * NAME_LENGTHS.length)
+            .address();
 
     static {
         for (int code = 1; code < NAME_LENGTHS.length; code++) {
-            long position = NAMES + (long) NAME_BYTES * code;
+            long position = NAMES + (long) NAME_SLOT_BYTES * code;
             NAME_LENGTHS[code] = (int) (putBulk(position, StreamEventFieldFormat.name(code)) - position);
         }
     }
@@ -60,7 +81,7 @@ public final class RespStreamEntryWriter {
     private final NativeBuffer scratch = new NativeBuffer(1024);
 
     /** The cached head for events of {@link #headMillis}, because consecutive events often share their millisecond. */
-    private final NativeBuffer head = new NativeBuffer(HEAD_BYTES);
+    private final NativeBuffer head = new NativeBuffer(CACHED_HEAD_BYTES);
 
     private long headMillis;
     /** The used length of the cached head; 0 if it cannot be used for {@link #headMillis}. */
@@ -71,42 +92,43 @@ public final class RespStreamEntryWriter {
      *
      * @param retain retains the fields of a large event, see {@link StoredStreamEvent#isLarge}
      */
-    void event(RespReplyEncoder reply, long event, LongFunction<LargeValueHandle> retain) {
-        int fields = StoredStreamEvent.fieldCount(event);
+    void writeEvent(RespReplyEncoder reply, long event, LongFunction<LargeValueHandle> retain) {
+        int fieldCount = StoredStreamEvent.fieldCount(event);
         int length = StoredStreamEvent.fieldsLength(event);
         cursor.of(event);
         if (StoredStreamEvent.isLarge(event)) {
             long position = reply.reserve(HEAD_BYTES_MAX);
-            reply.advanceTo(
-                    putHead(position, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event), fields));
+            reply.advanceTo(putHead(
+                    position, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event), fieldCount));
             while (cursor.next()) {
                 writeName(reply);
                 writeValue(reply, event, retain);
             }
         } else {
-            write(reply, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event), fields, length);
+            write(reply, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event), fieldCount, length);
         }
     }
 
     /** Writes one event of a batch. */
-    public void event(RespReplyEncoder reply, StreamEventCopyBuffer batch, int index) {
+    public void writeEvent(RespReplyEncoder reply, StreamEventCopyBuffer batch, int index) {
         int length = batch.fieldsLength(index);
         cursor.of(batch.fields(index), length);
         write(reply, batch.millis(index), batch.sequence(index), batch.fieldCount(index), length);
     }
 
     /** Writes an event with contiguous fields; the cursor is before the first one. */
-    private void write(RespReplyEncoder reply, long millis, long sequence, int fields, int length) {
-        long bound = HEAD_BYTES_MAX + length + (long) FIELD_BYTES_MAX * fields;
-        if (bound > RespReplyEncoder.SEGMENT_BYTES) {
-            reply.advanceTo(putHead(reply.reserve(HEAD_BYTES_MAX), millis, sequence, fields));
+    private void write(RespReplyEncoder reply, long millis, long sequence, int fieldCount, int length) {
+        long encodedBytesMax = HEAD_BYTES_MAX + length + (long) FIELD_BYTES_MAX * fieldCount;
+        // The entry may not fit one contiguous reply segment, so it is written field by field.
+        if (encodedBytesMax > RespReplyEncoder.SEGMENT_BYTES) {
+            reply.advanceTo(putHead(reply.reserve(HEAD_BYTES_MAX), millis, sequence, fieldCount));
             while (cursor.next()) {
                 reply.bulk(cursor.nameAddress(), cursor.nameLength());
                 reply.bulk(cursor.valueAddress(), cursor.valueLength());
             }
             return;
         }
-        long position = putHead(reply.reserve((int) bound), millis, sequence, fields);
+        long position = putHead(reply.reserve((int) encodedBytesMax), millis, sequence, fieldCount);
         while (cursor.next()) {
             position = putName(position);
             position = putBulk(position, cursor.valueAddress(), cursor.valueLength());
@@ -126,7 +148,7 @@ public final class RespStreamEntryWriter {
         reply.nullArray();
     }
 
-    private long putHead(long target, long millis, long sequence, int fields) {
+    private long putHead(long target, long millis, long sequence, int fieldCount) {
         if (millis != headMillis) {
             cacheHead(millis);
         }
@@ -135,13 +157,14 @@ public final class RespStreamEntryWriter {
             RawMemory.putInt(target, ARRAY_OF_TWO);
             position = StreamIdCodec.putBulk(target + 4, millis, sequence);
         } else {
-            putLongs(target, head.address(), HEAD_BYTES);
+            copyWords(target, head.address(), CACHED_HEAD_BYTES);
             long end = StreamIdCodec.putPart(target + headLength, sequence);
+            // Fill in the id's length. Its two digits and CRLF directly precede the id.
             putTwoDigits(target + ID_OFFSET - 4, (int) (end - target) - ID_OFFSET);
             position = RespText.putCrLf(end);
         }
         RawMemory.putByte(position, (byte) '*');
-        return RespText.putCrLf(RespText.putLong(position + 1, 2L * fields));
+        return RespText.putCrLf(RespText.putLong(position + 1, 2L * fieldCount));
     }
 
     /**
@@ -155,7 +178,7 @@ public final class RespStreamEntryWriter {
         RespText.putCrLf(target + ID_OFFSET - 2);
         long end = StreamIdCodec.putMillis(target + ID_OFFSET, millis);
         headMillis = millis;
-        headLength = end - target - ID_OFFSET < 9 ? 0 : (int) (end - target);
+        headLength = end - target - ID_OFFSET < CACHED_ID_PREFIX_CHARS_MIN ? 0 : (int) (end - target);
     }
 
     private static void putTwoDigits(long target, int number) {
@@ -164,7 +187,7 @@ public final class RespStreamEntryWriter {
     }
 
     /** Copies a multiple of eight bytes; for few bytes this is faster than {@link RawMemory#copy}. */
-    private static void putLongs(long target, long source, int bytes) {
+    private static void copyWords(long target, long source, int bytes) {
         for (int i = 0; i < bytes; i += Long.BYTES) {
             RawMemory.putLong(target + i, RawMemory.getLong(source + i));
         }
@@ -175,7 +198,7 @@ public final class RespStreamEntryWriter {
         if (code == 0) {
             return putBulk(target, cursor.nameAddress(), cursor.nameLength());
         }
-        putLongs(target, NAMES + (long) NAME_BYTES * code, NAME_BYTES);
+        copyWords(target, NAMES + (long) NAME_SLOT_BYTES * code, NAME_SLOT_BYTES);
         return target + NAME_LENGTHS[code];
     }
 
@@ -195,6 +218,7 @@ public final class RespStreamEntryWriter {
     private void writeName(RespReplyEncoder reply) {
         int length = cursor.nameLength();
         long address = cursor.nameAddress();
+        // The name is not contiguous in memory, so it is copied first.
         if (address == 0) {
             scratch.shrinkTo(RETAINED_BYTES_MAX);
             address = scratch.ensure(length, 0);

@@ -24,7 +24,10 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reads events of rooms while their shard is locked and writes them into replies. Confined to one event loop. */
+/**
+ * Reads the events of rooms (streams) while their shard is locked, and writes them into RESP replies. A {@code long
+ * event} is the off-heap address of a stored event. Confined to one event loop.
+ */
 public final class RespStreamReader {
     /** Maximum number of events that are read while a shard stays locked. */
     private static final int SINGLE_READ_EVENTS_MAX = 256;
@@ -127,8 +130,11 @@ public final class RespStreamReader {
                 return write.get();
             }
             TransactionDryRun dryRun = access.transaction().dryRun();
+            // A transaction's dry run creates nothing, so it counts all rooms that it would have created.
             int added = dryRun == null ? 1 : dryRun.recordCreatedRoom(call.nameAt(room));
-            limits.ensureRooms(
+            // A transaction that has already written may exceed the limit by overshoot(), so that it does not fail
+            // halfway.
+            limits.checkCanCreateRooms(
                     call.loop().node().engine(), added - access.transaction().overshoot());
             Settings defaults = access.defaultsOf(call.nameAt(room));
             if (defaults != null) {
@@ -152,6 +158,8 @@ public final class RespStreamReader {
      * number for which {@link #fitsSingleRead} is false.
      */
     long count(StreamRoom room, long first, long last, long countMax) {
+        // Without gaps from deleted events, the count follows from the offsets. Otherwise the events are visited
+        // without their fields.
         boolean contiguous = room.length() == room.nextOffset() - room.firstOffset();
         if (contiguous) {
             return Math.min(countMax, last - first + 1);
@@ -170,7 +178,10 @@ public final class RespStreamReader {
         return counted;
     }
 
-    /** Whether this number of events can be written while the shard stays locked. */
+    /**
+     * Whether this number of events, at the room's average event size, is small enough to write in one acquisition of
+     * the shard's lock.
+     */
     static boolean fitsSingleRead(StreamRoom room, long events) {
         return events <= SINGLE_READ_EVENTS_MAX
                 && (events == 0 || room.bytes() / room.length() * events <= SINGLE_READ_BYTES_MAX);
@@ -228,7 +239,7 @@ public final class RespStreamReader {
     private void write(long event) {
         RespReplyEncoder reply = target;
         if (reply != null) {
-            entryWriter.event(reply, event, retain);
+            entryWriter.writeEvent(reply, event, retain);
             counted++;
         }
     }

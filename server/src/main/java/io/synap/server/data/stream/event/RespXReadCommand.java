@@ -52,7 +52,7 @@ public final class RespXReadCommand {
     }
 
     private void read(RespCommandContext call) {
-        options.read(call, false);
+        options.read(call, /* grouped= */ false);
         Request request;
         call.access().begin(options.shards(call));
         try {
@@ -82,8 +82,10 @@ public final class RespXReadCommand {
 
     private void readId(RespCommandContext call, int room, int argument) {
         if (call.is(argument, "$")) {
-            StreamRoom found = reader.open(call.nameAt(room));
-            id.set(found == null ? 0 : found.lastIdMillis(), found == null ? 0 : found.lastIdNumber());
+            StreamRoom streamRoom = reader.open(call.nameAt(room));
+            id.set(
+                    streamRoom == null ? 0 : streamRoom.lastIdMillis(),
+                    streamRoom == null ? 0 : streamRoom.lastIdNumber());
             reader.close();
         } else if (call.is(argument, "+")) {
             beforeLastEvent(reader.open(call.nameAt(room)));
@@ -118,13 +120,15 @@ public final class RespXReadCommand {
                     continue;
                 }
                 long last = StoredStreamEvent.offset(room.lastEvent());
+                // A read of several rooms always goes through SlicedStreamRead, which assembles the combined reply.
                 long events = multipleRooms ? Long.MAX_VALUE : reader.count(room, first, last, request.countMax);
                 if (RespStreamReader.fitsSingleRead(room, events)) {
                     write(call.reply(), room, first, last, (int) events);
                     return true;
                 }
-                slicedRead = slicedRead == null ? new SlicedStreamRead(call, reader, true) : slicedRead;
-                slicedRead.add(room, false, first, last, request.countMax);
+                slicedRead =
+                        slicedRead == null ? new SlicedStreamRead(call, reader, /* withRoomNames= */ true) : slicedRead;
+                slicedRead.add(room, /* reverse= */ false, first, last, request.countMax);
             } finally {
                 reader.close();
             }
@@ -164,7 +168,7 @@ public final class RespXReadCommand {
         RespStreamReader.beginRoom(reply);
         reply.bulk(room.name());
         reply.array(events);
-        reader.readAll(reply, room, false, first, last, events);
+        reader.readAll(reply, room, /* reverse= */ false, first, last, events);
     }
 
     /** The offset of the first requested event of a room; -1 when there is none. */

@@ -19,9 +19,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads many events in slices and sends them as one reply. The event loop serves other connections between two slices; events
- * that are removed during that time are missing in the reply. A short read is not sliced, so it is atomic.
- * Confined to one event loop.
+ * Executes a large XRANGE or XREAD in slices and sends the events as one reply. The event loop serves other connections
+ * between two slices; events that are removed during that time are missing in the reply. A short read is not sliced, so
+ * it is atomic. Confined to one event loop.
+ *
+ * <p>A room is a stream. Its sealed events are those that were moved to history files on disk. They are read through a
+ * cache, and a miss pauses the read until they are loaded.
  */
 final class SlicedStreamRead {
     private static final int SLICE_EVENTS = 128;
@@ -32,8 +35,8 @@ final class SlicedStreamRead {
     private static final long ATOMIC_BYTES_MAX = 2L << 20;
 
     /**
-     * The extra bytes charged for each contiguous range of sealed events, because a cache miss on it restarts an atomic
-     * read.
+     * A size penalty for each contiguous range of sealed events, used to decide whether a read is short. Each range can
+     * cause a cache miss, which restarts an atomic read.
      */
     private static final long SEALED_RANGE_BYTES = 64 * 1024;
 
@@ -79,12 +82,12 @@ final class SlicedStreamRead {
     /** Whether the reply contains the names of the rooms. */
     private final boolean withRoomNames;
 
-    private final List<RoomRead> parts = new ArrayList<>(1);
+    private final List<RoomRead> roomReads = new ArrayList<>(1);
     private final List<byte[]> arguments;
     private @Nullable SuspendedCommand suspension;
     private long iterationNanos = EventLoopTimeSlices.SLICE_NANOS;
     private long elapsedNanos;
-    private int partIndex;
+    private int roomIndex;
     private long bufferedBytes;
 
     // The number and size of the events in all rooms. They are counted only until the read is known to be long.
@@ -108,7 +111,7 @@ final class SlicedStreamRead {
      * one.
      */
     SlicedStreamRead add(StreamRoom room, boolean reverse, long first, long last, long countMax) {
-        parts.add(new RoomRead(room.name(), room.epoch(), reverse, first, last, countMax, loop.newReply(resp3)));
+        roomReads.add(new RoomRead(room.name(), room.epoch(), reverse, first, last, countMax, loop.newReply(resp3)));
         if (room.sealedLength() > 0) {
             iterationNanos = HISTORY_ITERATION_NANOS;
         }
@@ -116,6 +119,9 @@ final class SlicedStreamRead {
         return this;
     }
 
+    /**
+     * Adds the range's events to the totals that {@link #isShort} checks, and stops once the read is known to be long.
+     */
     private void measure(StreamRoom room, boolean reverse, long first, long last, long countMax) {
         long offset = first;
         long adjacent = -1;
@@ -150,8 +156,8 @@ final class SlicedStreamRead {
 
     private void readAtOnce() {
         try {
-            while (partIndex < parts.size()) {
-                readSlice(parts.get(partIndex));
+            while (roomIndex < roomReads.size()) {
+                readSlice(roomReads.get(roomIndex));
             }
             write(loop.call().reply());
         } finally {
@@ -165,21 +171,22 @@ final class SlicedStreamRead {
             return;
         }
         long startNanos = System.nanoTime();
-        Runnable next;
+        Runnable continuation;
         try (var _ = loop.scope().enter(connection.client())) {
             loop.access().tick();
             loop.call().reply().beginSlice();
-            next = readSlices(startNanos);
+            continuation = readSlices(startNanos);
             awaitedPosition = Math.max(awaitedPosition, loop.access().takeAwaitedPosition());
-            connection.setPartialReplyBytes(partIndex == parts.size() ? 0 : bytes());
+            connection.setPartialReplyBytes(roomIndex == roomReads.size() ? 0 : bytes());
         } catch (SynapException e) {
             if (e instanceof ShardBusyException busy && !busy.isOverdue()) {
                 awaitedPosition = Math.max(awaitedPosition, loop.access().takeAwaitedPosition());
                 busy.retry(loop.eventLoop(), this::runIteration);
                 return;
             }
+            // If the shard has moved, add the hash slot for the client's redirection.
             SynapException error = e instanceof ShardNotServedException moved
-                    ? moved.withSlotOf(parts.stream().map(part -> part.room))
+                    ? moved.withSlotOf(roomReads.stream().map(roomRead -> roomRead.room))
                     : e;
             discard();
             connection.setPartialReplyBytes(0);
@@ -191,8 +198,8 @@ final class SlicedStreamRead {
             return;
         }
         elapsedNanos += System.nanoTime() - startNanos;
-        if (partIndex < parts.size()) {
-            connection.nextSlice(next);
+        if (roomIndex < roomReads.size()) {
+            connection.nextSlice(continuation);
         } else {
             finish();
         }
@@ -203,8 +210,8 @@ final class SlicedStreamRead {
      */
     private Runnable readSlices(long startNanos) {
         try {
-            while (partIndex < parts.size()) {
-                readSlice(parts.get(partIndex));
+            while (roomIndex < roomReads.size()) {
+                readSlice(roomReads.get(roomIndex));
                 if (System.nanoTime() - startNanos >= iterationNanos) {
                     break;
                 }
@@ -215,32 +222,39 @@ final class SlicedStreamRead {
         }
     }
 
-    private void readSlice(RoomRead part) {
+    private void readSlice(RoomRead roomRead) {
         long next = -1;
-        long before = part.buffer.memoryBytes();
+        long before = roomRead.buffer.memoryBytes();
         try {
-            StreamRoom room = reader.open(part.room);
-            if (room != null && room.epoch() == part.epoch) {
+            StreamRoom room = reader.open(roomRead.room);
+            // A different epoch means that the room was deleted and recreated, which ends its read.
+            if (room != null && room.epoch() == roomRead.epoch) {
                 // A cache miss loads only one slice but restarts the whole transaction, so transactions use larger
                 // slices.
                 int factor = room.sealedLength() > 0 && loop.access().isInTransaction() ? TRANSACTION_SLICE_FACTOR : 1;
-                int countMax = (int) Math.min(part.remaining, (long) factor * SLICE_EVENTS);
+                int countMax = (int) Math.min(roomRead.remaining, (long) factor * SLICE_EVENTS);
                 reader.resetCount();
                 next = reader.readSlice(
-                        part.buffer, room, part.reverse, part.next, part.last, countMax, factor * SLICE_BYTES);
-                part.count += reader.counted();
-                part.remaining -= reader.counted();
+                        roomRead.buffer,
+                        room,
+                        roomRead.reverse,
+                        roomRead.next,
+                        roomRead.last,
+                        countMax,
+                        factor * SLICE_BYTES);
+                roomRead.count += reader.counted();
+                roomRead.remaining -= reader.counted();
             }
         } finally {
             reader.close();
         }
-        bufferedBytes += part.buffer.memoryBytes() - before;
-        if (bufferedBytes > part.buffer.limit()) {
-            part.buffer.sizeLimit.onExceeded();
+        bufferedBytes += roomRead.buffer.memoryBytes() - before;
+        if (bufferedBytes > roomRead.buffer.limit()) {
+            roomRead.buffer.sizeLimit.onExceeded();
         }
-        part.next = next;
-        if (next < 0 || part.remaining == 0) {
-            partIndex++;
+        roomRead.next = next;
+        if (next < 0 || roomRead.remaining == 0) {
+            roomIndex++;
         }
     }
 
@@ -254,27 +268,27 @@ final class SlicedStreamRead {
 
     private void write(RespReplyEncoder reply) {
         if (withRoomNames) {
-            RespStreamReader.beginRooms(reply, parts.size());
+            RespStreamReader.beginRooms(reply, roomReads.size());
         }
-        for (RoomRead part : parts) {
+        for (RoomRead roomRead : roomReads) {
             if (withRoomNames) {
                 RespStreamReader.beginRoom(reply);
-                reply.bulk(part.room);
+                reply.bulk(roomRead.room);
             }
-            reply.array(part.count);
-            reply.append(part.buffer);
+            reply.array(roomRead.count);
+            reply.append(roomRead.buffer);
         }
     }
 
     private long bytes() {
         long bytes = 0;
-        for (RoomRead part : parts) {
-            bytes += part.buffer.bytes();
+        for (RoomRead roomRead : roomReads) {
+            bytes += roomRead.buffer.bytes();
         }
         return bytes;
     }
 
     private void discard() {
-        parts.forEach(part -> part.buffer.discard());
+        roomReads.forEach(roomRead -> roomRead.buffer.discard());
     }
 }

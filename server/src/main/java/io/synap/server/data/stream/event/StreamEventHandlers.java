@@ -22,6 +22,9 @@ import java.util.List;
 
 /** The REST handlers that append, read and remove events. Confined to one event loop. */
 public final class StreamEventHandlers {
+    /** The log space to allow for removing one event. */
+    private static final int REMOVE_LOG_BYTES = 32;
+
     private final StreamServiceAdapter adapter;
     private final JsonEventAppender appender;
     private final CorrelationIdSearch correlationSearch;
@@ -46,8 +49,9 @@ public final class StreamEventHandlers {
         ResultEncoder out = call.out();
         String room = RoomIdentity.text(adapter.room.toArray());
         if (!fields.has(StreamDescriptors.EVENTS)) {
-            OperationOutcome outcome = appender.appendOne(fields, false, call.traceparent());
+            OperationOutcome outcome = appender.appendOne(fields, /* compatibleApi= */ false, call.traceparent());
             out.beginObject();
+            // The version of an append's outcome is the room's epoch.
             appender.writeIds(out, new RoomIdentity(room, outcome.version()), outcome, 0);
             out.name("room").text(room).endObject();
             return;
@@ -139,7 +143,7 @@ public final class StreamEventHandlers {
     private void remove(CommandCall call) {
         adapter.selectRoom(call);
         long offset = call.number(1, StreamDescriptors.OFFSET.name());
-        adapter.requireLogCapacity(32);
+        adapter.requireLogCapacity(REMOVE_LOG_BYTES);
         EventId id = adapter.withRoom(room -> id(room, offset));
         OperationOutcome outcome =
                 OperationOutcomes.checked(adapter.streamService().remove(adapter.room, List.of(id)));

@@ -81,7 +81,7 @@ final class StreamPageWriter implements SlicedReplyWriter {
     /** @throws HistoryMissException only if this call has written nothing */
     @Override
     public boolean write(ResultEncoder out) {
-        read();
+        readNextSlice();
         if (writeSlices(out, Math.min(BYTES_PER_ITERATION, bytesMax)) && bytes < bytesMax) {
             return false;
         }
@@ -90,12 +90,12 @@ final class StreamPageWriter implements SlicedReplyWriter {
     }
 
     /**
-     * Writes the whole page. It ends early before sealed events that are not in the cache.
+     * Writes the whole page in one call. The page ends early at events that would have to be loaded from disk.
      *
-     * @throws HistoryMissException if the first events are not in the cache; nothing is written then
+     * @throws HistoryMissException if that applies to the first events; nothing is written then
      */
     void writeAtOnce(ResultEncoder out, Consumer<ResultEncoder> header) {
-        read();
+        readNextSlice();
         header.accept(out);
         var _ = writeSlices(out, bytesMax);
         footer.write(out, next, hasMore);
@@ -106,7 +106,7 @@ final class StreamPageWriter implements SlicedReplyWriter {
         int before = out.size();
         try {
             while (writeSlice(out) && out.size() - before < sizeMax) {
-                read();
+                readNextSlice();
             }
         } catch (HistoryMissException e) {
             // Keep the output so far. The next iteration or page waits for the missing events.
@@ -115,12 +115,12 @@ final class StreamPageWriter implements SlicedReplyWriter {
         return hasMore && remaining > 0;
     }
 
-    private void read() {
+    private void readNextSlice() {
         int countMax = (int) Math.min(remaining, SLICE_EVENTS);
         hasMore = adapter.read(name, identity.epoch(), reverse, next, last, countMax, SLICE_BYTES) >= 0;
     }
 
-    /** Returns false after the last event. */
+    /** Writes the events in the adapter's batch, and returns whether the page has more. */
     private boolean writeSlice(ResultEncoder out) {
         StreamEventCopyBuffer batch = adapter.batch();
         for (int i = 0; i < batch.count(); i++) {

@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * {@link #room}, and rejections become exceptions. Confined to one event loop.
  */
 public final class StreamServiceAdapter {
+    /** The log space to allow for the arguments of a configure or trim operation. */
+    private static final int FIXED_OPERATION_BYTES = 64;
+
     private static final int OVERHEAD_BYTES = EncodedOperation.PREFIX_BYTES_MAX + 64;
 
     /** The policy for a client that may read a partition only through a grant on its topic: events, but no presence. */
@@ -54,7 +57,7 @@ public final class StreamServiceAdapter {
     private final StreamEventCopyBuffer batch;
     private final NativeByteString scratchName = new NativeByteString();
 
-    /** @param topics deletes exclusive groups with their room */
+    /** @param topics used to delete a room together with the exclusive (Kafka-style) consumer groups that read it */
     public StreamServiceAdapter(
             StreamService streamService,
             TopicService topics,
@@ -125,7 +128,7 @@ public final class StreamServiceAdapter {
                 || !call.accessFilter().contains(scratchName.set(TopicPartitioner.topicOfRoom(name)))) {
             return false;
         }
-        // Only the shard group of a partition is sure to know its topic.
+        // Require that this node serves the partition's shard, because other shard groups may not know the topic.
         access().ensureServed(1L << HashSlots.shardOf(name));
         return access().isPartitionRoom(name);
     }
@@ -162,9 +165,9 @@ public final class StreamServiceAdapter {
 
     /** Creates the room or changes its settings; returns whether it was created. */
     public boolean configure(Mode mode, Settings settings) {
-        requireLogCapacity(64);
+        requireLogCapacity(FIXED_OPERATION_BYTES);
         if (mode != Mode.UPDATE && !exists()) {
-            streamLimits.ensureRoom(engine);
+            streamLimits.checkCanCreateRoom(engine);
         }
         return checked(streamService.configure(room, mode, settings)).number() == 1;
     }
@@ -259,7 +262,7 @@ public final class StreamServiceAdapter {
 
     /** Removes the oldest events and returns how many. */
     public long trim(Trim trim) {
-        requireLogCapacity(64);
+        requireLogCapacity(FIXED_OPERATION_BYTES);
         return checked(streamService.trim(room, trim)).number();
     }
 }

@@ -24,9 +24,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the commands that create, show and delete a room's groups, shared or exclusive. Confined to one event loop.
+ * Handles the commands that create, show and delete the consumer groups of a room (a stream). A shared group
+ * distributes single events, as in Redis Streams; an exclusive group assigns partitions, as in Kafka. Confined to one
+ * event loop.
  */
 public final class ConsumerGroupAdminHandlers {
+    /** The log space to allow for a group's settings. */
+    private static final int CONFIG_LOG_BYTES = 128;
+
     private static final String EXCLUSIVE = "exclusive";
     /** Maximum number of groups that are copied in one acquisition of the shard's lock. */
     private static final int SLICE_GROUPS = 64;
@@ -51,20 +56,20 @@ public final class ConsumerGroupAdminHandlers {
         String room = RoomIdentity.text(adapter.room().toArray());
         String cursor = arguments.textOrNull(CommonCommandFields.CURSOR);
         byte[] after = cursor == null || cursor.isEmpty() ? null : cursor.getBytes(StandardCharsets.UTF_8);
-        List<SharedGroupStatus> found = new ArrayList<>();
+        List<SharedGroupStatus> statuses = new ArrayList<>();
         boolean more = true;
-        while (more && found.size() < limit) {
+        while (more && statuses.size() < limit) {
             byte[] from = after;
-            int countMax = Math.min(SLICE_GROUPS, limit - found.size());
+            int countMax = Math.min(SLICE_GROUPS, limit - statuses.size());
             List<SharedGroupStatus> slice =
                     adapter.groupService().inspectAll(adapter.room(), groups -> slice(groups, from, countMax));
-            found.addAll(slice);
+            statuses.addAll(slice);
             more = slice.size() == countMax;
             after = slice.isEmpty() ? after : slice.getLast().name().getBytes(StandardCharsets.UTF_8);
         }
         ResultEncoder out = ListPagination.begin(call);
-        found.forEach(group -> group.write(out, room));
-        ListPagination.end(out, limit, more ? found.getLast().name() : null);
+        statuses.forEach(group -> group.write(out, room));
+        ListPagination.end(out, limit, more ? statuses.getLast().name() : null);
     }
 
     private List<SharedGroupStatus> slice(@Nullable RoomConsumerGroups groups, byte @Nullable [] after, int countMax) {
@@ -89,6 +94,7 @@ public final class ConsumerGroupAdminHandlers {
         }
         boolean sharedExists = adapter.exists();
         boolean exclusive = adapter.isExclusive();
+        // An existing group cannot change its type.
         if (sharedExists ? EXCLUSIVE.equals(type) : exclusive && SharedGroupStatus.SHARED.equals(type)) {
             throw new SynapException(
                     ErrorCode.GROUP_EXISTS,
@@ -96,7 +102,7 @@ public final class ConsumerGroupAdminHandlers {
                             + (sharedExists ? SharedGroupStatus.SHARED : EXCLUSIVE));
         }
         if (exclusive || EXCLUSIVE.equals(type)) {
-            exclusive(call).put(call, adapter.room(), adapter.group);
+            authorizedExclusiveDelegate(call).put(call, adapter.room(), adapter.group);
             return;
         }
         if (fields.has(SharedGroupDescriptors.STRATEGY)
@@ -104,7 +110,7 @@ public final class ConsumerGroupAdminHandlers {
                 || fields.has(SharedGroupDescriptors.SESSION_TIMEOUT_SECS)) {
             throw JsonObjectReader.invalid("'strategy' and 'session_timeout_ms' go with the type exclusive");
         }
-        adapter.requireLogCapacity(128);
+        adapter.requireLogCapacity(CONFIG_LOG_BYTES);
         if (sharedExists) {
             configure(fields);
         } else {
@@ -127,12 +133,12 @@ public final class ConsumerGroupAdminHandlers {
                 SharedGroupSettingsJson.defaults(adapter.groupService().limits().pendingMax());
         Config config = SharedGroupSettingsJson.read(fields, defaults);
         Start start = start(fields);
-        OperationOutcomes.checked(
-                adapter.groupService().create(adapter.room(), adapter.group, config, start, -1, false));
+        OperationOutcomes.checked(adapter.groupService()
+                .create(adapter.room(), adapter.group, config, start, -1, /* createRoom= */ false));
     }
 
     private Start start(JsonObjectReader fields) {
-        StreamPageStart start = StreamPageStart.of(fields, false)
+        StreamPageStart start = StreamPageStart.of(fields, /* reverse= */ false)
                 .inNodeTime(adapter.groupService().access());
         if (start.equals(StreamPageStart.FIRST)) {
             return new Start.First();
@@ -146,7 +152,7 @@ public final class ConsumerGroupAdminHandlers {
     private void get(CommandCall call) {
         adapter.selectGroup(call);
         if (adapter.isExclusive()) {
-            exclusive(call).get(call, adapter.group);
+            authorizedExclusiveDelegate(call).get(call, adapter.group);
         } else {
             show(call);
         }
@@ -156,7 +162,7 @@ public final class ConsumerGroupAdminHandlers {
      * Checks the permission on the group's name, and returns the delegate. The names of exclusive groups are not scoped
      * to a room, so they need their own check.
      */
-    private ExclusiveGroupDelegate exclusive(CommandCall call) {
+    private ExclusiveGroupDelegate authorizedExclusiveDelegate(CommandCall call) {
         call.accessFilter().require(adapter.group);
         return adapter.exclusive();
     }
@@ -170,7 +176,7 @@ public final class ConsumerGroupAdminHandlers {
     private void delete(CommandCall call) {
         adapter.selectGroup(call);
         if (adapter.isExclusive()) {
-            exclusive(call).delete(adapter.group);
+            authorizedExclusiveDelegate(call).delete(adapter.group);
         } else {
             adapter.requireLogCapacity(0);
             OperationOutcomes.checked(adapter.groupService().delete(adapter.room(), adapter.group));

@@ -34,6 +34,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the commands on a shared group's pending events and its dead letters. Confined to one event loop. */
 public final class PendingEntryHandlers {
+    /** The log space to allow for each selected offset. */
+    private static final long OFFSET_LOG_BYTES = 16L;
+
+    /** The log space to allow for an operation that selects dead letters. */
+    private static final int FILTER_LOG_BYTES = 1024;
+
+    /** The log space to allow for resuming or cancelling a redrive. */
+    private static final int CONTROL_LOG_BYTES = 16;
+
     /** Maximum number of entries that are copied in one acquisition of the shard's lock. */
     private static final int ENTRIES_PER_SLICE = 64;
 
@@ -48,8 +57,8 @@ public final class PendingEntryHandlers {
     }
 
     public void register(CommandRegistry registry) {
-        registry.add(SharedGroupDescriptors.PENDING_COMMAND, call -> list(call, false))
-                .add(SharedGroupDescriptors.DEAD, call -> list(call, true))
+        registry.add(SharedGroupDescriptors.PENDING_COMMAND, call -> list(call, /* dead= */ false))
+                .add(SharedGroupDescriptors.DEAD, call -> list(call, /* dead= */ true))
                 .add(SharedGroupDescriptors.DEADGET, this::deadLetter)
                 .add(SharedGroupDescriptors.REDRIVE, this::redrive)
                 .add(SharedGroupDescriptors.REDRIVE_STATE, this::redriveState)
@@ -64,14 +73,14 @@ public final class PendingEntryHandlers {
         String consumer = arguments.textOrNull(DeliveryFields.CONSUMER);
         String cursor = arguments.textOrNull(CommonCommandFields.CURSOR);
         long next = "".equals(cursor) ? 0 : ListPagination.position(cursor);
-        List<PendingEntryInfo> found = new ArrayList<>();
-        while (next >= 0 && found.size() < limit) {
+        List<PendingEntryInfo> entries = new ArrayList<>();
+        while (next >= 0 && entries.size() < limit) {
             long from = next;
-            int countMax = Math.min(ENTRIES_PER_SLICE, limit - found.size());
-            next = adapter.withGroup(group -> copyEntries(group, dead, consumer, from, countMax, found));
+            int countMax = Math.min(ENTRIES_PER_SLICE, limit - entries.size());
+            next = adapter.withGroup(group -> copyEntries(group, dead, consumer, from, countMax, entries));
         }
         ResultEncoder out = ListPagination.begin(call);
-        found.forEach(entry -> entry.write(out));
+        entries.forEach(entry -> entry.write(out));
         ListPagination.end(out, limit, next < 0 ? null : Long.toString(next));
     }
 
@@ -83,7 +92,7 @@ public final class PendingEntryHandlers {
             long from,
             int countMax,
             List<PendingEntryInfo> target) {
-        SharedConsumerGroup.PendingVisitor visitor = pending -> target.add(snapshot(group, pending));
+        SharedConsumerGroup.PendingVisitor visitor = entryAddress -> target.add(snapshot(group, entryAddress));
         if (dead) {
             return group.visitDeadLetters(from, countMax, visitor);
         }
@@ -98,21 +107,21 @@ public final class PendingEntryHandlers {
         return group.visitPending(consumerFilter, from, countMax, visitor);
     }
 
-    private PendingEntryInfo snapshot(SharedConsumerGroup group, long pending) {
-        return PendingEntryInfo.of(group, pending, adapter.groupService().access());
+    private PendingEntryInfo snapshot(SharedConsumerGroup group, long entryAddress) {
+        return PendingEntryInfo.of(group, entryAddress, adapter.groupService().access());
     }
 
     private void deadLetter(CommandCall call) {
         adapter.selectSharedGroup(call);
         long offset = call.number(2, StreamDescriptors.OFFSET.name());
-        PendingEntryInfo found = adapter.withGroup(group -> {
-            long pending = group.deadLetter(offset);
-            return pending == 0 ? null : snapshot(group, pending);
+        PendingEntryInfo entry = adapter.withGroup(group -> {
+            long entryAddress = group.deadLetter(offset);
+            return entryAddress == 0 ? null : snapshot(group, entryAddress);
         });
-        if (found == null) {
+        if (entry == null) {
             throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
         }
-        found.write(call.out());
+        entry.write(call.out());
     }
 
     private void redrive(CommandCall call) {
@@ -120,7 +129,7 @@ public final class PendingEntryHandlers {
         JsonObjectReader fields = call.payload();
         if (fields.has(SharedGroupDescriptors.OFFSETS)) {
             List<Long> offsets = offsets(fields);
-            adapter.requireLogCapacity(16L * offsets.size());
+            adapter.requireLogCapacity(OFFSET_LOG_BYTES * offsets.size());
             List<String> names = offsets.stream().map(String::valueOf).toList();
             OperationOutcome outcome =
                     deadLetters.redrive(adapter.room(), adapter.group, new Selection.Offsets(offsets), 0, 0);
@@ -138,15 +147,15 @@ public final class PendingEntryHandlers {
             throw JsonObjectReader.invalid("'limit' and 'rate_per_second' must not be negative");
         }
         OperationRequester requester = call.checkedRequester();
-        adapter.requireLogCapacity(1024);
+        adapter.requireLogCapacity(FILTER_LOG_BYTES);
         OperationOutcomes.checked(
-                deadLetters.redrive(adapter.room(), adapter.group, matching(fields), limit, (int) rate));
+                deadLetters.redrive(adapter.room(), adapter.group, readFilter(fields), limit, (int) rate));
         redriveListener.onRedriveStarted(requester, Bytes.of(adapter.room()), Bytes.of(adapter.group));
         writeRedriveState(call.out());
     }
 
     private void control(RedriveAction action) {
-        adapter.requireLogCapacity(16);
+        adapter.requireLogCapacity(CONTROL_LOG_BYTES);
         OperationOutcomes.checked(deadLetters.control(adapter.room(), adapter.group, action));
     }
 
@@ -164,7 +173,7 @@ public final class PendingEntryHandlers {
         return offsets;
     }
 
-    private Selection.Matching matching(JsonObjectReader fields) {
+    private Selection.Matching readFilter(JsonObjectReader fields) {
         String text = fields.textOrNull(DeliveryFields.REASON);
         DeathReason reason = text == null ? null : DeathReason.ofText(text);
         if (text != null && reason == null) {
@@ -174,11 +183,11 @@ public final class PendingEntryHandlers {
         return new Selection.Matching(
                 reason == null ? 0 : reason.code(),
                 Bytes.of((error == null ? "" : error).getBytes(StandardCharsets.UTF_8)),
-                time(fields, DeliveryFields.DIED_FROM_MS.name()),
-                time(fields, DeliveryFields.DIED_BEFORE_MS.name()));
+                readNodeTime(fields, DeliveryFields.DIED_FROM_MS.name()),
+                readNodeTime(fields, DeliveryFields.DIED_BEFORE_MS.name()));
     }
 
-    private long time(JsonObjectReader fields, String name) {
+    private long readNodeTime(JsonObjectReader fields, String name) {
         long time = fields.integer(name, 0);
         return time <= 0 ? time : adapter.groupService().access().ofWall(time);
     }
@@ -210,8 +219,9 @@ public final class PendingEntryHandlers {
     private void purge(CommandCall call) {
         adapter.selectSharedGroup(call);
         JsonObjectReader fields = call.payload();
-        Selection selection =
-                fields.has(SharedGroupDescriptors.OFFSETS) ? new Selection.Offsets(offsets(fields)) : matching(fields);
+        Selection selection = fields.has(SharedGroupDescriptors.OFFSETS)
+                ? new Selection.Offsets(offsets(fields))
+                : readFilter(fields);
         Purge purge = new Purge(selection);
         if (!purge.write(call.out())) {
             call.holdLaterCommands();
@@ -235,12 +245,14 @@ public final class PendingEntryHandlers {
         public boolean write(ResultEncoder out) {
             adapter.room().set(room);
             adapter.group.set(group);
-            adapter.requireLogCapacity(1024);
+            adapter.requireLogCapacity(FILTER_LOG_BYTES);
             long start = System.nanoTime();
             do {
                 OperationOutcome outcome =
                         OperationOutcomes.checked(deadLetters.purge(adapter.room(), adapter.group, selection, from));
                 purged += outcome.number();
+                // A purge by offsets takes one step. A purge by filter returns the next offset as its only item, or -1
+                // at the end.
                 from = selection instanceof Selection.Offsets ? -1 : outcome.itemNumber(0);
             } while (from >= 0 && System.nanoTime() - start < EventLoopTimeSlices.SLICE_NANOS);
             if (from < 0) {

@@ -39,8 +39,8 @@ record PendingEntryInfo(
             long endedAt, String cause, @Nullable String consumer) {}
 
     /** Copies the state while the shard is locked. */
-    static PendingEntryInfo of(SharedConsumerGroup group, long pending, ShardAccessor access) {
-        long failures = SharedConsumerGroup.failures(pending);
+    static PendingEntryInfo of(SharedConsumerGroup group, long entryAddress, ShardAccessor access) {
+        long failures = SharedConsumerGroup.failures(entryAddress);
         List<Attempt> history = new ArrayList<>();
         for (int i = 0; i < DeliveryFailureHistory.attempts(failures); i++) {
             history.add(new Attempt(
@@ -48,22 +48,23 @@ record PendingEntryInfo(
                     cause(DeliveryFailureHistory.cause(failures, i)),
                     name(group.consumerByNumber(DeliveryFailureHistory.consumer(failures, i)))));
         }
-        DeathReason reason = PendingStreamEntry.reason(pending);
+        DeathReason reason = PendingStreamEntry.reason(entryAddress);
         int errorLength = DeliveryFailureHistory.errorLength(failures);
         return new PendingEntryInfo(
-                PendingStreamEntry.offset(pending),
-                StreamIdCodec.text(PendingStreamEntry.idMillis(pending), PendingStreamEntry.idNumber(pending)),
+                PendingStreamEntry.offset(entryAddress),
+                StreamIdCodec.text(
+                        PendingStreamEntry.idMillis(entryAddress), PendingStreamEntry.idNumber(entryAddress)),
                 SharedGroupDeliveryHandlers.receipt(
-                        PendingStreamEntry.offset(pending), PendingStreamEntry.deliveryNumber(pending)),
-                name(group.holder(pending)),
-                state(pending, reason),
+                        PendingStreamEntry.offset(entryAddress), PendingStreamEntry.deliveryNumber(entryAddress)),
+                name(group.holder(entryAddress)),
+                state(entryAddress, reason),
                 reason,
-                PendingStreamEntry.deliveries(pending),
-                access.toWall(PendingStreamEntry.deliveredAt(pending)),
+                PendingStreamEntry.deliveries(entryAddress),
+                access.toWall(PendingStreamEntry.deliveredAt(entryAddress)),
                 access.toWall(
                         reason == null
-                                ? PendingStreamEntry.deadline(pending)
-                                : PendingStreamEntry.deadLetteredAt(pending)),
+                                ? PendingStreamEntry.deadline(entryAddress)
+                                : PendingStreamEntry.deadLetteredAt(entryAddress)),
                 errorLength == 0
                         ? ""
                         : RoomIdentity.text(RawMemory.toArray(DeliveryFailureHistory.error(failures), errorLength)),
@@ -74,14 +75,14 @@ record PendingEntryInfo(
         return consumer == null ? null : RoomIdentity.text(consumer.name());
     }
 
-    private static String state(long pending, @Nullable DeathReason reason) {
+    private static String state(long entryAddress, @Nullable DeathReason reason) {
         if (reason != null) {
             return "dead";
         }
-        if (PendingStreamEntry.isAvailable(pending)) {
+        if (PendingStreamEntry.isAvailable(entryAddress)) {
             return "available";
         }
-        return PendingStreamEntry.isDelayed(pending) ? "delayed" : "leased";
+        return PendingStreamEntry.isDelayed(entryAddress) ? "delayed" : "leased";
     }
 
     private static String cause(int cause) {

@@ -14,8 +14,8 @@ import io.synap.server.transport.resp.ResumableCommand;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 
 /**
- * One execution of XPENDING with a range, in steps. Entries that change between two steps may be missing. Confined to
- * one event loop.
+ * One execution of {@code XPENDING key group [IDLE ms] start end count [consumer]}. It runs in steps, each of which
+ * locks the shard briefly. Entries that change between two steps may be missing. Confined to one event loop.
  */
 final class RespPendingListCommand implements ResumableCommand {
     private final RespStreamReader reader;
@@ -29,7 +29,7 @@ final class RespPendingListCommand implements ResumableCommand {
     private final RespReplyEncoder items;
     private int listed;
     private boolean isPastEnd;
-    /** The offset at which the next step begins; -1 for the first step. */
+    /** The offset at which the next step begins; -1 before the first step and after the last entry. */
     private long next = -1;
 
     RespPendingListCommand(RespStreamReader reader, RespCommandContext call) {
@@ -44,8 +44,8 @@ final class RespPendingListCommand implements ResumableCommand {
             throw RespCommandContext.syntaxError();
         }
         countMax = Math.max(0, call.integer(startIndex + 2));
-        RespStreamCommands.readBound(call, startIndex, start, false);
-        RespStreamCommands.readBound(call, startIndex + 1, end, true);
+        RespStreamCommands.readBound(call, startIndex, start, /* isEnd= */ false);
+        RespStreamCommands.readBound(call, startIndex + 1, end, /* isEnd= */ true);
         consumerIndex = startIndex + 3 < count ? startIndex + 3 : 0;
         items = call.progress().partialReply(call);
         // Discard earlier output, because the command restarts after waiting for a busy shard.
@@ -64,13 +64,15 @@ final class RespPendingListCommand implements ResumableCommand {
                     consumerIndex == 0 ? null : group.consumer(call.address(consumerIndex), call.length(consumerIndex));
             long from = next < 0 ? group.pendingCeilingOfId(start.millis(), start.sequence()) : next;
             long now = call.access().now();
+            // The list is empty if nothing is pending from the start id on, or if the requested consumer does not
+            // exist.
             next = from < 0 || (consumerIndex != 0 && consumerFilter == null)
                     ? -1
                     : group.visitPending(
                             consumerFilter,
                             from,
                             ShardTransaction.ATOMIC_KEYS_MAX,
-                            pending -> visit(group, pending, now));
+                            entryAddress -> visit(group, entryAddress, now));
         } finally {
             reader.close();
         }
@@ -83,24 +85,24 @@ final class RespPendingListCommand implements ResumableCommand {
     }
 
     /** Adds an event to the list; returns false when the list is complete. */
-    private boolean visit(SharedConsumerGroup group, long pending, long now) {
+    private boolean visit(SharedConsumerGroup group, long entryAddress, long now) {
         isPastEnd = EventId.compare(
-                        PendingStreamEntry.idMillis(pending),
-                        PendingStreamEntry.idNumber(pending),
+                        PendingStreamEntry.idMillis(entryAddress),
+                        PendingStreamEntry.idNumber(entryAddress),
                         end.millis(),
                         end.sequence())
                 > 0;
         if (isPastEnd || listed == countMax) {
             return false;
         }
-        long idle = Math.max(0, now - PendingStreamEntry.deliveredAt(pending));
+        long idle = Math.max(0, now - PendingStreamEntry.deliveredAt(entryAddress));
         if (idle >= idleMillis) {
-            GroupConsumer holder = group.holder(pending);
+            GroupConsumer holder = group.holder(entryAddress);
             items.array(4);
-            RespStreamPendingCommands.writeId(items, pending);
+            RespStreamPendingCommands.writeId(items, entryAddress);
             items.bulk(holder == null ? new byte[0] : holder.name());
             items.integer(idle);
-            items.integer(PendingStreamEntry.deliveries(pending));
+            items.integer(PendingStreamEntry.deliveries(entryAddress));
             listed++;
         }
         return true;

@@ -20,7 +20,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** XCLAIM and XAUTOCLAIM: moves pending events to another consumer. Confined to one event loop. */
+/**
+ * The RESP handlers that transfer pending stream entries to another consumer: {@code XCLAIM key group consumer
+ * min-idle-time id... [options]} and {@code XAUTOCLAIM key group consumer min-idle-time start [options]}. Confined to
+ * one event loop.
+ */
 final class RespStreamClaimCommands {
     /** Maximum number of ids that one operation claims, which bounds the size of its deliveries. */
     private static final int IDS_PER_OPERATION = 64;
@@ -30,6 +34,8 @@ final class RespStreamClaimCommands {
 
     private static final int FIRST_ID_INDEX = 5;
     private static final int COUNT_DEFAULT = 100;
+
+    /** The greatest COUNT that Redis accepts. */
     private static final long COUNT_MAX = Long.MAX_VALUE / 16;
 
     private final RespConsumerGroupContext context;
@@ -49,12 +55,12 @@ final class RespStreamClaimCommands {
     private void claim(RespCommandContext call) {
         context.require(call, 1, 2);
         long idleMillis = parseMinIdle(call, "Invalid min-idle-time argument for XCLAIM");
-        int end = FIRST_ID_INDEX;
-        while (end < call.count() && id.read(call.argument(end), 0)) {
-            call.arguments().countCopy(end);
-            end++;
+        int idsEnd = FIRST_ID_INDEX;
+        while (idsEnd < call.count() && id.read(call.argument(idsEnd), 0)) {
+            call.arguments().countCopy(idsEnd);
+            idsEnd++;
         }
-        call.run(new ClaimSteps(end, options(call, end, idleMillis)));
+        call.run(new ClaimSteps(idsEnd, parseClaimOptions(call, idsEnd, idleMillis)));
     }
 
     /**
@@ -62,19 +68,20 @@ final class RespStreamClaimCommands {
      * waiting for a busy shard.
      */
     private final class ClaimSteps implements ResumableCommand {
-        private final int end;
+        private final int idsEnd;
         private final Claim options;
 
-        ClaimSteps(int end, Claim options) {
-            this.end = end;
+        ClaimSteps(int idsEnd, Claim options) {
+            this.idsEnd = idsEnd;
             this.options = options;
         }
 
         @Override
         public boolean step(RespCommandContext call) {
             SlicedCommandProgress progress = call.progress();
+            // nextArgument() starts at 1, and advances by one for each processed id.
             int from = FIRST_ID_INDEX + progress.nextArgument() - 1;
-            int to = call.isAtomic() ? end : Math.min(end, from + IDS_PER_STEP);
+            int to = call.isAtomic() ? idsEnd : Math.min(idsEnd, from + IDS_PER_STEP);
             if (from > FIRST_ID_INDEX && !call.hasLogSpace((long) RespStreamCommands.ID_BYTES * IDS_PER_STEP)) {
                 return false;
             }
@@ -84,6 +91,7 @@ final class RespStreamClaimCommands {
                 ids.add(new Target.Id(id.millis(), id.sequence()));
             }
             RespReplyEncoder events = progress.partialReply(call);
+            // The first pass changes nothing and only finds the events to load from disk. The second pass claims them.
             deliveries.executeAtomically(
                     List.of(call.arguments().bytes(1)),
                     () -> forEachChunk(
@@ -97,17 +105,18 @@ final class RespStreamClaimCommands {
                                     ShardAccessor.noSink())),
                     () -> forEachChunk(
                             ids, chunk -> progress.addResults(chunk.size(), claim(call, options, chunk, events))));
-            if (to == end) {
+            if (to == idsEnd) {
                 call.reply().array((int) progress.total());
                 call.reply().append(events);
             }
-            return to == end;
+            return to == idsEnd;
         }
 
         @Override
         public void close() {}
     }
 
+    /** Calls the operation for each chunk of ids, and once with an empty list if there are none. */
     private static void forEachChunk(List<Target.Id> ids, Consumer<List<Target.Id>> operation) {
         int from = 0;
         do {
@@ -123,13 +132,15 @@ final class RespStreamClaimCommands {
 
     private static long parseLong(RespCommandContext call, int argument, String error) {
         long value = call.integerOr(argument, Long.MIN_VALUE);
+        // Long.MIN_VALUE signals a parse failure, unless the argument is exactly that number.
         if (value == Long.MIN_VALUE && !call.is(argument, "-9223372036854775808")) {
             throw RespCommandContext.error(error);
         }
         return value;
     }
 
-    private Claim options(RespCommandContext call, int from, long idleMillis) {
+    private Claim parseClaimOptions(RespCommandContext call, int from, long idleMillis) {
+        // -1 selects the defaults: the current time, and an incremented delivery count.
         long deliveredAt = -1;
         long deliveryCount = -1;
         boolean force = false;
@@ -169,8 +180,8 @@ final class RespStreamClaimCommands {
         GroupDeliveryCopyBuffer batch = context.beginBatch(call.nameAt(1), Math.max(1, ids.size()));
         OperationOutcome outcome =
                 deliveries.claim(call.nameAt(1), call.argument(2), call.argument(3), options, ids, batch);
-        // If earlier chunks have claimed events, a throttled chunk is skipped instead of failing the command, because
-        // the client must receive those events.
+        // If earlier chunks have claimed events, a chunk that is rejected with OUT_OF_MEMORY is skipped instead of
+        // failing the command, because the client must receive those events.
         if (outcome.rejection() != ErrorCode.OUT_OF_MEMORY || call.progress().total() == 0) {
             OperationOutcomes.checked(outcome);
         }
@@ -190,7 +201,7 @@ final class RespStreamClaimCommands {
             if (batch.eventIndex(i) < 0) {
                 RespStreamEntryWriter.writeId(target, batch.millis(i), batch.sequence(i));
             } else {
-                context.reader().entryWriter().event(target, batch.events(), batch.eventIndex(i));
+                context.reader().entryWriter().writeEvent(target, batch.events(), batch.eventIndex(i));
             }
         }
         return written;
@@ -198,7 +209,7 @@ final class RespStreamClaimCommands {
 
     private void autoClaim(RespCommandContext call) {
         long idleMillis = parseMinIdle(call, "Invalid min-idle-time argument for XAUTOCLAIM");
-        RespStreamCommands.readBound(call, 5, id, false);
+        RespStreamCommands.readBound(call, 5, id, /* isEnd= */ false);
         boolean justIds = false;
         long count = COUNT_DEFAULT;
         for (int i = 6; i < call.count(); i++) {
@@ -219,12 +230,12 @@ final class RespStreamClaimCommands {
         OperationOutcome outcome = deliveries.autoClaim(
                 call.nameAt(1), call.argument(2), call.argument(3), idleMillis, id, countMax, justIds, batch);
         if (!call.replyIfRejected(outcome)) {
-            reply(call.reply(), batch);
+            writeAutoClaimReply(call.reply(), batch);
         }
         batch.clear();
     }
 
-    private void reply(RespReplyEncoder reply, GroupDeliveryCopyBuffer batch) {
+    private void writeAutoClaimReply(RespReplyEncoder reply, GroupDeliveryCopyBuffer batch) {
         int removed = 0;
         for (int i = 0; i < batch.count(); i++) {
             removed += batch.isRemoved(i) ? 1 : 0;

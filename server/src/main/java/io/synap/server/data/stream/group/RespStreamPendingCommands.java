@@ -23,7 +23,7 @@ final class RespStreamPendingCommands {
     private final RespConsumerGroupContext context;
     private final SharedGroupDeliveryService deliveries;
     private final RespStreamReader reader;
-    private final StreamIdCodec start = new StreamIdCodec();
+    private final StreamIdCodec id = new StreamIdCodec();
 
     RespStreamPendingCommands(RespConsumerGroupContext context) {
         this.context = context;
@@ -38,9 +38,11 @@ final class RespStreamPendingCommands {
 
     private void acknowledge(RespCommandContext call) {
         SlicedCommandProgress progress = call.progress();
+        // XACK key group id... runs in time slices. The first slice validates all ids before any is acknowledged.
         if (progress.nextArgument() < 3) {
             for (int i = 3; i < call.count(); i++) {
-                if (!start.read(call.argument(i), 0)) {
+                if (!id.read(call.argument(i), 0)) {
+                    // As in Redis, a missing stream or group yields 0 even if an id is invalid.
                     if (context.exists(call, 1, 2)) {
                         throw new SynapException(ErrorCode.INVALID_EVENT_ID);
                     }
@@ -48,6 +50,7 @@ final class RespStreamPendingCommands {
                     return;
                 }
             }
+            // Advances past the key and the group.
             progress.addResults(2, 0);
         }
         while (progress.nextArgument() < call.count()) {
@@ -74,8 +77,8 @@ final class RespStreamPendingCommands {
     private OperationOutcome acknowledge(RespCommandContext call, int from, int ids) {
         deliveries.beginAck(call.nameAt(1), call.argument(2));
         for (int i = from; i < from + ids; i++) {
-            var _ = start.read(call.argument(i), 0);
-            deliveries.addId(start.millis(), start.sequence());
+            var _ = id.read(call.argument(i), 0);
+            deliveries.addId(id.millis(), id.sequence());
         }
         return deliveries.settle();
     }
@@ -123,8 +126,8 @@ final class RespStreamPendingCommands {
         }
     }
 
-    static void writeId(RespReplyEncoder reply, long pending) {
+    static void writeId(RespReplyEncoder reply, long entryAddress) {
         RespStreamEntryWriter.writeId(
-                reply, PendingStreamEntry.idMillis(pending), PendingStreamEntry.idNumber(pending));
+                reply, PendingStreamEntry.idMillis(entryAddress), PendingStreamEntry.idNumber(entryAddress));
     }
 }

@@ -74,7 +74,7 @@ final class RespXGroupCommands {
     }
 
     private void create(RespCommandContext call) {
-        readOptions(call, true);
+        readOptions(call, /* creating= */ true);
         if (!context.reader().exists(call.nameAt(2)) && !createRoom) {
             throw RespCommandContext.error(NO_KEY);
         }
@@ -99,7 +99,7 @@ final class RespXGroupCommands {
     }
 
     private void setId(RespCommandContext call) {
-        readOptions(call, false);
+        readOptions(call, /* creating= */ false);
         requireGroup(call);
         Start start = start(call, id.readBound(call.argument(4), 0));
         reply(call, groupService.setPosition(call.nameAt(2), call.argument(3), start, entriesRead));
@@ -125,12 +125,16 @@ final class RespXGroupCommands {
         }
     }
 
+    /**
+     * Removes the consumer's pending events in steps. After a return without a reply, the command continues in the next
+     * time slice.
+     */
     private void deleteConsumer(RespCommandContext call) {
         requireGroup(call);
         SlicedCommandProgress progress = call.progress();
         while (true) {
-            OperationOutcome outcome =
-                    groupService.deleteConsumer(call.nameAt(2), call.argument(3), call.argument(4), false);
+            OperationOutcome outcome = groupService.deleteConsumer(
+                    call.nameAt(2), call.argument(3), call.argument(4), /* releases= */ false);
             if (outcome.rejection() == ErrorCode.CONSUMER_NOT_FOUND) {
                 break;
             }
@@ -138,6 +142,7 @@ final class RespXGroupCommands {
                 return;
             }
             progress.add((int) outcome.number());
+            // 0 means that the deletion is complete.
             if (outcome.itemNumber(0) == 0) {
                 break;
             }

@@ -81,6 +81,7 @@ final class RespXInfoCommand {
 
     private void writeSummary(RespReplyEncoder reply, StreamRoom room) {
         writeField(reply, "length", room.length());
+        // A room has no radix tree, so these two Redis fields are derived from its number of chunks.
         writeField(reply, "radix-tree-keys", room.chunkCount());
         writeField(reply, "radix-tree-nodes", room.chunkCount() + 1L);
         reply.bulk("last-generated-id");
@@ -123,7 +124,7 @@ final class RespXInfoCommand {
             long last = StoredStreamEvent.offset(room.lastEvent());
             int events = reader.countForSingleRead(room, first, last, count);
             reply.array(events);
-            reader.readAll(reply, room, false, first, last, events);
+            reader.readAll(reply, room, /* reverse= */ false, first, last, events);
         }
         reply.bulk("groups");
         reply.array((int) groupCount(room));

@@ -23,12 +23,17 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** XREADGROUP: delivers events to a consumer, at once or when they arrive. Confined to one event loop. */
+/**
+ * XREADGROUP: delivers the events of rooms (streams) to a consumer, at once or when they arrive. The id {@code >}
+ * requests unread events, and any other id the consumer's own pending events. A group is full when its limit of pending
+ * events or the memory limit stops further deliveries. Confined to one event loop.
+ */
 final class RespXReadGroupCommand {
-    private static final String WITH_GROUP = " in XREADGROUP with GROUP option";
-    private static final String NO_LAST = "The $ ID is meaningless in the context of XREADGROUP: you want to read the"
-            + " history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would"
-            + " just return an empty result set.";
+    private static final String GROUP_NOT_FOUND_SUFFIX = " in XREADGROUP with GROUP option";
+    private static final String DOLLAR_ID_ERROR =
+            "The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by"
+                + " specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty"
+                + " result set.";
     private static final String GROUP_GONE = "the consumer group this client was blocked on no longer exists";
 
     /** Once the reply exceeds this size, unread events of further rooms are not added. */
@@ -84,7 +89,7 @@ final class RespXReadGroupCommand {
     }
 
     private void read(RespCommandContext call) {
-        options.read(call, true);
+        options.read(call, /* grouped= */ true);
         Request request;
         call.access().begin(options.shards(call));
         try {
@@ -113,11 +118,11 @@ final class RespXReadGroupCommand {
         for (int i = 0; i < options.roomCount; i++) {
             int room = options.firstRoomIndex + i;
             if (!context.exists(call, room, options.groupIndex)) {
-                throw RespConsumerGroupContext.groupNotFound(call, room, options.groupIndex, WITH_GROUP);
+                throw RespConsumerGroupContext.groupNotFound(call, room, options.groupIndex, GROUP_NOT_FOUND_SUFFIX);
             }
             int argument = options.idIndex(i);
             if (call.is(argument, "$")) {
-                throw RespCommandContext.error(NO_LAST);
+                throw RespCommandContext.error(DOLLAR_ID_ERROR);
             }
             request.unread[i] = call.is(argument, ">");
             if (!request.unread[i]) {
@@ -133,7 +138,7 @@ final class RespXReadGroupCommand {
     /** Writes the reply; returns false, without a reply, when no room has events. */
     private boolean tryReply(RespReplyEncoder reply, Request request, RespEventLoop loop) {
         if (request.rooms.size() == 1) {
-            return write(reply, request, 0, 1, false);
+            return write(reply, request, /* index= */ 0, /* rooms= */ 1, /* hasOthers= */ false);
         }
         RespReplyEncoder buffer = loop.newReply(reply.isResp3());
         try {
@@ -151,6 +156,10 @@ final class RespXReadGroupCommand {
         return request.roomsWritten > 0;
     }
 
+    /**
+     * The planning pass of a read of several rooms. It makes the same calls as {@link #writeRooms}, which then deliver
+     * nothing and only record the events to load from disk.
+     */
     private void plan(Request request) {
         for (int i = 0; i < request.rooms.size(); i++) {
             if (!request.unread[i] || reader.access().historyReader().plannedBytes() <= REPLY_BYTES) {
@@ -195,7 +204,7 @@ final class RespXReadGroupCommand {
                 reply.error("UNBLOCKED the stream key no longer exists");
                 return true;
             }
-            if (request.unread[i] && write(reply, request, i, 1, false)) {
+            if (request.unread[i] && write(reply, request, i, 1, /* hasOthers= */ false)) {
                 return true;
             }
         }
@@ -229,6 +238,7 @@ final class RespXReadGroupCommand {
         } else if (rejection != null && !hasOthers) {
             throw context.groupService().deliveries().readRejection(rejection);
         }
+        // As in Redis, a read of pending events lists the room even if it has none.
         boolean includesRoom = rejection == null && (batch.count() > 0 || !request.unread[index]);
         if (includesRoom) {
             if (rooms > 0) {
@@ -278,7 +288,7 @@ final class RespXReadGroupCommand {
             if (event < 0) {
                 RespStreamEntryWriter.writeRemoved(reply, batch.millis(i), batch.sequence(i));
             } else {
-                reader.entryWriter().event(reply, batch.events(), event);
+                reader.entryWriter().writeEvent(reply, batch.events(), event);
             }
         }
     }

@@ -29,6 +29,12 @@ import java.util.List;
  * <p>A receipt {@code offset-number} identifies a delivery. An offset alone refers to the event's last delivery.
  */
 public final class SharedGroupDeliveryHandlers {
+    /** The log space to allow for a read, without its names. */
+    private static final int READ_LOG_BYTES = 64;
+
+    /** The log space to allow for each receipt. */
+    private static final long RECEIPT_LOG_BYTES = 32L;
+
     private static final int LIMIT_DEFAULT = 1;
 
     private final SharedGroupServiceAdapter adapter;
@@ -69,12 +75,12 @@ public final class SharedGroupDeliveryHandlers {
         if (waitMillis > 0) {
             call.poll(DataTypeStore.Kind.ROOM, List.of(room), waitMillis, attempt);
         } else {
-            var _ = attempt.write(call.out(), true);
+            var _ = attempt.write(call.out(), /* isLastAttempt= */ true);
         }
     }
 
     private boolean receive(ResultEncoder out, int countMax, boolean noAck, long leaseMillis, boolean lastAttempt) {
-        adapter.requireLogCapacity(64);
+        adapter.requireLogCapacity(READ_LOG_BYTES);
         RoomIdentity identity = adapter.rooms.withRoom(RoomIdentity::of);
         GroupDeliveryCopyBuffer batch = adapter.beginBatch(countMax);
         OperationOutcome outcome =
@@ -164,7 +170,7 @@ public final class SharedGroupDeliveryHandlers {
         if (receipts.isEmpty()) {
             throw JsonObjectReader.invalid("field 'receipts' is empty");
         }
-        adapter.requireLogCapacity(32L * receipts.size() + error.length());
+        adapter.requireLogCapacity(RECEIPT_LOG_BYTES * receipts.size() + error.length());
         OperationOutcomes.writeItems(call.out(), "receipt", receipts, OperationOutcomes.checked(operation.settle()));
     }
 

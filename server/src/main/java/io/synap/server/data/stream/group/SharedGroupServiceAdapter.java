@@ -63,7 +63,10 @@ public final class SharedGroupServiceAdapter {
         }
     }
 
-    /** Whether the name belongs to an exclusive group and not to a shared one. */
+    /**
+     * Whether the name belongs to an exclusive group (which assigns partitions, as in Kafka) and not to a shared one
+     * (as in Redis Streams).
+     */
     boolean isExclusive() {
         if (exists()) {
             return false;
@@ -71,7 +74,8 @@ public final class SharedGroupServiceAdapter {
         try {
             return exclusive.has(room(), group);
         } catch (ShardNotServedException e) {
-            // An exclusive group is always served together with its room.
+            // An exclusive group is always in the same shard group as its room, so a name that is served elsewhere is
+            // not a group of this room.
             return false;
         }
     }

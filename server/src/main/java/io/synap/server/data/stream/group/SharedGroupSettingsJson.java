@@ -12,6 +12,10 @@ import io.synap.server.data.stream.SharedGroupDescriptors;
  * protects_events, dead_letters_max, pending_max}}. Missing settings do not change. Stateless.
  */
 final class SharedGroupSettingsJson {
+    private static final int LEASE_MILLIS_DEFAULT = 30_000;
+    private static final int DELIVERIES_MAX_DEFAULT = 4;
+    private static final int BACKOFF_MIN_MILLIS_DEFAULT = 1_000;
+    private static final int BACKOFF_MAX_MILLIS_DEFAULT = 60_000;
 
     private static final int DEAD_LETTERS_MAX = 100_000;
 
@@ -19,7 +23,14 @@ final class SharedGroupSettingsJson {
 
     /** The settings of a new group: leases, three retries, dead letters. */
     static Config defaults(int pendingMax) {
-        return new Config(30_000, 4, 1_000, 60_000, true, DEAD_LETTERS_MAX, pendingMax);
+        return new Config(
+                LEASE_MILLIS_DEFAULT,
+                DELIVERIES_MAX_DEFAULT,
+                BACKOFF_MIN_MILLIS_DEFAULT,
+                BACKOFF_MAX_MILLIS_DEFAULT,
+                /* protectsEvents= */ true,
+                DEAD_LETTERS_MAX,
+                pendingMax);
     }
 
     /** Returns the current settings with the changes in {@code fields} applied. */

@@ -73,8 +73,8 @@ final class CompatStreamHandlers {
     }
 
     private void publish(CommandCall call) {
-        OperationOutcome outcome =
-                appender.appendOne(adapter.selectRoomToPublish(call, _ -> false), true, call.traceparent());
+        OperationOutcome outcome = appender.appendOne(
+                adapter.selectRoomToPublish(call, _ -> false), /* compatibleApi= */ true, call.traceparent());
         RoomIdentity identity = new RoomIdentity(roomName(), outcome.version());
         ResultEncoder out = call.out().beginObject();
         appender.writeIds(out, identity, outcome, 0);
@@ -92,7 +92,7 @@ final class CompatStreamHandlers {
                         call.treatsMissingAsEmpty()
                                 ? new StreamPageStart.OffsetOrEnd(from)
                                 : new StreamPageStart.Offset(from),
-                        false,
+                        /* reverse= */ false,
                         limit,
                         Data.OCTETS,
                         CompatStreamHandlers::beginPage,

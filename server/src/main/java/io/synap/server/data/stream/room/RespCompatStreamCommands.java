@@ -75,12 +75,12 @@ final class RespCompatStreamCommands {
         boolean isMissing = reader.open(room.toArray()) == null;
         reader.close();
         if (isMissing) {
-            limits.ensureRoom(call.loop().node().engine());
+            limits.checkCanCreateRoom(call.loop().node().engine());
         }
         return streamService.configure(room, mode, settings);
     }
 
-    /** [MAXLEN count] [MAXBYTES bytes] [MAXAGE milliseconds] [MEMORYBYTES bytes] */
+    /** Parses {@code [MAXLEN count] [MAXBYTES bytes] [MAXAGE milliseconds] [MEMORYBYTES bytes]}. */
     private static Settings settings(RespCommandContext call, Mode mode) {
         Map<String, Long> values = new HashMap<>();
         for (int position = 2; position < call.count(); position += 2) {
@@ -105,7 +105,7 @@ final class RespCompatStreamCommands {
     /** SPUBLISH room event data: replies with the event's offset. */
     void publish(RespCommandContext call) {
         call.requirePublish(true);
-        streamService.beginAppend(call.nameAt(1), false);
+        streamService.beginAppend(call.nameAt(1), /* create= */ false);
         streamService.beginEvent();
         streamService.field(StreamEventFieldFormat.EVENT, call.argument(2));
         streamService.field(StreamEventFieldFormat.DATA, call.argument(3));
@@ -130,11 +130,19 @@ final class RespCompatStreamCommands {
             }
             batch.begin(reader.access().openShard().streams(), countMax, READ_BYTES_MAX);
             if (from < room.nextOffset()) {
+                // Find the end of the page without reading the events' fields. A negative result means the end of the
+                // room.
                 long end = room.readOutlines(
                         from, room.nextOffset() - 1, countMax, READ_BYTES_MAX, ShardAccessor.noSink());
                 reader.access()
                         .historyReader()
-                        .readAll(room, false, from, (end < 0 ? room.nextOffset() : end) - 1, countMax, batch);
+                        .readAll(
+                                room,
+                                /* backwards= */ false,
+                                from,
+                                (end < 0 ? room.nextOffset() : end) - 1,
+                                countMax,
+                                batch);
             }
         } finally {
             reader.close();

@@ -47,7 +47,7 @@ final class RoomListWriter implements SlicedReplyWriter {
     private final int limit;
     private final RoomWriter roomWriter;
     private final FooterWriter footer;
-    private final List<RoomStatsSnapshot> found = new ArrayList<>();
+    private final List<RoomStatsSnapshot> sliceRooms = new ArrayList<>();
     private int shard;
     private byte @Nullable [] after;
     private int count;
@@ -76,7 +76,8 @@ final class RoomListWriter implements SlicedReplyWriter {
         if (cursor != null && !cursor.isEmpty()) {
             restoreCursor(cursor);
         }
-        // All names with a prefix such as {logs}: are in one shard, so no other shard group is needed.
+        // If the prefix contains a hash tag, such as {logs}:, all matching names are in one shard, and only that shard
+        // is scanned.
         int tag = prefix.indexOf('{');
         boolean hasTag = tag >= 0 && prefix.indexOf('}', tag) > tag + 1;
         endShard = hasTag ? HashSlots.shardOf(this.prefix) + 1 : HashSlots.SHARDS;
@@ -106,12 +107,14 @@ final class RoomListWriter implements SlicedReplyWriter {
         for (int step = 0; step < SLICES_PER_ITERATION && count - before < ROOMS_PER_ITERATION; step++) {
             boolean served = readSlice();
             if (!served && (shard == startShard || limit == ALL)) {
+                // The page cannot end here, because this is its first shard or the list has no pages. This throws
+                // unless the shard has arrived meanwhile.
                 access.ensureServed(1L << shard);
                 continue;
             }
-            found.forEach(room -> roomWriter.write(out, room));
-            count += found.size();
-            found.clear();
+            sliceRooms.forEach(room -> roomWriter.write(out, room));
+            count += sliceRooms.size();
+            sliceRooms.clear();
             if (!served || count == limit || shard == endShard) {
                 footer.write(out, count, shard == endShard ? null : cursor());
                 return true;
@@ -137,13 +140,13 @@ final class RoomListWriter implements SlicedReplyWriter {
                 return false;
             }
             for (StreamRoom room : lockedShard.streams().after(after)) {
-                if (visited == SLICE_ROOMS || count + found.size() == limit) {
+                if (visited == SLICE_ROOMS || count + sliceRooms.size() == limit) {
                     return true;
                 }
                 visited++;
                 after = room.name();
                 if (Bytes.startsWith(room.name(), prefix) && allowed.contains(nameBuffer.set(room.name()))) {
-                    found.add(RoomStatsSnapshot.of(room, access));
+                    sliceRooms.add(RoomStatsSnapshot.of(room, access));
                 }
             }
         } finally {

@@ -100,7 +100,7 @@ public final class StreamHandlerRegistry {
      */
     public Start start(String room, RequestParameters arguments) {
         SubscriptionStartPosition.ResolvedStart resolved = source.resolveStart(room, arguments);
-        return new Start(resolved.label().epoch(), resolved.offset(), resolved.recovered());
+        return new Start(resolved.identity().epoch(), resolved.offset(), resolved.recovered());
     }
 
     /**

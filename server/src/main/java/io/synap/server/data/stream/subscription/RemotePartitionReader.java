@@ -30,8 +30,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The RPC with which a node reads partitions of another shard group for its subscribers. {@link #call} is the client
- * side. An instance is the server side, and is confined to the thread of its accessor.
+ * The RPC with which a node reads topic partitions of another shard group for its subscribers. Each partition is a room
+ * (a stream), and a slice is a batch of its events. Old events, called history or sealed events, are loaded from disk
+ * asynchronously. {@link #call} is the client side. An instance is the server side, and is confined to the thread of
+ * its accessor.
+ *
+ * <p>The response has one entry per completed read: its index in the request, an error code (empty on success), and the
+ * result or the error message.
  */
 public final class RemotePartitionReader {
     private static final String READ = "read partitions";
@@ -86,8 +91,8 @@ public final class RemotePartitionReader {
         Map<ShardAccessor, RemotePartitionReader> readers = new HashMap<>();
         rpcClient.onShards(
                 READ,
-                (access, shards, in, out) -> readers.computeIfAbsent(access, RemotePartitionReader::new)
-                        .respond(shards, in, out));
+                (access, shardMask, in, out) -> readers.computeIfAbsent(access, RemotePartitionReader::new)
+                        .respond(shardMask, in, out));
     }
 
     /**
@@ -96,9 +101,9 @@ public final class RemotePartitionReader {
      */
     static Map<Read, Result> call(ScatterGather.Shards groups, List<Read> reads)
             throws IOException, InterruptedException {
-        long shards = 0;
+        long shardMask = 0;
         for (Read read : reads) {
-            shards |= 1L << HashSlots.shardOf(read.room().toArray());
+            shardMask |= 1L << HashSlots.shardOf(read.room().toArray());
         }
         byte[] request = ShardGroupRpcCodec.encode(out -> {
             for (Read read : reads) {
@@ -106,7 +111,7 @@ public final class RemotePartitionReader {
             }
         });
         Map<Read, Result> results = new LinkedHashMap<>();
-        for (DataInputStream in : groups.query(READ, shards, request)) {
+        for (DataInputStream in : groups.query(READ, shardMask, request)) {
             while (in.available() > 0) {
                 Read read = reads.get(in.readInt());
                 results.put(read, readResult(read, in));
@@ -145,13 +150,13 @@ public final class RemotePartitionReader {
         return new RoomIdentity(RoomIdentity.text(room.toArray()), epoch);
     }
 
-    private void respond(long shards, DataInputStream in, DataOutputStream out) throws IOException {
+    private void respond(long shardMask, DataInputStream in, DataOutputStream out) throws IOException {
         for (int index = 0; in.available() > 0 && out.size() < RESPONSE_BYTES_MAX; index++) {
             Bytes room = Bytes.of(ShardGroupRpcCodec.readBytes(in));
             Read read = in.readBoolean()
                     ? new Open(room, SubscriptionStartPosition.readFrom(in))
                     : new Fetch(room, in.readLong(), in.readLong());
-            if ((shards & 1L << HashSlots.shardOf(room.toArray())) != 0) {
+            if ((shardMask & 1L << HashSlots.shardOf(room.toArray())) != 0) {
                 respond(index, read, out);
             }
         }
@@ -194,7 +199,7 @@ public final class RemotePartitionReader {
             }
             ResolvedStart start = read.start().resolve(room);
             return ShardGroupRpcCodec.encode(out -> {
-                out.writeLong(start.label().epoch());
+                out.writeLong(start.identity().epoch());
                 out.writeLong(start.offset());
                 out.writeBoolean(start.recovered());
             });

@@ -60,7 +60,7 @@ final class RemotePartitionSubscription implements SubscriptionHandle {
     }
 
     private RoomIdentity identity() {
-        return opened.resultNow().label();
+        return opened.resultNow().identity();
     }
 
     void onOpened(ResolvedStart resolved) {

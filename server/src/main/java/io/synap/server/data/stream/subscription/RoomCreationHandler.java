@@ -15,10 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates rooms on the leader for subscribers on other members, which have already checked the permission. Thread-safe.
+ * Creates rooms (streams) on the Raft leader for subscribers that are connected to followers. The follower has already
+ * checked the permission. Thread-safe.
  *
- * <p>No response is sent. The member checks for the room after a read fence, and forwards the subscription to the
- * leader if the room is missing.
+ * <p>No response is sent. The follower waits until it has caught up with the leader and then looks for the room. If it
+ * is still missing, the follower forwards the subscription to the leader.
  */
 public final class RoomCreationHandler implements MemberLink.Handler {
     private static final Logger LOG = LoggerFactory.getLogger(RoomCreationHandler.class);
@@ -50,7 +51,7 @@ public final class RoomCreationHandler implements MemberLink.Handler {
         ShardAccessor access = streamService.access();
         access.tick();
         try {
-            limits.ensureRoom(node.engine());
+            limits.checkCanCreateRoom(node.engine());
             if (access.hasLogSpace((long) room.length + OPERATION_BYTES)) {
                 var _ = streamService.configure(
                         name.set(room), Mode.CREATE, subscriptions.newRooms().apply(Bytes.of(room)));

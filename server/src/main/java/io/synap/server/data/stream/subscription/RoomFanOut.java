@@ -53,14 +53,20 @@ final class RoomFanOut {
     private final RoomIdentity identity;
     private final EventExecutor loop;
     private final BlockedClientRegistry.Waiter waiter;
-    /** First the subscriptions that have reached {@link #position}, then those that are behind it. */
+    /** The first {@link #caughtUpCount} elements are the caught-up subscriptions, and the rest are lagging. */
     private final List<RoomSubscription> subscriptions = new ArrayList<>(1);
 
     private int caughtUpCount;
+
+    /** The offset of the next event to fan out. */
     private long position;
+
     private long throttledUntilNanos = System.nanoTime();
     private boolean throttled;
+
+    /** Whether the fan-out waits for a long-running Lua script to release the room's shard. */
     private boolean awaitsScript;
+
     private boolean ended;
 
     /** @throws io.synap.protocol.error.SynapException OVERLOADED when there are too many waiters */
@@ -118,6 +124,7 @@ final class RoomFanOut {
 
     private void fanOutEvents() {
         for (int slices = 0; !ended && slices < SLICES_PER_ITERATION; slices++) {
+            // Without caught-up subscribers, an empty read still detects that the room was deleted.
             int countMax = caughtUpCount == 0 ? 0 : RoomSliceReader.SLICE_EVENTS;
             try {
                 if (!read(position, countMax)) {
@@ -127,12 +134,12 @@ final class RoomFanOut {
                 markAllLagging();
                 return;
             }
-            long awaitedPosition = reader.takeAwaited();
+            long logPositionToSync = reader.takeAwaited();
             if (countMax == 0) {
                 return;
             }
             throttle();
-            deliver(awaitedPosition);
+            deliver(logPositionToSync);
             if (!reader.hasMore()) {
                 reader.clear();
                 return;
@@ -144,8 +151,8 @@ final class RoomFanOut {
     }
 
     /**
-     * Handles events that were sealed before the fan-out read them. Each subscription loads them itself, so that the
-     * fan-out never waits for the disk.
+     * Handles events that were sealed (moved to disk) before the fan-out read them. Each subscription loads them
+     * itself, so that the fan-out never waits for the disk.
      */
     private void markAllLagging() {
         List<RoomSubscription> behind = List.copyOf(subscriptions.subList(0, caughtUpCount));
@@ -186,12 +193,12 @@ final class RoomFanOut {
         List.copyOf(subscriptions).forEach(RoomSubscription::resume);
     }
 
-    private void deliver(long awaitedPosition) {
+    private void deliver(long logPositionToSync) {
         position = reader.next();
         // Backwards, because a subscription that leaves or falls behind is exchanged with the last one.
         for (int i = caughtUpCount - 1; i >= 0; i--) {
             if (i < caughtUpCount) {
-                subscriptions.get(i).deliver(reader, awaitedPosition);
+                subscriptions.get(i).deliver(reader, logPositionToSync);
             }
         }
     }
@@ -244,9 +251,9 @@ final class RoomFanOut {
             return;
         }
         end();
-        long awaitedPosition = reader.takeAwaited();
+        long logPositionToSync = reader.takeAwaited();
         for (RoomSubscription subscription : List.copyOf(subscriptions)) {
-            subscription.onRoomDeleted(awaitedPosition);
+            subscription.onRoomDeleted(logPositionToSync);
         }
     }
 

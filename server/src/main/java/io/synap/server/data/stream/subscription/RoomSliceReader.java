@@ -65,7 +65,7 @@ final class RoomSliceReader {
                     : streamService
                             .access()
                             .historyReader()
-                            .readSlice(lockedRoom, false, from, end - 1, countMax, SLICE_BYTES, batch);
+                            .readSlice(lockedRoom, /* backwards= */ false, from, end - 1, countMax, SLICE_BYTES, batch);
             hasMore = following >= 0 && countMax > 0;
             next = hasMore ? following : end;
             return true;

@@ -128,8 +128,8 @@ final class RoomSubscription implements SubscriptionHandle {
             if (!read(countMax)) {
                 return;
             }
-            long awaitedPosition = reader.takeAwaited();
-            skipTo(reader.trimmedTo());
+            long logPositionToSync = reader.takeAwaited();
+            sendGapIfTrimmed(reader.trimmedTo());
             for (int i = 0; i < reader.count() && !closed; i++) {
                 sink.send(reader.event(i, options.form()));
             }
@@ -142,7 +142,7 @@ final class RoomSubscription implements SubscriptionHandle {
             if (!more) {
                 fanOut.markCaughtUp(this);
             }
-            sink.flush(awaitedPosition);
+            sink.flush(logPositionToSync);
             if (!more) {
                 return;
             }
@@ -172,9 +172,9 @@ final class RoomSubscription implements SubscriptionHandle {
     }
 
     /** Sends the slice that the fan-out has read, as far as the sink has capacity. */
-    void deliver(RoomSliceReader reader, long awaitedPosition) {
+    void deliver(RoomSliceReader reader, long logPositionToSync) {
         int capacity = sink.capacity();
-        boolean sent = skipTo(reader.trimmedTo());
+        boolean sent = sendGapIfTrimmed(reader.trimmedTo());
         boolean behind = false;
         for (int i = 0; i < reader.count() && !closed && !behind; i++) {
             long offset = reader.offset(i);
@@ -200,12 +200,12 @@ final class RoomSubscription implements SubscriptionHandle {
             nextOffset = Math.max(nextOffset, reader.next());
         }
         if (sent && !closed) {
-            sink.flush(awaitedPosition);
+            sink.flush(logPositionToSync);
         }
     }
 
     /** Sends a gap if the room has removed events before they could be sent; returns whether it did. */
-    private boolean skipTo(long trimmedTo) {
+    private boolean sendGapIfTrimmed(long trimmedTo) {
         if (nextOffset >= trimmedTo) {
             return false;
         }
@@ -214,10 +214,10 @@ final class RoomSubscription implements SubscriptionHandle {
         return true;
     }
 
-    void onRoomDeleted(long awaitedPosition) {
+    void onRoomDeleted(long logPositionToSync) {
         if (!closed) {
             sink.send(new RoomSubscriptionEvent.Deleted(fanOut.identity()));
-            sink.flush(awaitedPosition);
+            sink.flush(logPositionToSync);
             end(new SynapException(ErrorCode.ROOM_NOT_FOUND));
         }
     }

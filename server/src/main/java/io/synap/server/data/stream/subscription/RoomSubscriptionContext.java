@@ -14,5 +14,6 @@ import java.util.function.Function;
  */
 public record RoomSubscriptionContext(
         RoomSubscriberCounts subscriberCounts, PresenceService presence, Function<Bytes, Settings> newRooms) {
-    public static final Settings UNBOUNDED = new Settings(null, null, null, null);
+    public static final Settings UNBOUNDED =
+            new Settings(/* eventsMax= */ null, /* bytesMax= */ null, /* ageMillisMax= */ null, /* compacted= */ null);
 }

@@ -183,7 +183,7 @@ public final class RoomSubscriptionSource {
                         presence, name, presenceOptions.joinRequest(), presenceOptions.watches(), sink);
         boolean succeeded = false;
         try {
-            RoomFanOut fanOut = fanOuts.getOrCreate(name, resolved.label(), sink.loop());
+            RoomFanOut fanOut = fanOuts.getOrCreate(name, resolved.identity(), sink.loop());
             RoomSubscription subscription = new RoomSubscription(
                     fanOut,
                     sink,

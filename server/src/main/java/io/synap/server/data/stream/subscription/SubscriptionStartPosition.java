@@ -25,7 +25,7 @@ public record SubscriptionStartPosition(
      *
      * @param recovered whether the room still has all requested events
      */
-    public record ResolvedStart(RoomIdentity label, long offset, boolean recovered) {}
+    public record ResolvedStart(RoomIdentity identity, long offset, boolean recovered) {}
 
     /**
      * Parses {@code cursor}, {@code epoch} and {@code offset}, {@code from}, or {@code time} in milliseconds or as ISO 8601. The
@@ -58,14 +58,14 @@ public record SubscriptionStartPosition(
             return new SubscriptionStartPosition(null, null);
         }
         return new SubscriptionStartPosition(
-                null, StreamPageStart.parse(text, false).inNodeTime(access));
+                null, StreamPageStart.parse(text, /* reverse= */ false).inNodeTime(access));
     }
 
     private static StreamPageStart parseTime(String text) {
         try {
             return new StreamPageStart.Time(Long.parseLong(text));
         } catch (NumberFormatException e) {
-            return StreamPageStart.parse(text, false);
+            return StreamPageStart.parse(text, /* reverse= */ false);
         }
     }
 
@@ -79,7 +79,10 @@ public record SubscriptionStartPosition(
         return text == null || text.isEmpty() ? null : text;
     }
 
-    /** Serializes this position for {@link #readFrom} in another shard group, which uses the same time scale. */
+    /**
+     * Serializes this position for {@link #readFrom} in another shard group, as a kind character and two longs. The
+     * kinds are c (cursor), n (next event), o (offset), i (stream id), t (time), l (last) and f (first).
+     */
     void writeTo(DataOutput out) throws IOException {
         if (lastSeen != null) {
             write(out, 'c', lastSeen.epoch(), lastSeen.offset());
@@ -124,17 +127,19 @@ public record SubscriptionStartPosition(
         RoomIdentity identity = RoomIdentity.of(room);
         long firstRetained = Math.max(room.trimmedTo(), 0);
         if (lastSeen != null) {
+            // Resuming requires that the room was not recreated, that the next event was not trimmed, and that the
+            // cursor's event existed.
             boolean canResume = lastSeen.epoch() == room.epoch()
                     && lastSeen.offset() + 1 >= firstRetained
                     && (lastSeen.offset() < 0 || room.everContained(lastSeen.offset()));
             return new ResolvedStart(identity, canResume ? lastSeen.offset() + 1 : room.firstOffset(), canResume);
         }
         if (start == null) {
-            return new ResolvedStart(identity, room.nextOffset(), true);
+            return new ResolvedStart(identity, room.nextOffset(), /* recovered= */ true);
         }
         long offset = start.forwards(room);
         return offset >= firstRetained
-                ? new ResolvedStart(identity, offset, true)
-                : new ResolvedStart(identity, room.firstOffset(), false);
+                ? new ResolvedStart(identity, offset, /* recovered= */ true)
+                : new ResolvedStart(identity, room.firstOffset(), /* recovered= */ false);
     }
 }

@@ -56,7 +56,7 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
                 new PartitionSubscription(RoomIdentity.text(topic.name().toArray()), sink);
         List<Integer> requestedPartitions = partitions(arguments, topic);
         boolean usesPolling = isAcrossGroups(topic, requestedPartitions);
-        boolean open = false;
+        boolean succeeded = false;
         try {
             for (int partition : requestedPartitions) {
                 String number = Integer.toString(partition);
@@ -70,13 +70,13 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
                                 ? poller().open(room, partitionStart, subscription)
                                 : rooms.openPart(room, partitionStart, subscription));
             }
-            open = true;
+            succeeded = true;
             return subscription;
         } catch (ShardNotServedException e) {
             // The request can be forwarded only if no partition has been opened on this node.
             throw subscription.parts.isEmpty() ? e : new SynapException(ErrorCode.SHARD_MOVING);
         } finally {
-            if (!open) {
+            if (!succeeded) {
                 subscription.close();
             }
         }
@@ -99,6 +99,7 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
                             TopicService.room(topic.name(), partition).toArray());
         }
         long remoteShards = shards & ~groups.servedShards();
+        // False if all shards are local, or all are in the same remote group.
         return remoteShards != 0 && !(remoteShards == shards && groups.isInOneGroup(shards));
     }
 

@@ -29,7 +29,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Handles the commands {@code group.*} on exclusive consumer groups. Confined to one event loop. */
+/**
+ * Handles the commands {@code group.*} on exclusive consumer groups, which assign each partition to one member, as in
+ * Kafka. Confined to one event loop.
+ */
 final class ExclusiveGroupHandlers {
     private static final long SESSION_MILLIS_DEFAULT = 30_000;
 
@@ -230,6 +233,7 @@ final class ExclusiveGroupHandlers {
         Bytes group = group(call);
         JsonObjectReader fields = call.payload();
         String member = fields.textOrNull(SharedGroupDescriptors.MEMBER_ID);
+        // Either both fields are given, or neither.
         if ((member == null) != !fields.has(StreamDescriptors.GENERATION)) {
             throw JsonObjectReader.invalid("a member commits with 'member_id' and 'generation'");
         }

@@ -40,8 +40,8 @@ final class TopicAdminHandlers {
                 .add(TopicDescriptors.TOPIC_DELETE, this::delete)
                 .add(TopicDescriptors.TOPIC_LIST, this::list)
                 .add(TopicDescriptors.TOPIC_STATS, this::stats)
-                .add(TopicDescriptors.TOPIC_PUBLISH, call -> events.publish(call, true))
-                .add(TopicDescriptors.TOPIC_CONSUME, call -> events.consume(call, true))
+                .add(TopicDescriptors.TOPIC_PUBLISH, call -> events.publish(call, /* compatibleApi= */ true))
+                .add(TopicDescriptors.TOPIC_CONSUME, call -> events.consume(call, /* asByteArrays= */ true))
                 .add(TopicDescriptors.TOPICS_ROUTE, this::page)
                 .add(TopicDescriptors.PUBLISH_ROUTE, this::publish)
                 .add(TopicDescriptors.RECORDS_ROUTE, events::page)
@@ -50,12 +50,12 @@ final class TopicAdminHandlers {
 
     /** Like {@code topic.publish}, but rejects unknown fields. */
     private void publish(CommandCall call) {
-        events.publish(call, false);
+        events.publish(call, /* compatibleApi= */ false);
     }
 
     /** Like {@code topic.consume}, but payloads are JSON values instead of byte arrays. */
     private void consume(CommandCall call) {
-        events.consume(call, false);
+        events.consume(call, /* asByteArrays= */ false);
     }
 
     private void create(CommandCall call) {

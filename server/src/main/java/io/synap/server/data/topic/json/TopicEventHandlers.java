@@ -28,12 +28,15 @@ import java.util.TreeMap;
  * request, round robin.
  */
 final class TopicEventHandlers {
+    /** The partition number of an event that has neither a key nor an explicit partition. */
     private static final int KEYLESS = -1;
 
     private final TopicArgumentReader argumentReader;
     private final TopicService topicService;
     private final PartitionEventCodec codec;
     private final NativeByteString key = new NativeByteString();
+
+    /** The round-robin counter while this shard group serves all shards. */
     private int roundRobin;
 
     /**
@@ -134,13 +137,15 @@ final class TopicEventHandlers {
         if (groups.servesAll()) {
             return Math.floorMod(roundRobin, topic.partitions());
         }
-        // The requests of a client in this process are not forwarded.
+        // The partition must be in a given shard group if another event of the batch has determined it, or if the
+        // request cannot be forwarded: it has already been forwarded, or comes from an in-process client (id 0).
         boolean isGroupFixed = fixedPartition != KEYLESS || call.isFromOtherGroup() || call.clientId() == 0;
         int targetGroup = fixedPartition == KEYLESS ? groups.ownGroup() : owner(topic, fixedPartition);
         int partition = 0;
         for (int tried = 0; tried < topic.partitions(); tried++) {
             partition = Math.floorMod(isGroupFixed ? groupRoundRobin++ : clientRoundRobin++, topic.partitions());
             int owner = owner(topic, partition);
+            // Take a partition of the required group, or else of any group that has a leader.
             if (isGroupFixed ? owner == targetGroup : owner == groups.ownGroup() || groups.leader(owner) != null) {
                 break;
             }
@@ -185,6 +190,7 @@ final class TopicEventHandlers {
     }
 
     private static void writeResult(ResultEncoder out, int partition, Map<Integer, Long> nextOffsets) {
+        // Events of one partition have consecutive offsets in request order.
         long offset = nextOffsets.merge(partition, 1L, Long::sum) - 1;
         out.name("partition_id").number(partition).name("offset").number(offset);
     }

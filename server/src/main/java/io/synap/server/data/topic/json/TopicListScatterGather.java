@@ -31,6 +31,7 @@ public final class TopicListScatterGather {
                     return null;
                 }
                 ExclusiveGroupJsonWriter.writeSummary(out, group);
+                // The client also needs permission on this name to see the entry.
                 return group.sourceName();
             });
 

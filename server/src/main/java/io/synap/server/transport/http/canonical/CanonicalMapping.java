@@ -70,7 +70,7 @@ public final class CanonicalMapping {
      * @param json a compact JSON object, from index 0 of the backing array to the limit
      * @param query the client's original query
      */
-    @SuppressWarnings("ByteBufferBackingArray") // it starts at the start of its array
+    @SuppressWarnings("ByteBufferBackingArray") // the buffer's content starts at index 0 of its backing array
     public Buffer response(ByteBuffer json, @Nullable String query) {
         JsonScanner source = new JsonScanner(json.array(), json.limit());
         Buffer translated = shape == null ? null : new ResponseTranslator(source).translate(shape);
@@ -104,7 +104,7 @@ public final class CanonicalMapping {
 
     /** Returns the range filter parameters for each timestamp of a list's items. */
     public FieldSchema timeFilters() {
-        List<String> times = list == null ? List.of() : list.times();
+        List<String> times = list == null ? List.of() : list.timestampFields();
         FieldSchema filters = FieldSchema.NONE;
         for (String time : times) {
             filters = filters.and(FieldSchema.optional(

@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the values of a JSON document that the server has written, without parsing them. Stored values thus keep their bytes, their depth
- * needs no limit, and no tree takes heap. Only a value that is skipped as a whole can contain white space. Immutable.
+ * Locates the values in compact JSON that the server has written, without parsing them. Stored values are thus copied
+ * byte for byte, need no nesting limit, and allocate no tree. White space may occur only inside values that are skipped
+ * as a whole. Immutable.
  */
 final class JsonScanner {
     /** The byte range of a value; {@code end} is exclusive. */

@@ -30,11 +30,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds timestamp filters and pagination to a list whose handler lacks them. Immutable.
+ * Adds timestamp filters and pagination to the JSON response of a list route whose handler lacks them. Immutable. There
+ * are three cases:
  *
- * <p>The filters apply to the handler's result. If that result is a page, it can become short or empty although it has
- * a cursor. The cursors of this class are either the index of the next item, or {@code id-} followed by the id of the
- * last item.
+ * <ul>
+ * <li>The handler paginates itself. Its page is only filtered, so it can become short or empty although it has a
+ * cursor.
+ * <li>The handler takes {@code offset} and {@code count}. The client's {@code cursor} and {@code limit} are translated
+ * to them.
+ * <li>The handler returns the whole list, and this class cuts the page from it.
+ * </ul>
+ *
+ * <p>The cursors of this class are either the index of the next item, or {@code id-} followed by the id of the last
+ * item (keyset pagination). A field's declared name is the one that the handler uses; its canonical name is the uniform
+ * one of the public API, such as {@code created_ms}.
  */
 final class ListMapping {
     static final String DATA = "data";
@@ -48,11 +57,20 @@ final class ListMapping {
     private static final int LIMIT_MAX = 1000;
 
     private final Field items;
+
+    /** Whether this class paginates the list, because the handler has no cursors. */
     private final boolean addsPages;
+
     private final ListOrder order;
-    private final boolean hasWindow;
+    private final boolean handlerTakesOffset;
+
+    /**
+     * Whether the response schema requires {@code metadata.total}, so that an unknown total must be null instead of
+     * absent.
+     */
     private final boolean requiresTotal;
-    private final List<String> times = new ArrayList<>();
+
+    private final List<String> timestampFields = new ArrayList<>();
 
     /**
      * The canonical names of the timestamps that the handler cannot filter, keyed by each name that a filter may use.
@@ -63,18 +81,18 @@ final class ListMapping {
         this.items = items;
         this.addsPages = addsPages;
         this.order = order;
-        this.hasWindow = addsPages && query.names().containsAll(WINDOW);
+        this.handlerTakesOffset = addsPages && query.names().containsAll(WINDOW);
         this.requiresTotal = response.fields().stream()
                 .filter(field -> field.name().equals(METADATA))
                 .flatMap(field ->
                         field.type() instanceof FieldSchema metadata ? metadata.fields().stream() : Stream.empty())
                 .anyMatch(field -> field.name().equals("total") && field.required());
         if (items.type() instanceof JsonType.ArrayOf(FieldSchema item)) {
-            item.fields().forEach(field -> addTime(field, query));
+            item.fields().forEach(field -> registerIfTimestamp(field, query));
         }
     }
 
-    /** Null unless the route returns a list. */
+    /** Creates the mapping of a route; returns null if the route does not return a list. */
     static @Nullable ListMapping of(CommandRoute route, FieldSchema query, FieldSchema response) {
         boolean addsPages = !route.listField().isEmpty();
         if (!addsPages && !query.names().contains(CommonCommandFields.CURSOR.name())) {
@@ -88,16 +106,17 @@ final class ListMapping {
                 .orElse(null);
     }
 
-    private void addTime(Field declared, FieldSchema query) {
+    private void registerIfTimestamp(Field declared, FieldSchema query) {
         Field canonical = declared.canonical();
         if (canonical == null || !canonical.name().endsWith(TimeFilter.MILLIS_SUFFIX)) {
             return;
         }
         String time = canonical.name();
-        times.add(time);
+        timestampFields.add(time);
         if (!query.acceptsFilters() || !query.names().contains(declared.name())) {
             filterableTimes.put(time, time);
             filterableTimes.put(TimeFilter.synonymOf(time), time);
+            // The declared name is accepted too if its value has the same unit as the canonical field.
             if (declared.spelling() instanceof Spelling.Translated translated
                     && translated.declared() == Spelling.Format.SAME) {
                 filterableTimes.put(declared.name(), time);
@@ -113,9 +132,9 @@ final class ListMapping {
         return addsPages;
     }
 
-    /** The canonical names of the items' times. */
-    List<String> times() {
-        return times;
+    /** Returns the canonical names of the items' timestamp fields. */
+    List<String> timestampFields() {
+        return timestampFields;
     }
 
     boolean changesResponse(@Nullable String query) {
@@ -136,7 +155,7 @@ final class ListMapping {
         if (addsPages && values.keySet().removeAll(CommonCommandFields.PAGING.names())) {
             String limit = Integer.toString(limit(clientQuery));
             String start = Long.toString(cursor(clientQuery).position());
-            if (hasWindow && (values.put("offset", start) != null || values.put("count", limit) != null)) {
+            if (handlerTakesOffset && (values.put("offset", start) != null || values.put("count", limit) != null)) {
                 throw JsonObjectReader.invalid("'limit' or 'cursor' excludes 'offset' and 'count'");
             }
         }
@@ -164,11 +183,14 @@ final class ListMapping {
     private Cursor cursor(QueryString clientQuery) {
         String text = clientQuery.textOrNull(CommonCommandFields.CURSOR);
         return order != ListOrder.INDEX && text != null && text.startsWith(ID_CURSOR)
-                ? new Cursor(true, ListPagination.position(text.substring(ID_CURSOR.length())))
-                : new Cursor(false, ListPagination.position(text));
+                ? new Cursor(/* isId= */ true, ListPagination.position(text.substring(ID_CURSOR.length())))
+                : new Cursor(/* isId= */ false, ListPagination.position(text));
     }
 
-    /** The response with the items that pass the filters. */
+    /**
+     * Rewrites the handler's response: copies the other fields, filters and paginates the items, and appends the page
+     * metadata.
+     */
     Buffer page(JsonScanner json, QueryString clientQuery) {
         List<TimeFilter> filters = filters(clientQuery);
         Map<String, Span> members = json.members(0);
@@ -191,6 +213,7 @@ final class ListMapping {
             }
             out.appendString(",");
         });
+        // Writes all matching items under the handler's field name, unless appendPage writes that same field below.
         if (!addsPages || !items.name().equals(DATA)) {
             append(out, items.name(), json, matching);
         }
@@ -207,14 +230,17 @@ final class ListMapping {
         }
         int limit = limit(clientQuery);
         long start = cursor(clientQuery).position();
-        List<Span> page =
-                matching.stream().skip(hasWindow ? 0 : start).limit(limit).toList();
+        List<Span> page = matching.stream()
+                .skip(handlerTakesOffset ? 0 : start)
+                .limit(limit)
+                .toList();
         append(out, DATA, json, page);
-        boolean hasMore = hasWindow ? page.size() == limit : start < matching.size() - limit;
-        long next = (hasWindow ? clientQuery.integer("offset", start) : start) + page.size();
+        // If the handler has applied the offset, the total is unknown, so a full page is assumed to have a successor.
+        boolean hasMore = handlerTakesOffset ? page.size() == limit : start < matching.size() - limit;
+        long next = (handlerTakesOffset ? clientQuery.integer("offset", start) : start) + page.size();
         ObjectNode metadata = JsonNodeFactory.instance.objectNode().put("limit", limit);
         metadata.put("cursor", hasMore ? Long.toString(next) : null);
-        return hasWindow ? metadata : metadata.put("total", matching.size());
+        return handlerTakesOffset ? metadata : metadata.put("total", matching.size());
     }
 
     private JsonNode appendKeysetPage(Buffer out, JsonScanner json, List<Span> matching, QueryString clientQuery) {
@@ -255,8 +281,8 @@ final class ListMapping {
                 object.remove("total");
             }
             if (object.get("row_cursors") instanceof ArrayNode cursors) {
-                ArrayNode kept = object.putArray("row_cursors");
-                indexes.forEach(index -> kept.add(cursors.get(index)));
+                ArrayNode matchingCursors = object.putArray("row_cursors");
+                indexes.forEach(index -> matchingCursors.add(cursors.get(index)));
             }
         }
         return metadata;

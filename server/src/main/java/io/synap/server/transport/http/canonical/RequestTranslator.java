@@ -17,12 +17,17 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Replaces the canonical names of a request by the declared ones: in parameters, filters, {@code order_by} and the body. Immutable. */
+/**
+ * Translates a request from the canonical API (uniform field names, times in milliseconds) to the names and units that
+ * the route's handler declares. It covers query parameters, filters such as {@code created_ms__gte}, {@code order_by}
+ * and the body. Immutable.
+ */
 final class RequestTranslator {
     private static final Pattern WHOLE_SECONDS = Pattern.compile("\\d{1,15}000");
 
     private record Target(String name, Format format) {}
 
+    /** The declared name and format of each field, keyed by its canonical name or alias. */
     private final Map<String, Target> targets = new HashMap<>();
 
     RequestTranslator(FieldSchema query, FieldSchema request) {
@@ -38,6 +43,7 @@ final class RequestTranslator {
                 targets.put(TimeFilter.synonymOf(canonical.name()), target);
             }
         }
+        // A name that the handler declares itself is never translated.
         targets.keySet().removeAll(all.names());
     }
 
@@ -88,7 +94,7 @@ final class RequestTranslator {
 
     private static JsonNode convert(String name, JsonNode value, Target target) {
         return switch (target.format()) {
-            // A filter on a time in ISO 8601 takes milliseconds too.
+            // ISO 8601 fields need no conversion, because their filters also accept milliseconds.
             case SAME, MILLIS_OR_TEXT, ISO_8601 -> value;
             case SECONDS -> LongNode.valueOf(seconds(name, value));
             case SECONDS_WITH_UNIT -> TextNode.valueOf(seconds(name, value) + "s");

@@ -11,8 +11,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes which fields of a JSON response object need a canonical translation, directly or in nested objects. An
- * array has the shape of its elements. Immutable.
+ * Describes which fields of a JSON response, at any depth, get a canonical counterpart: a second field with the API's
+ * uniform name, and with times in milliseconds. An array has the shape of its elements. Immutable.
  */
 final class ResponseShape {
     sealed interface Member {

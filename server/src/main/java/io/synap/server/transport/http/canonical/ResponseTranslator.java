@@ -5,7 +5,11 @@ import io.vertx.core.buffer.Buffer;
 import java.math.BigDecimal;
 import java.time.Instant;
 
-/** Copies a response in one pass, and inserts the canonical member after each translated one. Confined to one thread. */
+/**
+ * Copies a JSON response in one pass. After each field that its {@link ResponseShape} lists, it inserts the canonical
+ * counterpart: the same value under the API's uniform name, with times converted to milliseconds. Confined to one
+ * thread.
+ */
 final class ResponseTranslator {
     private final JsonScanner json;
     private final Buffer out;
@@ -58,6 +62,7 @@ final class ResponseTranslator {
         int end = json.valueEnd(start);
         copyUpTo(end);
         out.appendBytes(member.canonical());
+        // A value that starts with 'n' is JSON null, which needs no conversion.
         if (member.format() == Format.SAME || json.at(start) == 'n') {
             json.appendTo(out, start, end);
         } else {

@@ -46,7 +46,7 @@ record TimeFilter(String member, IntPredicate operator, long boundMillis) {
 
     boolean matches(JsonScanner json, JsonScanner.Span item) {
         JsonScanner.Span time = json.members(item.start()).get(member);
-        // A double holds every time in milliseconds exactly.
+        // A value that starts with 'n' is JSON null. A double represents every timestamp in milliseconds exactly.
         return time != null
                 && json.at(time.start()) != 'n'
                 && operator.test(

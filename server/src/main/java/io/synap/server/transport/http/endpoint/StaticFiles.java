@@ -32,7 +32,7 @@ public final class StaticFiles {
             Map.of("html", "text/html", "js", "text/javascript", "css", "text/css", "txt", "text/plain");
     private static final Pattern NAME = Pattern.compile("[\\w-]{1,64}\\.(" + String.join("|", TYPES.keySet()) + ")");
     private static final String CONNECT_SOURCES = "connect-src 'self'";
-    /** A policy cannot name an IPv6 address. */
+    /** Matches the addresses that a Content-Security-Policy can list. Its syntax does not allow IPv6 addresses. */
     private static final Pattern POLICY_ADDRESS = Pattern.compile("[A-Za-z0-9.-]+:[1-9]\\d*");
 
     private final String folder;
@@ -107,8 +107,7 @@ public final class StaticFiles {
             }
         });
         exchange.await(
-                content,
-                found -> found.respond(exchange.replyHeader(HeaderNames.CONTENT_SECURITY_POLICY, policy.get())));
+                content, file -> file.respond(exchange.replyHeader(HeaderNames.CONTENT_SECURITY_POLICY, policy.get())));
     }
 
     private StaticResponseBody read(String name, String type) {

@@ -12,6 +12,8 @@ public final class StaticResponseBody {
     private final CharSequence type;
     private final byte[] plain;
     private final byte[] compressed;
+
+    /** The ETag value: the length in the high 32 bits, and the CRC32C in the low 32 bits. */
     private final long version;
 
     /** Compresses, so it must not run on an event loop. */

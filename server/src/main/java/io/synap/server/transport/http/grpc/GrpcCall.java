@@ -16,8 +16,14 @@ import io.vertx.grpc.server.GrpcServerResponse;
 import java.io.IOException;
 import java.util.Base64;
 
-/** A gRPC call that an HTTP route executes. It translates the route's reply. Confined to its event loop. */
+/**
+ * Presents a gRPC call as a request to an HTTP route, and translates the route's response back to gRPC. Confined to its
+ * event loop.
+ */
 public final class GrpcCall extends GrpcMessageRequest {
+    /** The protobuf field number of {@code google.rpc.Status.message}. */
+    private static final int STATUS_MESSAGE_FIELD = 2;
+
     private static final String PROTOBUF = "application/x-protobuf";
     private static final int MESSAGE_BYTES_MAX = 1000;
 
@@ -90,7 +96,7 @@ public final class GrpcCall extends GrpcMessageRequest {
         try {
             return PROTOBUF.equals(headers.get(HttpHeaders.CONTENT_TYPE))
                     ? ByteString.copyFrom(UnknownFieldSet.parseFrom(body.getBytes())
-                                    .getField(2)
+                                    .getField(STATUS_MESSAGE_FIELD)
                                     .getLengthDelimitedList())
                             .toStringUtf8()
                     : SnakeCaseJson.MAPPER
@@ -102,7 +108,10 @@ public final class GrpcCall extends GrpcMessageRequest {
         }
     }
 
-    /** A {@code google.rpc.Status} with a {@code RetryInfo}, in Base64. */
+    /**
+     * Encodes a {@code google.rpc.Status} with a {@code RetryInfo} in Base64. The protobuf field numbers are: Status (1
+     * code, 2 message, 3 details), Any (1 type_url, 2 value), RetryInfo (1 retry_delay) and Duration (1 seconds).
+     */
     private static String retryInfo(String message, long seconds) {
         ByteString detail = field(1, ByteString.copyFromUtf8("type.googleapis.com/google.rpc.RetryInfo"))
                 .concat(field(2, field(1, field(1, seconds))));

@@ -56,6 +56,7 @@ public final class GrpcPortHint extends ChannelInboundHandlerAdapter {
         Http2CodecUtil.writeFrameHeader(frames, 0, Http2FrameTypes.SETTINGS, new Http2Flags(), 0);
         Http2CodecUtil.writeFrameHeader(
                 frames, 2 * Integer.BYTES + reason.length(), Http2FrameTypes.GO_AWAY, new Http2Flags(), 0);
+        // The GOAWAY payload consists of the last stream ID, the error code and the debug data.
         frames.writeInt(0)
                 .writeInt((int) Http2Error.HTTP_1_1_REQUIRED.code())
                 .writeCharSequence(reason, StandardCharsets.US_ASCII);

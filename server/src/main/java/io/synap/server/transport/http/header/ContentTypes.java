@@ -53,18 +53,18 @@ public final class ContentTypes {
         return prefers(accept, EVENTS);
     }
 
-    private static boolean prefers(String accept, String wanted) {
-        if (!accept.toLowerCase(Locale.ROOT).contains(wanted)) {
+    private static boolean prefers(String accept, String mediaType) {
+        if (!accept.toLowerCase(Locale.ROOT).contains(mediaType)) {
             return false;
         }
         double best = 0;
         boolean preferred = false;
         for (String range : accept.split(",", -1)) {
             String type = baseType(range);
-            double weight = type.equals(wanted) || type.equals(JSON) ? weight(range) : 0;
+            double weight = type.equals(mediaType) || type.equals(JSON) ? weight(range) : 0;
             if (weight > best) {
                 best = weight;
-                preferred = type.equals(wanted);
+                preferred = type.equals(mediaType);
             }
         }
         return preferred;

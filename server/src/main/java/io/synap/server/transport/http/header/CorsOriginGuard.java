@@ -111,11 +111,11 @@ public final class CorsOriginGuard {
         if (star < 0) {
             return pattern.equalsIgnoreCase(text);
         }
-        int rest = pattern.length() - star - 1;
-        int end = text.length() - rest;
+        int suffixLength = pattern.length() - star - 1;
+        int end = text.length() - suffixLength;
         return end > star
                 && text.regionMatches(true, 0, pattern, 0, star)
-                && text.regionMatches(true, end, pattern, star + 1, rest)
+                && text.regionMatches(true, end, pattern, star + 1, suffixLength)
                 && NAME.matcher(text.substring(star, end)).matches();
     }
 
@@ -160,7 +160,7 @@ public final class CorsOriginGuard {
     /** Whether a host, whatever its port, is a configured name, or an IP address under which others reach the server. */
     private boolean isServerName(String host) {
         int end = nameEnd(host, 0);
-        if (!isNumber(host, end + 1)) {
+        if (!hasOnlyDigitsFrom(host, end + 1)) {
             return false;
         }
         String name = host.substring(0, end);
@@ -182,12 +182,12 @@ public final class CorsOriginGuard {
                 || isName(text, from, end, "localhost")
                 || isName(text, from, end, "[::1]")
                 || isLocalDomain(text, from, end)
-                || isOtherLoopback(text, from, end);
+                || isIpv4Loopback(text, from, end);
         // The rest must be a port: "localhost:1@evil.example" names another host.
-        return isLoopbackName && isNumber(text, end + 1);
+        return isLoopbackName && hasOnlyDigitsFrom(text, end + 1);
     }
 
-    private static boolean isNumber(String text, int from) {
+    private static boolean hasOnlyDigitsFrom(String text, int from) {
         for (int index = from; index < text.length(); index++) {
             if (text.charAt(index) < '0' || text.charAt(index) > '9') {
                 return false;
@@ -196,6 +196,10 @@ public final class CorsOriginGuard {
         return true;
     }
 
+    /**
+     * Returns the end of the host name: the index of the colon before the port, or the text's length. Colons inside
+     * IPv6 brackets are skipped.
+     */
     private static int nameEnd(String text, int from) {
         int colon = text.indexOf(':', text.startsWith("[", from) ? text.indexOf(']', from) : from);
         return colon < 0 ? text.length() : colon;
@@ -211,8 +215,11 @@ public final class CorsOriginGuard {
         return start > from && text.regionMatches(true, start, LOCAL_DOMAIN, 0, LOCAL_DOMAIN.length());
     }
 
-    /** The other addresses of 127.0.0.0/8: digits and dots only, so no domain name matches. */
-    private static boolean isOtherLoopback(String text, int from, int end) {
+    /**
+     * Returns whether the host is in 127.0.0.0/8. Only digits and dots are allowed, so that a domain such as
+     * 127.evil.example does not match.
+     */
+    private static boolean isIpv4Loopback(String text, int from, int end) {
         if (!text.startsWith("127.", from)) {
             return false;
         }

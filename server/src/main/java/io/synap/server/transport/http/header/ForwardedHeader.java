@@ -13,8 +13,9 @@ import java.util.regex.Pattern;
 /** Parses the header {@code Forwarded} (RFC 7239). Stateless. */
 final class ForwardedHeader {
     /**
-     * A name, a value that may be quoted, and what follows: another pair, another element, or the end. The repeated group is
-     * possessive, because it needs stack for each character otherwise.
+     * Matches one {@code name=value} pair. Group 1 is the name, 2 an unquoted value, 3 a quoted value, and 4 the
+     * separator: a semicolon before another pair, a comma before another element, or empty at the end. The repeated
+     * group is possessive, because it would otherwise use stack for each character.
      */
     private static final Pattern PAIR = Pattern.compile("\\s*([!#$%&'*+.^_`|~0-9A-Za-z-]+)="
             + "(?:([!#$%&'*+.^_`|~0-9A-Za-z-]+)|\"((?:[^\"\\\\]|\\\\.)*+)\")\\s*([;,]|$)");

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** Which routes and fields an OpenAPI document has. */
+/** The variants of the OpenAPI document, which differ in whether they include alias routes and alias fields. */
 enum OpenApiEdition {
     /** All routes and fields, including aliases. */
     COMPLETE,

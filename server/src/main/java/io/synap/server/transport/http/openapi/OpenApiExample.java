@@ -94,6 +94,8 @@ public record OpenApiExample(
     static List<OpenApiExample> of(OpenApiTextSection section, List<HttpRoute> routes) {
         List<OpenApiExample> examples = new ArrayList<>();
         for (int i = 0; i < section.lines().size(); i += 2) {
+            // A request line has the parts ">", method, URI and body; a response line has "<", statuses and body. The
+            // appended space makes a missing body an empty part.
             String[] request = (section.lines().get(i) + " ").split(" ", 4);
             String[] response = (section.lines().get(i + 1) + " ").split(" ", 3);
             String[] target = request[2].split("\\?", 2);

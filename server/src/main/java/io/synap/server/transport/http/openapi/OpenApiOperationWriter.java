@@ -30,7 +30,10 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Writes one route as an operation of the OpenAPI document. Confined to one thread. */
+/**
+ * Writes one route as an operation of the OpenAPI document. Confined to one thread. The document has two editions: the
+ * complete one includes all aliases of routes and fields, and the canonical one has only the preferred names.
+ */
 final class OpenApiOperationWriter {
     private static final String PROBLEM = "application/problem+json";
     private static final String BYTES = "application/octet-stream";
@@ -65,11 +68,14 @@ final class OpenApiOperationWriter {
             operation.put("description", "It needs no login: its path is the secret. It ignores unknown parameters.");
         } else if (!command.isForEveryone()) {
             String permission = command.needs().stream().map(Permission::text).collect(Collectors.joining("` and `"));
+            // Probes the schema with an undeclared name, to find out whether it accepts any parameter.
             String unknownParametersNote = route.query().accepts("unknown") ? "It ignores unknown parameters. " : "";
             operation.put(
                     "description",
                     (hasFilters() ? FILTERS : unknownParametersNote) + "Permission: `" + permission + "`.");
         }
+        // An empty security array means that no login is needed. server.call is excluded, because it executes other
+        // commands, which may need one.
         if (!needsLogin() && !command.name().equals("server.call")) {
             operation.putArray("security");
         }
@@ -92,6 +98,7 @@ final class OpenApiOperationWriter {
     }
 
     private boolean hasFilters() {
+        // Probes the schema with a sample filter name. Filterable fields are declared with the type "any".
         return route.query().accepts("field__in")
                 && route.query().fields().stream()
                         .anyMatch(field -> field.type().kind().equals("any"));
@@ -138,7 +145,8 @@ final class OpenApiOperationWriter {
     private ObjectNode parameter(Field field, String in) {
         // Path and query values are text, so a field of type "any" needs a concrete type.
         JsonType forAny = isCanonical() && field.name().endsWith("_ms") ? JsonType.INTEGER : JsonType.STRING;
-        ObjectNode schema = schemas.field(field.type().kind().equals("any") ? field.as(forAny) : field, true);
+        ObjectNode schema =
+                schemas.field(field.type().kind().equals("any") ? field.as(forAny) : field, /* inRequest= */ true);
         ObjectNode parameter = operation.objectNode().put("name", field.name()).put("in", in);
         parameter.put("required", field.required());
         parameter.set("description", schema.remove("description"));
@@ -160,7 +168,7 @@ final class OpenApiOperationWriter {
         ObjectNode content = operation.objectNode();
         boolean required = route.body() != CommandRoute.Body.JSON;
         if (!route.body().isOpaque()) {
-            ObjectNode schema = schemas.body(route.request(), true);
+            ObjectNode schema = schemas.body(route.request(), /* inRequest= */ true);
             if (route.request().isEmpty() && !schema.has("$ref")) {
                 return;
             }
@@ -182,13 +190,16 @@ final class OpenApiOperationWriter {
                 if (!mediaEntry.has("schema")) {
                     JsonType type = new Content(media, "").isJson() ? JsonType.ANY : JsonType.STRING;
                     ((ObjectNode) mediaEntry)
-                            .set("schema", schemas.body(FieldSchema.ofValue(type, "The content."), true));
+                            .set(
+                                    "schema",
+                                    schemas.body(FieldSchema.ofValue(type, "The content."), /* inRequest= */ true));
                 }
             });
         }
         operation.putObject("requestBody").put("required", required).set("content", content);
     }
 
+    /** Returns whether an example request uses only fields that this edition documents. */
     private boolean isInEdition(Content request) {
         return !isCanonical()
                 || !request.isJson()
@@ -220,6 +231,7 @@ final class OpenApiOperationWriter {
     private void addResponses() {
         SortedSet<Integer> statuses = new TreeSet<>(List.of(400));
         examples.forEach(example -> statuses.addAll(example.statuses()));
+        // Adds the route's success status if no example shows one.
         if (statuses.first() >= 400) {
             statuses.add(route.status());
         }
@@ -266,7 +278,7 @@ final class OpenApiOperationWriter {
         for (String media : route.media()) {
             ObjectNode content = response.withObjectProperty("content").putObject(media);
             if (media.endsWith("json")) {
-                content.set("schema", schemas.body(response(), false));
+                content.set("schema", schemas.body(response(), /* inRequest= */ false));
             } else if (media.startsWith("text/")) {
                 content.putObject("schema").put("type", "string");
             }
@@ -280,9 +292,11 @@ final class OpenApiOperationWriter {
         ObjectNode content =
                 response.put("description", OpenApiSharedFields.meaning(status)).putObject("content");
         if (route.dialect() == ApiDialect.REST) {
-            content.putObject(PROBLEM).set("schema", schemas.body(OpenApiSharedFields.PROBLEM_DETAILS, false));
+            content.putObject(PROBLEM)
+                    .set("schema", schemas.body(OpenApiSharedFields.PROBLEM_DETAILS, /* inRequest= */ false));
         } else {
-            content.putObject(OpenApiExample.JSON).set("schema", schemas.body(OpenApiSharedFields.SHORT_ERROR, false));
+            content.putObject(OpenApiExample.JSON)
+                    .set("schema", schemas.body(OpenApiSharedFields.SHORT_ERROR, /* inRequest= */ false));
         }
         if (isLogShipperRoute()) {
             // Each log shipper protocol has its own error format.

@@ -16,7 +16,7 @@ final class OpenApiSchemaBuilder {
     private final ObjectNode namedSchemas = JsonNodeFactory.instance.objectNode();
 
     /** The named types that occur in a response. They show no limits: a response can have values that no request may have. */
-    private final Set<String> unbounded = new HashSet<>();
+    private final Set<String> responseTypeNames = new HashSet<>();
 
     private final OpenApiEdition edition;
 
@@ -38,7 +38,7 @@ final class OpenApiSchemaBuilder {
         if (value != null) {
             return field(value, inRequest);
         }
-        return inRequest ? object(fields, true) : schema(fields, false);
+        return inRequest ? object(fields, /* inRequest= */ true) : schema(fields, /* inRequest= */ false);
     }
 
     ObjectNode field(Field field, boolean inRequest) {
@@ -118,8 +118,9 @@ final class OpenApiSchemaBuilder {
 
     private ObjectNode namedType(FieldSchema type, boolean inRequest) {
         String name = type.typeName();
-        // A recursive type refers to itself by its name alone.
-        if (!type.isEmpty() && (inRequest ? !namedSchemas.has(name) : unbounded.add(name))) {
+        // An empty type is a recursive reference, and defines nothing. A type that occurs in both requests and
+        // responses gets the response's definition, which has no limits.
+        if (!type.isEmpty() && (inRequest ? !namedSchemas.has(name) : responseTypeNames.add(name))) {
             namedSchemas.set(name, object(type, inRequest));
         }
         return reference(name);

@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 public final class CaseInsensitiveNameTable<T> {
     private static final int NAME_BYTES_MAX = 24;
     private static final int SLOTS = 1024;
+
+    /** A long with 1 in every byte. Multiplying a byte value by it repeats that value in all eight bytes. */
     private static final long ONES = 0x0101_0101_0101_0101L;
     /** The keys of an open-addressing hash table. Each slot has three longs, which hold the name in upper case. */
     private final long[] words = new long[SLOTS * 3];
@@ -67,10 +69,12 @@ public final class CaseInsensitiveNameTable<T> {
     /** Packs up to eight bytes into a long, and converts ASCII letters to upper case. */
     private static long packUpperCaseWord(long address, int length) {
         long word = RawMemory.getBytes(address, length);
-        // In each byte of `lower`, the highest bit is set if the byte is between a and z.
+        // Tests all eight bytes at once (SWAR). The first sum sets a byte's high bit if the byte is at least 'a', and
+        // the second if it is above 'z'; ~word excludes non-ASCII bytes.
         long ascii = word & 0x7f * ONES;
-        long lower = (ascii + (0x80 - 'a') * ONES) & ~(ascii + (0x7f - 'z') * ONES) & ~word & ONES << 7;
-        return word ^ lower >>> 2;
+        long lowerCaseHighBits = (ascii + (0x80 - 'a') * ONES) & ~(ascii + (0x7f - 'z') * ONES) & ~word & ONES << 7;
+        // Shifting each marker from 0x80 to 0x20 gives the ASCII case bit, which the XOR clears.
+        return word ^ lowerCaseHighBits >>> 2;
     }
 
     /** Packs up to eight ASCII characters into a long, in little-endian order. */
@@ -82,6 +86,10 @@ public final class CaseInsensitiveNameTable<T> {
         return word;
     }
 
+    /**
+     * Hashes the first 16 bytes of a name by Fibonacci hashing. The top 10 bits of the product select one of the 1,024
+     * slots.
+     */
     private static int slot(long first, long second) {
         long mixed = (first ^ second * 31) * 0x9E3779B97F4A7C15L;
         return (int) (mixed >>> 54);

@@ -11,8 +11,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The bytes of a batch's replies, in memory that can be sent without a copy. Confined to one event loop.
  *
- * <p>Text is written to pooled direct segments by address. Values that are too large to be copied under a shard's lock are
- * kept as {@link ReplyPart.LargeRange} between segments, and are copied when the socket can take them.
+ * <p>The content is a list of finished {@link ReplyPart}s followed by the current segment, a direct buffer that is
+ * written by native address. Values that are too large to be copied under a shard's lock are referenced by a
+ * {@link ReplyPart.LargeRange}, and are copied when the socket is writable.
+ *
+ * <p>{@link #mark} remembers where a command's reply starts, so that {@link #rewind} can drop a partial reply after an
+ * error.
  */
 public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     public static final int SEGMENT_BYTES = 16 * 1024;
@@ -31,14 +35,28 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     long writeAddress;
 
     private long segmentEnd;
+
+    /** The number of bytes to send in the finished parts. */
     private long partBytes;
+
     private long memoryBytes;
+
+    /** The memory limit for the reply of one command. */
     private long bytesMax = Long.MAX_VALUE;
+
+    /**
+     * The value of {@link #memoryBytes} above which the current command exceeds its limit; Long.MAX_VALUE while the
+     * limit is disabled.
+     */
     private long memoryMax = Long.MAX_VALUE;
 
     private int markPartCount;
+
+    /** The write address at the mark; 0 if no segment was open. */
     private long markAddress;
-    /** The marks of enclosing commands, see {@link #enterNested}. */
+    /**
+     * A stack of the enclosing commands' marks, each as a part count followed by an address; see {@link #enterNested}.
+     */
     private final long[] outerMarks = new long[2 * NESTING_DEPTH_MAX];
 
     private int nestingDepth;
@@ -53,7 +71,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         bytesMax = commandBytesMax;
     }
 
-    /** Applies the {@link #segmentEnd} to a command that begins. */
+    /** Starts enforcing the {@link #limit()} for the next command. */
     public void beginCommand() {
         sizeLimit.beginCommand();
         enableLimit();
@@ -117,7 +135,8 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     }
 
     private void nextSegment(int needed) {
-        // Often only a header follows a large value.
+        // Consecutive segments grow fourfold, up to the maximum. A segment after a large value starts minimal, because
+        // often only a header follows.
         int bytes = segment != null
                 ? Math.min(SEGMENT_BYTES_MAX, 4 * segment.capacity())
                 : parts.isEmpty() ? SEGMENT_BYTES : 0;
@@ -125,7 +144,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         if (memoryBytes > memoryMax) {
             sizeLimit.onExceeded();
         }
-        // A segment has space for the largest value that is copied, with its header and end.
+        // The extra bytes let a value of the full segment size fit together with its RESP header and CR LF.
         open(MallocBuffer.allocate(allocator, Math.max(needed, bytes + 2 * HEADER_BYTES_MAX), memoryBytes));
     }
 
@@ -203,7 +222,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
                         : segmentStart);
     }
 
-    /** Copies the {@link #bytesSinceMark}. */
+    /** Copies the bytes written since the mark to a native address. */
     public void copySinceMark(long target) {
         long to = target;
         long skipped = bytesBeforeMark();

@@ -10,7 +10,10 @@ public sealed interface ReplyPart {
     /** The number of bytes to send. */
     long bytes();
 
-    /** Returns the memory that the part uses until it is sent. Stored data that it refers to is not counted. */
+    /**
+     * Returns the memory that the part uses until it is sent: a flat 1 KiB of overhead, plus its buffer. Stored data
+     * that it refers to is not counted.
+     */
     default long memory() {
         return 1024L + (this instanceof Text text ? text.buffer().capacity() : 0);
     }

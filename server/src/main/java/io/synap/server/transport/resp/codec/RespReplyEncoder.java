@@ -23,7 +23,15 @@ import org.jspecify.annotations.Nullable;
  * batches do not overlap.
  */
 public final class RespReplyEncoder extends ReplyBuffer {
+    /** The length of a constant reply that is packed into a long. */
+    private static final int PACKED_REPLY_BYTES = 5;
+
+    /**
+     * The five bytes of this reply, packed into a long like the next two constants. Writing one stores eight bytes, but
+     * advances by five.
+     */
     private static final long OK = CaseInsensitiveNameTable.packWord("+OK\r\n", 0);
+
     private static final long NULL_BULK = CaseInsensitiveNameTable.packWord("$-1\r\n", 0);
     private static final long NULL_ARRAY = CaseInsensitiveNameTable.packWord("*-1\r\n", 0);
 
@@ -96,7 +104,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
     public void ok() {
         long target = reserve(8);
         RawMemory.putLong(target, OK);
-        writeAddress = target + 5;
+        writeAddress = target + PACKED_REPLY_BYTES;
     }
 
     public void nullBulk() {
@@ -105,7 +113,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
             putNull(target);
         } else {
             RawMemory.putLong(target, NULL_BULK);
-            writeAddress = target + 5;
+            writeAddress = target + PACKED_REPLY_BYTES;
         }
     }
 
@@ -115,7 +123,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
             putNull(target);
         } else {
             RawMemory.putLong(target, NULL_ARRAY);
-            writeAddress = target + 5;
+            writeAddress = target + PACKED_REPLY_BYTES;
         }
     }
 
@@ -206,7 +214,8 @@ public final class RespReplyEncoder extends ReplyBuffer {
             writeAddress = RespText.putCrLf(DoubleTextCodec.put(target + 1, number));
             return;
         }
-        // The header of most scores has four bytes; a longer one moves the text.
+        // The digits are written first, after a gap of four bytes for the header: '$', a one-digit length, CR LF. If
+        // the length has two digits, they are moved by one byte.
         int length = (int) (DoubleTextCodec.put(target + 4, number) - target - 4);
         if (length > 9) {
             RawMemory.copy(target + 4, target + 5, length);
@@ -246,11 +255,11 @@ public final class RespReplyEncoder extends ReplyBuffer {
     }
 
     /** Writes the value of an entry. Its shard must be locked. */
-    public void value(long entry, Shard shard) {
-        if (KeyValueEntry.isLarge(entry)) {
-            largeValue(shard.retainLarge(entry), 0, KeyValueEntry.valueLength(entry));
+    public void value(long entryAddress, Shard shard) {
+        if (KeyValueEntry.isLarge(entryAddress)) {
+            largeValue(shard.retainLarge(entryAddress), 0, KeyValueEntry.valueLength(entryAddress));
         } else {
-            smallValue(entry);
+            smallValue(entryAddress);
         }
     }
 
@@ -260,24 +269,24 @@ public final class RespReplyEncoder extends ReplyBuffer {
     }
 
     /** Writes the value of an entry that is not large. Its shard must be locked. */
-    public void smallValue(long entry) {
-        int length = KeyValueEntry.valueLength(entry);
+    public void smallValue(long entryAddress) {
+        int length = KeyValueEntry.valueLength(entryAddress);
         long target = reserve(length + HEADER_BYTES_MAX + 2);
         RawMemory.putByte(target, (byte) '$');
         target = RespText.putCrLf(RespText.putLong(target + 1, length));
-        KeyValueEntry.copyValue(entry, 0, length, target);
+        KeyValueEntry.copyValue(entryAddress, 0, length, target);
         writeAddress = RespText.putCrLf(target + length);
     }
 
     /** Writes a range of an entry's value. Its shard must be locked. */
-    public void valueRange(long entry, Shard shard, int from, int length) {
+    public void valueRange(long entryAddress, Shard shard, int from, int length) {
         if (length > SEGMENT_BYTES) {
-            largeValue(shard.retainLarge(entry), from, length);
+            largeValue(shard.retainLarge(entryAddress), from, length);
             return;
         }
         header('$', length);
         long target = reserve(length);
-        KeyValueEntry.copyValue(entry, from, length, target);
+        KeyValueEntry.copyValue(entryAddress, from, length, target);
         writeAddress = target + length;
         crLf();
     }

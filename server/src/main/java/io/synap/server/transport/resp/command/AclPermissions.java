@@ -14,8 +14,13 @@ import java.util.stream.Stream;
 
 /**
  * A user's permissions in the model of Redis ACLs: allowed command categories, key patterns and channel patterns.
- * Converts from and to Synap's {@link PermissionGrant}s. Key patterns also cover queues and rooms, whose commands take
- * their names as keys. Immutable.
+ * Immutable.
+ *
+ * <p>Synap stores permissions as {@link PermissionGrant}s, each a resource such as {@code kv:user:*} with its allowed
+ * actions; this record converts in both directions. One key pattern becomes three grants, for keys, queues and rooms
+ * (streams), whose actions are the intersection of the pattern's modes and the command categories. That loses
+ * information: {@code ~p +@read} and {@code %R~p +@read} give the same grants. The original key rules are therefore
+ * stored too.
  *
  * @param commands the permissions that stand for command categories; {@link Permission#ADMIN} for {@code @admin}
  * @param channels the channel patterns
@@ -35,13 +40,17 @@ record AclPermissions(
     static final Set<Permission> EVERYTHING = EnumSet.complementOf(EnumSet.of(Permission.INSPECT));
 
     /** The permissions of {@code @read} and {@code @write} together. */
-    static final Set<Permission> DATA = EnumSet.complementOf(EnumSet.of(Permission.INSPECT, Permission.ADMIN));
+    static final Set<Permission> READ_WRITE = EnumSet.complementOf(EnumSet.of(Permission.INSPECT, Permission.ADMIN));
 
     static final List<PermissionDomain> KEY_DOMAINS =
             List.of(PermissionDomain.KV, PermissionDomain.QUEUE, PermissionDomain.STREAM);
 
-    static final AclPermissions FULL =
-            new AclPermissions(EVERYTHING, List.of(new KeyPattern(ALL, DATA)), List.of(ALL), List.of(), false);
+    static final AclPermissions FULL = new AclPermissions(
+            EVERYTHING,
+            List.of(new KeyPattern(ALL, READ_WRITE)),
+            List.of(ALL),
+            List.of(),
+            /* deniesDangerous= */ false);
 
     /**
      * A key pattern with its access modes, as in {@code %R~pattern}.
@@ -77,7 +86,12 @@ record AclPermissions(
                         .toList(),
                 Set.copyOf(keyRules));
         return grants.stream().anyMatch(PermissionGrant::deniesDangerous)
-                ? new AclPermissions(allowed.allowed(DATA), allowed.keys, allowed.channels, allowed.otherGrants, true)
+                ? new AclPermissions(
+                        allowed.allowed(READ_WRITE),
+                        allowed.keys,
+                        allowed.channels,
+                        allowed.otherGrants,
+                        /* deniesDangerous= */ true)
                 : allowed;
     }
 
@@ -91,6 +105,7 @@ record AclPermissions(
         for (PermissionGrant grant : grants) {
             String pattern = grant.resource().substring(grant.resource().indexOf(':') + 1);
             List<PermissionGrant> keyGrants = keyGrantsFor(pattern, grant.permissions());
+            // A grant is a key pattern only if keys, queues and rooms all have the same grant.
             if (isKeyAccessMode(grant.permissions()) && remaining.containsAll(keyGrants)) {
                 keyGrants.forEach(remaining::remove);
                 keys.add(new KeyPattern(pattern, grant.permissions()));
@@ -99,6 +114,7 @@ record AclPermissions(
         }
         List<String> channels = new ArrayList<>();
         for (PermissionGrant grant : List.copyOf(remaining)) {
+            // Redis channel patterns have no access modes, so the grant's actions must equal the command categories.
             boolean isExpressible = isKeyAccessMode(grant.permissions())
                     && (commands.isEmpty() || grant.permissions().equals(commands));
             if (isExpressible && grant.resource().startsWith(PermissionDomain.PUBSUB.text() + ":")) {
@@ -109,14 +125,16 @@ record AclPermissions(
             }
         }
         Set<Permission> dataPermissions = Set.copyOf(commands);
+        // A pattern that allows all that the categories allow is shown as plain "~", unless a stored rule says that it
+        // was set with %R or %W.
         keys.replaceAll(
                 keyPattern -> keyPattern.modes().equals(dataPermissions) && !keyRules.contains(keyPattern.toString())
-                        ? new KeyPattern(keyPattern.pattern(), DATA)
+                        ? new KeyPattern(keyPattern.pattern(), READ_WRITE)
                         : keyPattern);
         if (remaining.removeIf(grant -> grantsAdmin(grant, "admin") || grantsAdmin(grant, "admin:*"))) {
             commands.add(Permission.ADMIN);
         }
-        return new AclPermissions(commands, keys, channels, List.copyOf(remaining), false);
+        return new AclPermissions(commands, keys, channels, List.copyOf(remaining), /* deniesDangerous= */ false);
     }
 
     /**
@@ -128,7 +146,9 @@ record AclPermissions(
     }
 
     private static boolean isKeyAccessMode(Set<Permission> permissions) {
-        return permissions.equals(Set.of(Permission.READ)) || permissions.equals(WRITE) || permissions.equals(DATA);
+        return permissions.equals(Set.of(Permission.READ))
+                || permissions.equals(WRITE)
+                || permissions.equals(READ_WRITE);
     }
 
     private static List<PermissionGrant> keyGrantsFor(String pattern, Set<Permission> permissions) {
@@ -139,7 +159,7 @@ record AclPermissions(
 
     /** Converts the Redis model back to grants. */
     List<PermissionGrant> grants() {
-        if (commands.equals(EVERYTHING) && keys.contains(new KeyPattern(ALL, DATA)) && channels.contains(ALL)) {
+        if (commands.equals(EVERYTHING) && keys.contains(new KeyPattern(ALL, READ_WRITE)) && channels.contains(ALL)) {
             return List.of(new PermissionGrant(ALL, EVERYTHING));
         }
         List<PermissionGrant> grants = new ArrayList<>(otherGrants);
@@ -150,15 +170,15 @@ record AclPermissions(
             }
         }
         for (String channel : channels) {
-            if (!allowed(DATA).isEmpty()) {
-                grants.add(new PermissionGrant(PermissionDomain.PUBSUB.text() + ":" + channel, allowed(DATA)));
+            if (!allowed(READ_WRITE).isEmpty()) {
+                grants.add(new PermissionGrant(PermissionDomain.PUBSUB.text() + ":" + channel, allowed(READ_WRITE)));
             }
         }
         if (commands.contains(Permission.ADMIN)) {
             grants.add(new PermissionGrant(PermissionDomain.ADMIN.text(), EVERYTHING));
         }
         if (deniesDangerous) {
-            grants.add(new PermissionGrant(ALL, Set.of(), true));
+            grants.add(new PermissionGrant(ALL, Set.of(), /* deniesDangerous= */ true));
         }
         return grants;
     }
@@ -176,7 +196,7 @@ record AclPermissions(
      * {@code %R~} or {@code %W~} would give the same grants.
      */
     List<String> ambiguousKeys(Set<String> keyRules) {
-        return commands.containsAll(DATA)
+        return commands.containsAll(READ_WRITE)
                 ? List.of()
                 : keys.stream()
                         .filter(keyPattern -> !keyRules.contains(keyPattern.toString()))
@@ -193,7 +213,7 @@ record AclPermissions(
         return deniesDangerous
                 || otherGrants.stream()
                         .anyMatch(grant -> grant.resource().startsWith(PermissionDomain.PUBSUB.text() + ":")
-                                && grant.permissions().equals(DATA));
+                                && grant.permissions().equals(READ_WRITE));
     }
 
     String commandRules() {

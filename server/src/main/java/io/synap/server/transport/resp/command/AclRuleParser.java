@@ -30,7 +30,9 @@ final class AclRuleParser {
                 + " resetkeys, &pattern, allchannels, resetchannels, +@all, +@read, +@write, +@admin, each with - too,"
                 + " -@dangerous, allcommands, nocommands and reset";
 
+    /** The result of the last on, off or reset rule; null to leave the user's state unchanged. */
     private @Nullable Boolean enabled;
+
     private @Nullable String password;
     private @Nullable String removedPassword;
     private boolean resetsPassword;
@@ -48,7 +50,10 @@ final class AclRuleParser {
 
     private final AclPermissions current;
 
-    /** The stored patterns that {@link AclPermissions#ambiguousKeys} lists, until a rule names or resets them. */
+    /**
+     * The user's existing key patterns whose original mode ({@code ~}, {@code %R~} or {@code %W~}) is unknown; see
+     * {@link AclPermissions#ambiguousKeys}. A pattern leaves this set when a rule repeats or resets it.
+     */
     private final Set<String> ambiguousPatterns;
 
     /** Whether the rules or the stored permissions suggest that this user has {@code %R} or {@code %W} patterns. */
@@ -59,6 +64,8 @@ final class AclRuleParser {
     private final Map<String, KeyPattern> keys = new LinkedHashMap<>();
 
     private final Set<String> channels = new LinkedHashSet<>();
+
+    /** The user's native permission grants that no Redis rule can express. */
     private final List<PermissionGrant> otherGrants = new ArrayList<>();
 
     /** Starts from the user's current grants and {@link User#keyRules}. */
@@ -142,7 +149,7 @@ final class AclRuleParser {
     private void revokeFromOtherGrants(Set<Permission> category) {
         otherGrants.replaceAll(grant -> {
             Set<Permission> remaining = new HashSet<>(
-                    grant.permissions().contains(Permission.ADMIN) ? AclPermissions.DATA : grant.permissions());
+                    grant.permissions().contains(Permission.ADMIN) ? AclPermissions.READ_WRITE : grant.permissions());
             remaining.removeIf(
                     permission -> category.contains(permission == Permission.INSPECT ? Permission.READ : permission));
             return new PermissionGrant(grant.resource(), remaining);
@@ -201,11 +208,12 @@ final class AclRuleParser {
         }
         changesPermissions = true;
         addsPatterns = true;
-        usesModes |= !modes.equals(AclPermissions.DATA);
+        usesModes |= !modes.equals(AclPermissions.READ_WRITE);
         String pattern = rule.substring(tilde + 1);
+        // The pattern's earlier mode is unknown, so only the access that it effectively had is carried over.
         if (ambiguousPatterns.remove(pattern)) {
             keys.remove(pattern);
-            modes.addAll(current.allowed(AclPermissions.DATA));
+            modes.addAll(current.allowed(AclPermissions.READ_WRITE));
         }
         merge(new KeyPattern(pattern, modes));
     }
@@ -214,7 +222,7 @@ final class AclRuleParser {
     private void merge(KeyPattern added) {
         KeyPattern earlier = keys.remove(added.pattern());
         boolean widens = earlier != null && !earlier.equals(added);
-        keys.put(added.pattern(), widens ? new KeyPattern(added.pattern(), AclPermissions.DATA) : added);
+        keys.put(added.pattern(), widens ? new KeyPattern(added.pattern(), AclPermissions.READ_WRITE) : added);
     }
 
     private void addChannel(String pattern) {
@@ -237,6 +245,7 @@ final class AclRuleParser {
                                 + " commands");
         };
         changesPermissions = true;
+        // Both +@all and -@all override an earlier -@dangerous.
         deniesDangerous &= !category.equals(AclPermissions.EVERYTHING);
         if (rule.charAt(0) == '+') {
             addedCategory = rule;
@@ -280,14 +289,17 @@ final class AclRuleParser {
                     addedCategory, "it has dangerous commands; put -@dangerous after it, or begin with +@all or -@all");
         }
         AclPermissions permissions = permissions();
+        // Permissions are stored as pairs of a pattern and its actions, so a pattern without read or write access would
+        // be lost.
         if (addsPatterns
                 && permissions.allowed(EnumSet.allOf(Permission.class)).stream().allMatch(Permission.ADMIN::equals)) {
             throw RespCommandContext.error(
                     "keys and channels need commands in the same ACL SETUSER: +@read, +@write or +@all");
         }
+        // Adding a category could silently widen a pattern that was meant to be read-only or write-only.
         if (usesModes
                 && !ambiguousPatterns.isEmpty()
-                && !current.commands().containsAll(permissions.allowed(AclPermissions.DATA))) {
+                && !current.commands().containsAll(permissions.allowed(AclPermissions.READ_WRITE))) {
             throw RespCommandContext.error("the added category would apply to ~"
                     + ambiguousPatterns.iterator().next()
                     + ", which may have been given with %R or %W; repeat its rule, or begin with resetkeys");

@@ -187,7 +187,7 @@ final class RespAclCommands {
         if (user != null) {
             describe(call.reply(), user.enabled(), !user.password().isEmpty(), permissionsOf(user), user.roles());
         } else if (isAuthDisabled() && name.equals(DEFAULT_USER)) {
-            describe(call.reply(), true, false, AclPermissions.FULL, List.of());
+            describe(call.reply(), /* enabled= */ true, /* hasPassword= */ false, AclPermissions.FULL, List.of());
         } else {
             call.reply().nullArray();
         }
@@ -266,7 +266,7 @@ final class RespAclCommands {
     private void removeUsers(RespCommandContext call) {
         CompletionStage<Integer> removed = CompletableFuture.completedStage(0);
         Author author = author(call);
-        // The client's own user is last, because its removal revokes the permission.
+        // The client's own user is removed last, because that revokes its permission to remove the others.
         List<String> names = IntStream.range(2, call.count())
                 .mapToObj(call::utf8)
                 .sorted(Comparator.comparing(author.user()::equals))

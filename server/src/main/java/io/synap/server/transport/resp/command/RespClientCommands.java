@@ -296,14 +296,14 @@ final class RespClientCommands {
 
     private void killByAddress(RespCommandContext call) {
         String address = call.text(2);
-        @Nullable RespConnection found = null;
+        @Nullable RespConnection target = null;
         for (RespConnection candidate : shared.connectionRegistry().all()) {
             if (candidate.client().address().equals(address)) {
-                found = candidate;
+                target = candidate;
             }
         }
-        if (found != null) {
-            close(call, found);
+        if (target != null) {
+            close(call, target);
         } else if (shared.node()
                         .clients()
                         .disconnect(candidate -> candidate.address().equals(address))

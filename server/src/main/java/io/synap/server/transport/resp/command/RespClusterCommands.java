@@ -52,8 +52,8 @@ final class RespClusterCommands {
                 .add("SHARDS", 2, "Return the members with their slots.", this::shards)
                 .add("NODES", 2, "Return the members as lines of text.", this::nodes);
         table.add(ServerCommandDescriptors.CLUSTER, cluster);
-        table.add(ConnectionCommandDescriptors.READONLY, call -> setStaleReads(call, true));
-        table.add(ConnectionCommandDescriptors.READWRITE, call -> setStaleReads(call, false));
+        table.add(ConnectionCommandDescriptors.READONLY, call -> setStaleReads(call, /* allowed= */ true));
+        table.add(ConnectionCommandDescriptors.READWRITE, call -> setStaleReads(call, /* allowed= */ false));
         table.add(ConnectionCommandDescriptors.ASKING, call -> {
             requireLeaderTracker();
             call.reply().ok();
@@ -133,6 +133,10 @@ final class RespClusterCommands {
         return groupViews;
     }
 
+    /**
+     * Builds the view of a group. Its shards are a bit mask, in which each run of consecutive set bits becomes one slot
+     * range.
+     */
     private ShardGroupView groupView(int group, Stream<Server> members) {
         List<int[]> ranges = new ArrayList<>();
         for (long remainingShards = node.groups().shardsOf(group); remainingShards != 0; ) {
@@ -238,6 +242,7 @@ final class RespClusterCommands {
                 line.add(RedisClusterAddress.of(member) + "@" + member.ports().resp());
                 line.add((groupView.id(member).equals(ownId()) ? "myself," : "") + (isLeader ? "master" : "slave"));
                 line.add(isLeader ? "-" : groupView.id(groupView.members.getFirst()));
+                // The fields are ping-sent, pong-recv, config-epoch (here the group number) and link-state.
                 line.add("0 0 " + groupView.group + " connected");
                 if (isLeader) {
                     groupView.ranges.forEach(range -> line.add(range[0] + "-" + range[1]));

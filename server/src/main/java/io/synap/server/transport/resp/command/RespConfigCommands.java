@@ -51,20 +51,20 @@ final class RespConfigCommands {
                     "CONFIG GET takes at most " + PATTERNS_MAX + " patterns, with " + PATTERNS_BYTES_MAX
                             + " bytes together");
         }
-        Map<String, String> found = new LinkedHashMap<>();
+        Map<String, String> settings = new LinkedHashMap<>();
         for (int i = 2; i < call.count(); i++) {
-            found.putAll(admin.configGet(call.text(i).toLowerCase(Locale.ROOT)));
+            settings.putAll(admin.configGet(call.text(i).toLowerCase(Locale.ROOT)));
         }
-        // The configuration has 0 where the system selected the port.
-        found.computeIfPresent("port", (name, configured) -> Integer.toString(shared.port()));
+        // Reports the bound port, because the configured value is 0 for an ephemeral port.
+        settings.computeIfPresent("port", (name, configured) -> Integer.toString(shared.port()));
         // This limit is derived from memory.max at startup, which may have changed since.
-        found.computeIfPresent(
+        settings.computeIfPresent(
                 "proto-max-bulk-len",
                 (name, configured) ->
                         Integer.toString(call.loop().settings().limits().bulkBytesMax()));
         RespReplyEncoder reply = call.reply();
-        reply.map(found.size());
-        found.forEach((name, value) -> {
+        reply.map(settings.size());
+        settings.forEach((name, value) -> {
             reply.bulk(name);
             reply.bulk(value);
         });

@@ -198,6 +198,7 @@ final class RespInfoCommand {
     }
 
     private void persistence(Map<String, Object> lines) {
+        // A node without persistence reports every log position as synced.
         boolean isPersistent = shared.node().synced() != Long.MAX_VALUE;
         lines.put("loading", shared.node().role() == ReplicationRole.LOADING ? 1 : 0);
         lines.put("rdb_last_save_time", shared.lastSaveSeconds(admin.lastSnapshotMillis()));

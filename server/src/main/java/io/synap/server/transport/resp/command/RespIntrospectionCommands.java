@@ -62,12 +62,12 @@ final class RespIntrospectionCommands {
         subcommands.add("INFO", -2, "Describe commands.", this::info);
         subcommands.add("DOCS", -2, "Explain commands.", this::docs);
         subcommands.add("LIST", -2, "Return the names of commands.", this::list);
-        subcommands.add("GETKEYS", -4, "Return the keys of a command.", call -> getKeys(call, false));
+        subcommands.add("GETKEYS", -4, "Return the keys of a command.", call -> getKeys(call, /* withFlags= */ false));
         subcommands.add(
                 "GETKEYSANDFLAGS",
                 -4,
                 "Return the keys of a command, and how it uses them.",
-                call -> getKeys(call, true));
+                call -> getKeys(call, /* withFlags= */ true));
         table.add(ServerCommandDescriptors.COMMAND_COMMAND, subcommands.defaultHandler(this::command));
     }
 
@@ -103,6 +103,7 @@ final class RespIntrospectionCommands {
     }
 
     private @Nullable CommandInfo findCommand(RespCommandContext call, int argument) {
+        // Fills byName on first use.
         var _ = allCommands(call);
         return byName.get(call.arguments().latin1(argument, NAME_CHARS_MAX).toLowerCase(Locale.ROOT));
     }
@@ -123,6 +124,10 @@ final class RespIntrospectionCommands {
         }
     }
 
+    /**
+     * Writes the ten elements of a COMMAND INFO entry: name, arity, flags, first key, last key, key step, ACL
+     * categories, tips (none), key specifications and subcommands.
+     */
     private static void describe(RespReplyEncoder reply, CommandInfo command) {
         CommandSpec spec = command.spec();
         KeySpec keys = command.keys();
@@ -175,7 +180,9 @@ final class RespIntrospectionCommands {
         reply.set((ranged ? 1 : 0) + (keys.countAt() > 0 ? 1 : 0) + (keys.optionsAt() > 0 ? STORE_OPTIONS.size() : 0));
         if (keys.isByKeyword()) {
             describeSearch(reply, spec, keys.keyword(), 1);
-            describeRange(reply, -1, 1, 2);
+            // A last key of -1 with a limit of 2 means that the first half of the remaining arguments are keys, as
+            // after XREAD's STREAMS.
+            describeRange(reply, /* last= */ -1, /* step= */ 1, /* limit= */ 2);
         } else if (ranged) {
             describeSearch(reply, spec, "", keys.first());
             describeRange(reply, keys.last() < 0 ? keys.last() : keys.last() - keys.first(), keys.step(), 0);
@@ -189,7 +196,7 @@ final class RespIntrospectionCommands {
         }
         for (int i = 0; keys.optionsAt() > 0 && i < STORE_OPTIONS.size(); i++) {
             describeSearch(reply, spec, STORE_OPTIONS.get(i), keys.optionsAt());
-            describeRange(reply, 0, 1, 0);
+            describeRange(reply, /* last= */ 0, /* step= */ 1, /* limit= */ 0);
         }
     }
 

@@ -95,8 +95,19 @@ public final class RespReplicationCommands {
     }
 
     /**
-     * Handles REPLCONF. Only Synap's own options are supported: the relay handshake and heartbeats of members, and
-     * SYNAP-PORT, with which a replica asks for the replication port.
+     * Handles REPLCONF. Only Synap's own options are supported:
+     *
+     * <ul>
+     * <li>{@code SYNAP-RELAY token address protocol name lib-name lib-version [ticket]} starts a connection that a
+     * follower forwards.
+     * <li>{@code SYNAP-ORIGIN token run-id client-id} names the client's ID on that follower.
+     * <li>{@code SYNAP-FRAMES token reply-mode} ends that handshake.
+     * <li>{@code SYNAP-HEARTBEAT token heartbeat} renews a follower's session.
+     * <li>{@code SYNAP-PORT} returns the replication port to a replica.
+     * </ul>
+     *
+     * <p>The token authenticates a cluster member. The ticket is a fencing token by which that member can revoke the
+     * connection.
      */
     private void replConf(RespCommandContext call) {
         if (call.is(1, RespLeaderForwarder.FORWARDED) && (call.count() == 8 || call.count() == 9)) {

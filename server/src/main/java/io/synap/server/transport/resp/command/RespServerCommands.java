@@ -138,6 +138,7 @@ final class RespServerCommands {
         if (call.count() > 3) {
             throw SubcommandDispatcher.wrongArguments(call, "SLOWLOG");
         }
+        // A count of -1 means all entries. A non-integer becomes -2, so that it fails the check below.
         long count = call.count() == 3 ? call.integerOr(2, -2) : SLOWLOG_ENTRIES_DEFAULT;
         if (count < -1) {
             throw RespCommandContext.error("count should be greater than or equal to -1");

@@ -68,6 +68,7 @@ final class RespTransactionCommands {
             return;
         }
         for (int i = 1; i < call.count(); i++) {
+            // Checks each key's length and permission before any key is watched.
             var _ = call.key(i);
         }
         WatchedKeys watch = client.watch();

@@ -29,7 +29,7 @@ final class RespWaitCommands {
         long requiredReplicas = call.integer(1);
         long timeout = call.timeoutMillis(2);
         ensurePrimary("WAIT");
-        new Wait(call, false, requiredReplicas, false).begin(call, timeout);
+        new Wait(call, /* local= */ false, requiredReplicas, /* onDisk= */ false).begin(call, timeout);
     }
 
     private void awaitFsync(RespCommandContext call) {
@@ -49,7 +49,7 @@ final class RespWaitCommands {
         if (local == 1) {
             var _ = call.access().syncLastWrite();
         }
-        new Wait(call, local == 1, requiredReplicas, true).begin(call, timeout);
+        new Wait(call, local == 1, requiredReplicas, /* onDisk= */ true).begin(call, timeout);
     }
 
     private void ensurePrimary(String command) {
@@ -58,6 +58,7 @@ final class RespWaitCommands {
         }
     }
 
+    /** Returns whether the node has a write-ahead log. Without one, it reports every position as synced. */
     private boolean isPersistent() {
         return node.synced() != Long.MAX_VALUE;
     }

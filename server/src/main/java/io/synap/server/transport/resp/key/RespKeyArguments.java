@@ -19,12 +19,12 @@ public final class RespKeyArguments {
      * @param nameIndex the index of the argument that is the command name
      */
     public static List<Integer> keys(KeySpec keys, RespArguments arguments, int nameIndex) {
-        List<Integer> found = new ArrayList<>();
+        List<Integer> keyIndexes = new ArrayList<>();
         var _ = foldKeys(keys, arguments, nameIndex, 0, (result, _, key) -> {
-            found.add(key);
+            keyIndexes.add(key);
             return result;
         });
-        return found;
+        return keyIndexes;
     }
 
     /** Combines the accumulated result with the key at one argument index. */
@@ -32,7 +32,10 @@ public final class RespKeyArguments {
         long add(long result, RespArguments arguments, int key);
     }
 
-    /** Folds over the same arguments that {@link #keys} returns, without allocation. */
+    /**
+     * Folds over the same arguments that {@link #keys} returns, without allocation. Keys can be at fixed positions
+     * (MSET), after a keyword (XREAD's STREAMS), after a numkeys argument (EVAL), or after a STORE option (SORT).
+     */
     public static long foldKeys(KeySpec keys, RespArguments arguments, int nameIndex, long initial, KeyFolder folder) {
         int count = arguments.count();
         int first = nameIndex + keys.first();
@@ -40,10 +43,11 @@ public final class RespKeyArguments {
         if (keys.isByKeyword()) {
             int keyword = nameIndex + 1;
             while (keyword < count && !arguments.is(keyword, keys.keyword())) {
-                // The names of a group and its consumer can be any word.
+                // Skips the two names after GROUP, because either could equal the keyword.
                 keyword += arguments.is(keyword, "GROUP") ? 3 : 1;
             }
             first = keyword + 1;
+            // The first half of the remaining arguments are keys, and the second half are their stream IDs.
             last = keyword + (count - first) / 2;
         }
         int keyCountIndex = nameIndex + keys.countAt();
@@ -74,7 +78,7 @@ public final class RespKeyArguments {
             if (arguments.is(i, "STORE") || arguments.is(i, "STOREDIST")) {
                 destination = ++i;
             } else if (arguments.is(i, "BY") || arguments.is(i, "GET")) {
-                // A pattern can be any word.
+                // Skips the option's pattern, because it could be the word STORE.
                 i++;
             }
         }

@@ -60,7 +60,8 @@ public final class ShardRedirectCheck {
         if (refusal != null) {
             throw refusal;
         }
-        // The catalogue does not know the keys of some subcommands.
+        // The key specification misses the keys of some subcommands, so mustWait would not redirect a retry. Unless the
+        // shard is still migrating, the redirect is sent here, with the slot taken from the arguments.
         if (shardsOf(keys, arguments) != 1L << notServed.shard() && !topology.shouldWaitFor(notServed.shard())) {
             throw notServed.withSlotOf(IntStream.range(2, arguments.count()).mapToObj(arguments::bytes));
         }

@@ -7,6 +7,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * completes. Thread-safe.
  */
 public final class BufferOvercommitPermit {
+    /** The ID of the client that holds the permit; 0 if it is free. */
     private final AtomicLong holder = new AtomicLong();
 
     public boolean tryAcquire(long clientId) {

@@ -23,7 +23,10 @@ public final class ConnectionBufferAccounting {
     /** Connections with less than this do not wait when the buffers of all connections are full. */
     public static final int BACKPRESSURE_EXEMPT_BYTES = 16 * 1024;
 
-    /** The largest request or queued transaction, as a multiple of the budget. It protects a small container. */
+    /**
+     * The maximum size of one request or queued transaction, as a multiple of the shared budget. It bounds the
+     * overcommit, which could otherwise exhaust the memory of a small container.
+     */
     private static final int REQUEST_BUDGETS_MAX = 3;
 
     private final Channel channel;
@@ -105,6 +108,8 @@ public final class ConnectionBufferAccounting {
      */
     public boolean isMemoryLow() {
         long retained = node.engine().retainedBytes();
+        // The first test is a shortcut that counts all retained values. The second counts only those that exceed the
+        // free data memory.
         return budget.isNearlyFull(retained)
                 && budget.isNearlyFull(retained - Math.clamp(node.budget().freeBytes(), 0, retained));
     }
@@ -229,6 +234,8 @@ public final class ConnectionBufferAccounting {
      */
     public boolean isStalled(long nowMillis, long written, long requestBytes) {
         long unsent = unsentBytes();
+        // The memory that waits for the client: unread output if there is any, and otherwise its incomplete request.
+        // For a permit holder, the request's whole buffer counts.
         long outstandingBytes =
                 unsent > 0 ? unsent : requestBytes > 0 && isOvercommitted() ? incompleteRequestBytes : requestBytes;
         // A socket that was just closed is not writable either, but it has no outstanding bytes.
@@ -238,9 +245,11 @@ public final class ConnectionBufferAccounting {
                                 && (isOvercommitted() || budget.isOverHalfFull())));
         ChannelOutboundBuffer queue = channel.unsafe().outboundBuffer();
         long previousProgressBytes = progressBytes;
+        // Progress is the output that the socket has accepted, plus the received request bytes if no output is pending.
         progressBytes =
                 written - unsent + (queue == null ? 0 : queue.currentProgress()) + (unsent > 0 ? 0 : requestBytes);
-        // The progress can also decrease, because a tunnel writes to the channel directly.
+        // Any change counts as progress. The value can decrease, because a TCP tunnel to the leader adds unsent output
+        // that "written" does not include.
         if (!expectsProgress || progressBytes != previousProgressBytes) {
             stalledSinceMillis = nowMillis;
             return false;

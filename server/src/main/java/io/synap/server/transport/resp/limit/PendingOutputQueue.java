@@ -71,6 +71,8 @@ public final class PendingOutputQueue {
         writtenBytes = 0;
         PendingPart head = queue.peek();
         long remainingBytesMin = bytes - DRAIN_BYTES_MAX;
+        // Buffered parts already occupy memory, so up to DRAIN_BYTES_MAX of them are written even to a full channel.
+        // Other parts wait until it is writable.
         while (head != null
                 && head.position() <= syncedPosition
                 && (context.channel().isWritable()

@@ -10,5 +10,9 @@ package io.synap.server.transport.resp.limit;
  */
 public record RespDynamicSettings(int connectionsMax, long idleTimeoutMillis, int slowMicros, int slowEntriesMax) {
     /** The defaults. */
-    public static final RespDynamicSettings DEFAULTS = new RespDynamicSettings(10_000, 0, 10_000, 128);
+    public static final RespDynamicSettings DEFAULTS = new RespDynamicSettings(
+            /* connectionsMax= */ 10_000,
+            /* idleTimeoutMillis= */ 0,
+            /* slowMicros= */ 10_000,
+            /* slowEntriesMax= */ 128);
 }

@@ -22,10 +22,12 @@ public final class BlockingTimeoutRewriter {
     public static byte[] encode(String lowerName, RespArguments arguments, long waitedMillis) {
         return switch (lowerName) {
             case "blpop", "brpop", "brpoplpush", "blmove", "bzpopmin", "bzpopmax" ->
-                rewrite(arguments, arguments.count() - 1, true, waitedMillis);
-            case "blmpop", "bzmpop" -> rewrite(arguments, 1, true, waitedMillis);
-            case "xreadgroup" -> rewrite(arguments, optionValueIndex(arguments, 1, "BLOCK"), false, waitedMillis);
-            case "qreceive" -> rewrite(arguments, optionValueIndex(arguments, 3, "WAIT"), false, waitedMillis);
+                rewrite(arguments, arguments.count() - 1, /* inSeconds= */ true, waitedMillis);
+            case "blmpop", "bzmpop" -> rewrite(arguments, 1, /* inSeconds= */ true, waitedMillis);
+            case "xreadgroup" ->
+                rewrite(arguments, optionValueIndex(arguments, 1, "BLOCK"), /* inSeconds= */ false, waitedMillis);
+            case "qreceive" ->
+                rewrite(arguments, optionValueIndex(arguments, 3, "WAIT"), /* inSeconds= */ false, waitedMillis);
             default -> RespRequestEncoder.encode(arguments);
         };
     }
@@ -51,6 +53,7 @@ public final class BlockingTimeoutRewriter {
             }
             double timeout = DoubleTextCodec.parse(arguments.address(i), arguments.length(i));
             long millis = remainingMillis((long) Math.ceil(inSeconds ? 1000 * timeout : timeout), waitedMillis);
+            // A scale of 3 prints the milliseconds as decimal seconds.
             return BigDecimal.valueOf(millis, inSeconds ? 3 : 0).toPlainString().getBytes(StandardCharsets.US_ASCII);
         });
     }

@@ -27,7 +27,10 @@ public record RelayCheckpoint(
 
     public static final int IN_TRANSACTION = 1 << 1;
 
-    /** A command waits for other clients. The offset has not advanced, although earlier requests can have replies. */
+    /**
+     * A command such as BLPOP is blocked. {@code repliedBytes} does not advance meanwhile, although earlier pipelined
+     * requests may have got their replies.
+     */
     public static final int BLOCKED = 1 << 2;
 
     /** The client is a subscriber or monitor, so it is not idle even if it sends no requests. */
@@ -36,7 +39,10 @@ public record RelayCheckpoint(
     /** The leadership has ended. No request after the offset was executed, and none will be. */
     public static final int RELEASED = 1 << 4;
 
-    /** The client has another identity than at the last checkpoint. Its password can be the same, as for a recreated user. */
+    /**
+     * The client's identity has changed since the last checkpoint. The credentials alone do not reveal that, for
+     * example if the user was deleted and created again.
+     */
     public static final int LOGGED_IN = 1 << 5;
 
     // These flags accompany RELEASED. They are the modes that the member restores on the next leader.
@@ -59,6 +65,7 @@ public record RelayCheckpoint(
                     .map(text -> text.getBytes(StandardCharsets.UTF_8))
                     .forEach(bytes -> out.writeInt(bytes.length).writeBytes(bytes));
         }
+        // Fills in the prefix with the negated payload length, which marks the frame as a checkpoint.
         return out.setInt(0, Integer.BYTES - out.readableBytes());
     }
 

@@ -19,15 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A follower's connection to the leader on behalf of one client; see {@link RelayCheckpoint} for the protocol. Confined
- * to the event loop that it shares with the client's connection.
+ * A follower's connection to the leader on behalf of one client. Confined to the event loop that it shares with the
+ * client's connection.
  *
- * <p>The requests of a batch are sent as one buffer, and stay in flight until a checkpoint covers them. Replies are
- * passed to the client without a copy.
+ * <p>The requests of a batch are sent as one buffer, and replies are passed to the client without a copy. Between
+ * replies the leader sends {@link RelayCheckpoint}s, which hold state flags and the offset in the request stream up to
+ * which it has replied. Requests stay in flight until a checkpoint covers them.
  *
- * <p>After a leader change, the in-flight requests are handed back for a retry if the former leader has released them
- * as not executed, or if they are all retryable and have no partial reply. Otherwise, or if the connection has state on
- * that leader, the client cannot continue.
+ * <p>After a leader change, the in-flight requests are handed back for a retry if the former leader has "released"
+ * them, that is, confirmed that it has not executed them, or if they are all idempotent and have no partial reply.
+ * Otherwise the client cannot continue. Neither can it if the connection is "pinned": it has state on that leader, such
+ * as an open MULTI.
  */
 public final class RespUpstream extends ChannelInboundHandlerAdapter {
     /** The connection of the client. */
@@ -61,7 +63,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final ArrayDeque<ByteBuf> inFlightRequests = new ArrayDeque<>(2);
 
-    /** The requests of the present batch that are not copied yet, as a range of the input. */
+    /** The start address of the current batch's requests that have not been copied from the input buffer yet. */
     private long rangeStart;
 
     private long rangeEnd;
@@ -86,13 +88,13 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
      */
     private boolean extendsWait;
 
-    /** See {@link #blockedSinceNanos}. */
+    /** The time of the checkpoint that reported a blocked command; empty if no command is blocked. */
     private OptionalLong blockedSinceNanos = OptionalLong.empty();
 
     private boolean ending;
     private boolean closed;
 
-    /** The incomplete length of a frame, or an incomplete checkpoint with its length. */
+    /** Accumulates a frame's length prefix, and for a checkpoint also its payload, across socket reads. */
     private final ByteBuf header = Unpooled.buffer(16);
 
     private int frameBytesLeft;
@@ -212,11 +214,15 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         inReply = true;
         partlyReplied = true;
         frameBytesLeft -= length;
-        // A slice would hide how much memory it retains.
+        // Uses a duplicate instead of a slice, because its capacity shows how much memory it retains.
         downstream.write(in.retainedDuplicate().writerIndex(in.readerIndex() + length));
         in.skipBytes(length);
     }
 
+    /**
+     * Reads a frame's length prefix. A positive value announces output, zero closes the connection, and a negative
+     * value is the negated length of a checkpoint.
+     */
     private void readHeader(ByteBuf in) {
         if (!fillHeader(in, Integer.BYTES)) {
             return;
@@ -247,6 +253,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
             blockedSinceNanos = OptionalLong.empty();
         }
         inReply = false;
+        // A BLOCKED checkpoint does not advance the offset, so earlier output still belongs to in-flight requests.
         partlyReplied &= hasFlag(RelayCheckpoint.BLOCKED);
         while (repliedBytes < checkpoint.repliedBytes()) {
             ByteBuf first = inFlightRequests.element();
@@ -257,7 +264,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
             }
         }
         downstream.onCheckpoint(checkpoint);
-        if (hasFlag(RelayCheckpoint.RELEASED) || (ending && canContinue())) {
+        if (hasFlag(RelayCheckpoint.RELEASED) || (ending && canFailOverWithoutRelease())) {
             end(!hasFlag(RelayCheckpoint.PINNED));
         }
     }
@@ -268,8 +275,11 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         downstream.resume();
     }
 
-    /** Whether the client can continue at another leader without a release by this one. */
-    private boolean canContinue() {
+    /**
+     * Returns whether the in-flight requests can be retried on another leader without knowing whether this leader has
+     * executed them.
+     */
+    private boolean canFailOverWithoutRelease() {
         return nonRetryableEndOffset <= repliedBytes && !partlyReplied && !hasFlag(RelayCheckpoint.PINNED);
     }
 
@@ -285,7 +295,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
      * client's connection limits how long that can last.
      */
     private void awaitRelease() {
-        if (closed || canContinue() || !extendsWait) {
+        if (closed || canFailOverWithoutRelease() || !extendsWait) {
             endWithoutRelease();
         } else {
             extendsWait = !channel.config().isAutoRead();
@@ -295,7 +305,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
 
     private void endWithoutRelease() {
         if (!closed) {
-            end(canContinue());
+            end(canFailOverWithoutRelease());
             downstream.resume();
         }
     }

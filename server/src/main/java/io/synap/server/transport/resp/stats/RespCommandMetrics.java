@@ -40,7 +40,7 @@ public final class RespCommandMetrics {
     private final int[] touched = new int[CommandCatalogue.ALL.size()];
 
     private int touchedCount;
-    /** The address of the name that the next command uses; 0 for none. */
+    /** The native address of the queue or room name of the next counted command; 0 for none. */
     private long nameAddress;
 
     private int nameLength;
@@ -139,6 +139,7 @@ public final class RespCommandMetrics {
             counters.count(label, KvStatusLabel.SUCCESS, callCount - missCount - failureCount);
             counters.count(label, KvStatusLabel.MISS, missCount);
             counters.count(label, KvStatusLabel.ERROR, failureCount);
+            // Only whole batches are timed, so each command gets an equal share of the duration.
             timer.record(label, callCount, nanos * callCount / commands, span);
             errors += failureCount;
             calls[index] = 0;

@@ -136,7 +136,7 @@ class HazelcastTransportTest {
     }
 
     @Test
-    void javaSerializationAndForeignClassesAreRefused() {
+    void deserializationRejectsJavaSerializedObjectsAndClassesOutsideAllowlist() {
         Node node = start();
         IMap<String, Object> map = node.transport().hazelcast().getMap("test");
         map.set("key", Year.of(2026));

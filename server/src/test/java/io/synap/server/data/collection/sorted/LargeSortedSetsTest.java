@@ -67,7 +67,7 @@ final class LargeSortedSetsTest {
     }
 
     @Test
-    void aResultAboveTheLimitIsRefusedAndChangesNothing() throws IOException {
+    void storingResultAboveTransactionSizeLimitFailsAndLeavesDestinationUnchanged() throws IOException {
         call("SET kept value");
         for (String line : List.of("ZRANGESTORE kept z 0 -1", "SORT z STORE kept")) {
             assertThat(call(line)).startsWith("-LIMITREACHED ").contains("limits.transaction_bytes_max");
@@ -99,7 +99,7 @@ final class LargeSortedSetsTest {
     }
 
     @Test
-    void noWriteIsLostWhenTheDestinationIsASource() throws IOException {
+    void zunionstoreIntoOneOfItsSourcesLosesNoConcurrentZadd() throws IOException {
         call("ZRANGESTORE often z 0 599");
         client.send("ZUNIONSTORE both 2001 both" + " often".repeat(2000) + "\r\n");
         int added = 0;

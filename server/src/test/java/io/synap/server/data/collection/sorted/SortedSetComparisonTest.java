@@ -93,7 +93,7 @@ final class SortedSetComparisonTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"BZPOPMIN none z 0", "BZPOPMAX z 0", "BZMPOP 0 2 none z MAX COUNT 2"})
-    void aBlockedClientGetsTheMembersOfAStoredResult(String command) throws IOException {
+    void zunionstoreWakesClientBlockedOnDestinationKeyLikeRedis(String command) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(3);
                 RawRespConnection ours = new RawRespConnection(peers.ours().port());
                 RawRespConnection theirs = new RawRespConnection(peers.theirs().port())) {

@@ -189,7 +189,7 @@ final class OpenApiContractTest {
 
     @Test
     @Order(3)
-    void examplesMatchRealResponsesAndInvalidRequestsHaveNoEffect() throws Exception {
+    void documentedExamplesMatchRealResponsesAndInvalidVariantsAreRejected() throws Exception {
         try (var _ = prepare("")) {
             for (OpenApiExample example : ofOneServer()) {
                 prove(main, example);

@@ -16,13 +16,13 @@ class RespRequestBufferTest {
     private static final int REQUEST_BYTES_MAX = 64 * 1024 * 1024;
 
     @Test
-    void aRequestOfManyArgumentsIsRarelyCopied() {
+    void bufferIsReallocatedOnlyAFewTimesWhileALargeMsetArrives() {
         assertThat(copies(400)).isLessThan(15);
         assertThat(copies(1_600)).isLessThan(15 + 5);
     }
 
     @Test
-    void aLargeValueGetsABufferOfItsSize() {
+    void bufferGrowsToExactlyFitTheDeclaredLengthOfALargeBulkString() {
         RespParser parser = new RespParser(RespTestServer.limits(16 * 1024 * 1024));
         RespRequestBuffer buffer = buffer();
         String head = "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n";

@@ -31,7 +31,7 @@ final class AclRuleParserTest {
         &b +@all -@dangerous          | pubsub:b=read,write,configure *=-@dangerous
         ~* &* -@dangerous +@all       | *=read,write,configure,admin
         """)
-    void rulesBecomeGrants(String rules, String grants) {
+    void redisAclRulesAreTranslatedToPerResourcePermissions(String rules, String grants) {
         User user = applied(NEW, rules);
         assertThat(String.join(
                         " ", user.grants().stream().map(AclRuleParserTest::text).toList()))
@@ -134,14 +134,14 @@ final class AclRuleParserTest {
     }
 
     @Test
-    void categoryIsAcceptedAfterTheLastOtherGrantWasReset() {
+    void resetkeysFollowedByReadCategoryIsAcceptedAndLeavesNoPermissions() {
         User user = NEW.withPermissions(List.of(), List.of(PermissionGrant.of("kv:b", List.of("read"))));
 
         assertThat(applied(user, "resetkeys +@read").grants()).isEmpty();
     }
 
     @Test
-    void resetchannelsRemovesChannelGrantsBroaderThanKeyGrants() {
+    void resetchannelsRemovesReadWriteChannelAccessOfAUserWithReadOnlyKeys() {
         User user = applied(NEW, "%R~a &b +@read +@write");
 
         assertThat(applied(user, "resetchannels").grants())
@@ -169,7 +169,7 @@ final class AclRuleParserTest {
         %R~a &b +@read +@write    | +@write
         %R~a +@read               | %W~b +@write
         """)
-    void categoryThatCouldWidenKeyAccessIsRejectedWithoutStoredRules(String first, String second) {
+    void setuserIsRejectedIfItMightMakeAReadOnlyKeyPatternOfUnknownOriginWritable(String first, String second) {
         User user = applied(NEW.withPermissions(List.of(), applied(NEW, first).grants()), "resetpass -@admin");
 
         assertThatThrownBy(() -> applied(user, second)).hasMessageContaining("~a");
@@ -219,7 +219,7 @@ final class AclRuleParserTest {
 
     @ParameterizedTest
     @CsvSource({"+@write, 'kv:a=read,write,configure'", "%R~a +@write, kv:a=read"})
-    void categoryWidensGrantWithoutStoredRuleUnlessPatternIsRestated(String rules, String grant) {
+    void addedCategoryExtendsAPermissionSetOutsideAclUnlessItsKeyPatternIsRepeated(String rules, String grant) {
         User user = NEW.withPermissions(List.of(), applied(NEW, "~a +@read").grants());
 
         assertThat(applied(user, rules).grants().stream().map(AclRuleParserTest::text))
@@ -227,7 +227,7 @@ final class AclRuleParserTest {
     }
 
     @Test
-    void storedRuleDoesNotWidenAGrantThatWasNarrowedSince() {
+    void setuserDoesNotRestoreWriteAccessThatWasRevokedOutsideAclCommands() {
         User user = applied(NEW, "~a ~b +@read +@write")
                 .withPermissions(
                         List.of(), applied(NEW, "%R~a ~b +@read +@write").grants());
@@ -237,7 +237,7 @@ final class AclRuleParserTest {
     }
 
     @Test
-    void channelGrantsKeepTheirSeparatePermissions() {
+    void removingTheAdminCategoryLeavesPerChannelPermissionsUnchanged() {
         List<PermissionGrant> grants = List.of(
                 PermissionGrant.of("pubsub:news", List.of("read")),
                 PermissionGrant.of("pubsub:chat", List.of("read", "write", "configure")));

@@ -15,7 +15,7 @@ class ConnectionBufferAccountingTest {
     }
 
     @Test
-    void aShortReplyMovesToABufferOfItsSize() {
+    void compactionCopiesAShortReplyToAnExactSizeBufferAndFreesTheOriginal() {
         ByteBuf segment = segment(16_384, 5);
         ByteBuf fitted = ConnectionBufferAccounting.compacted(segment);
         assertThat(segment.refCnt()).isZero();
@@ -26,7 +26,7 @@ class ConnectionBufferAccountingTest {
     }
 
     @Test
-    void aFullSegmentIsNotCopied() {
+    void compactionDoesNotCopyABufferThatIsAQuarterFull() {
         ByteBuf segment = segment(16_384, 4_096);
         assertThat(ConnectionBufferAccounting.compacted(segment)).isSameAs(segment);
         segment.release();

@@ -39,7 +39,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     }
 
     @Test
-    void clientIsClosedAfterOneSecondWithoutReleaseFromOldLeader() {
+    void proxiedClientIsClosedIfTheOldLeaderDoesNotConfirmHandoverWithinOneSecond() {
         upstream.leaderLost();
         pass(0);
         assertThat(ends).isEmpty();
@@ -48,7 +48,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     }
 
     @Test
-    void backpressuredClientStaysConnectedUntilOldLeaderReleasesIt() {
+    void proxiedClientSurvivesFailoverWhenBackpressureDelaysTheOldLeadersHandover() {
         upstream.setReading(false);
         upstream.leaderLost();
         pass(5);
@@ -61,7 +61,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     }
 
     @Test
-    void releaseTimeoutClosesClientAfterBackpressureEnds() {
+    void proxiedClientIsClosedIfTheOldLeaderSendsNoHandoverAfterBackpressureEnds() {
         upstream.setReading(false);
         upstream.leaderLost();
         pass(5);
