@@ -50,7 +50,7 @@ enum PausePoint {
     TRANSFER_RECEIVE(
             "org/apache/ratis/server/impl/RaftServerImpl", "startLeaderElection", Target.FOLLOWERS, Trigger.DRAIN),
     /** The other group has almost all of the shard, and this one stops serving it. */
-    MIGRATION_FREEZE("io/synap/server/cluster/sharding/MigrationSource", "freeze", Target.LEADER, Trigger.SHARD_OUT),
+    MIGRATION_FREEZE("io/synap/server/cluster/sharding/MigrationSource", "startCutover", Target.LEADER, Trigger.SHARD_OUT),
     /** The shard is frozen, and the leader lets the other group serve it. */
     MIGRATION_HANDOVER(
             "io/synap/server/cluster/sharding/MigrationSource", "addOperationsUntil", Target.LEADER, Trigger.SHARD_OUT),
