@@ -171,6 +171,9 @@ final class WebSocketOutput {
 
     /** The buffer for the content of a message of this length. */
     private ByteBuf begin(int length, int opcode) {
+        if (!batchesMessages) {
+            endpoint.metrics().sent(1, length);
+        }
         staged = !batchesMessages && isCompressed(length);
         if (staged) {
             return endpoint.staging();
@@ -183,9 +186,6 @@ final class WebSocketOutput {
     }
 
     private void end(ByteBuf written, int opcode) {
-        if (!batchesMessages) {
-            endpoint.metrics().sent(1, written.readableBytes());
-        }
         if (staged) {
             ByteBuf compressed = compress(written);
             ByteBuf target = batchBuffer(compressed.readableBytes());

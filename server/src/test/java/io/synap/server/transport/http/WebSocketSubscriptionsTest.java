@@ -1,5 +1,7 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import static io.synap.server.transport.http.RawWebSocketClient.CLOSE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
@@ -20,6 +22,20 @@ final class WebSocketSubscriptionsTest {
 
     private static JsonNode json(RawWebSocketClient client) throws IOException {
         return JSON.readTree(client.read().payload());
+    }
+
+    @Test
+    void sentBytesMetricCountsEachMessageOfABatchOnce() throws Exception {
+        try (TestServer server = TestServer.inMemory();
+                RawWebSocketClient client = RawWebSocketClient.open(server.httpPort(), "/ws")) {
+            client.command("stream.subscribe", "{'room':'r','create':true}");
+            long received = client.read().payload().length;
+            client.command("stream.publish", EVENT.formatted(1));
+            received += client.read().payload().length;
+            received += client.read().payload().length;
+            assertThat(TestHttpClient.sendOnce(server.request("/metrics")).body().lines().filter(line -> line.startsWith("synap_websocket_bytes")))
+                    .contains("synap_websocket_bytes_total{direction=\"sent\"} " + received + ".0");
+        }
     }
 
     @Test
