@@ -306,7 +306,7 @@ final class WalSegmentChain implements Closeable {
         ensureSegmentExists(position.segment());
         watermark.write(position, salt);
         synchronized (this) {
-            retiredFiles.removeAll(filesToRetire);
+            retiredFiles.subList(0, filesToRetire.size()).clear();
             syncedPosition = position;
         }
         for (FileHandle file : filesToRetire) {

@@ -470,8 +470,7 @@ final class ChangeFeedTest {
     @Test
     void everyDataOperationTypeHasAFeedName() throws IllegalAccessException {
         for (var field : OperationType.class.getFields()) {
-            byte type = field.getByte(null);
-            if (OperationType.isOperation(type)
+            if (field.get(null) instanceof Byte type && OperationType.isOperation(type)
                     && !OperationType.isSystemRecordType(type)
                     && !OperationType.isMigrationType(type)) {
                 assertThat(ChangeOperationNames.of(type)).as(field.getName()).doesNotStartWith("operation_");

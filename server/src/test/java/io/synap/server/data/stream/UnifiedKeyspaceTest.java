@@ -72,10 +72,11 @@ class UnifiedKeyspaceTest {
         return HTTP.ask(server, request.replaceFirst(" ", " /api/v1"));
     }
 
-    /** The digests and sizes of all shards. */
+    /** The digests and sizes of all shards but that of the audit log, which writes its counts of repeated events at shutdown. */
     private static List<Long> state() {
         List<Long> state = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
+            if (index == HashSlots.shardOf("synap-audit".getBytes(StandardCharsets.UTF_8))) { continue; }
             Shard shard = server.node().engine().shard(index);
             shard.lock();
             try {

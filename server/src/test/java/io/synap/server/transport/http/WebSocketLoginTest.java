@@ -24,13 +24,11 @@ class WebSocketLoginTest {
     private static final String GET = "{\"command\":\"kv.exists\",\"payload\":{\"key\":\"k\"}}";
     private static final AccountFixture lab = AccountFixture.withAdministrator();
     private static String key = "";
-    private static String token = "";
     private static HttpServerFixture server;
 
     @BeforeAll
     static void start() {
         key = lab.key(AccountFixture.granted("*"), 0);
-        token = lab.token("anna");
         server = new HttpServerFixture(new AccessControl(lab.accounts, List.of()));
     }
 
@@ -54,7 +52,7 @@ class WebSocketLoginTest {
 
     @Test
     void tokenInSubprotocolHeaderAuthenticates() throws IOException {
-        String offered = "Sec-WebSocket-Protocol: synap.v1.json, synap.token." + token;
+        String offered = "Sec-WebSocket-Protocol: synap.v1.json, synap.token." + lab.token("anna");
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", offered)) {
             assertThat(client.header("Sec-WebSocket-Protocol")).isEqualTo("synap.v1.json");
             assertThat(ask(client, GET)).contains("\"exists\":false");
@@ -63,7 +61,7 @@ class WebSocketLoginTest {
 
     @Test
     void accessTokenQueryParameterAcceptsTokensButNotApiKeys() throws IOException {
-        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws?access_token=" + token)) {
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws?access_token=" + lab.token("anna"))) {
             assertThat(ask(client, GET)).contains("\"exists\":false");
         }
         assertThat(HttpServerFixture.text(server.send("GET /api/v1/kv/k?access_token=" + key, "")))
