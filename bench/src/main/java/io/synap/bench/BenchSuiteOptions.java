@@ -21,7 +21,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Holds the options shared by {@code bench --suite} and the per-suite subcommands, and runs the selected suites. */
+/**
+ * Holds the options shared by {@code bench --suite} and the per-suite subcommands, and runs the selected suites. A
+ * suite is a group of benchmarks, a row is one benchmark in its result table, and a peer is a competing server, such as
+ * Redis.
+ */
 final class BenchSuiteOptions {
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
@@ -46,7 +50,7 @@ final class BenchSuiteOptions {
             names = "--against-home",
             paramLabel = "FOLDER",
             description = "For cluster.set: another built checkout or unpacked package of Synap to compare with.")
-    private @Nullable Path baseline;
+    private @Nullable Path baselineHome;
 
     @Option(
             names = "--rows",
@@ -109,15 +113,16 @@ final class BenchSuiteOptions {
     int measure(List<BenchSuiteRegistry.Entry> suites, BenchmarkOptions common)
             throws IOException, InterruptedException {
         BenchRunSettings runSettings = runSettings(common);
-        CompetitorSelection competitors = baseline == null
+        CompetitorSelection competitors = baselineHome == null
                 ? competitorSelection()
                 : competitorSelection()
-                        .withBaseline(common.launcherFolder("--against-home", baseline), common.settings());
+                        .withBaseline(common.launcherFolder("--against-home", baselineHome), common.settings());
         if (port != null && suites.stream().anyMatch(suite -> suite.suite() != BenchmarkSuite.KV)) {
             throw usageError("--port works only with the suite kv");
         }
         boolean failed = false;
         try (ChildProcessRegistry children = common.openProcessRegistry()) {
+            // Provides the Synap under test for a given number of cluster members.
             SuitePlan.Ours synap = members ->
                     members > 1 ? common.clusterProvider(children, members) : synapProvider(common, children);
             BenchSuiteRunner runner = new BenchSuiteRunner(children, synap, runSettings, common.progress());
@@ -162,6 +167,7 @@ final class BenchSuiteOptions {
     private Map<BenchSuiteRegistry.Entry, List<String>> selectRows(
             List<BenchSuiteRegistry.Entry> suites, ChildProcessRegistry children, SuitePlan.Ours synap) {
         try {
+            // The command has a parent if it is a per-suite subcommand.
             return BenchSuiteRegistry.selectRows(suites, rows, spec.parent() != null, children, synap);
         } catch (IllegalArgumentException e) {
             throw usageError("--rows: " + e.getMessage());

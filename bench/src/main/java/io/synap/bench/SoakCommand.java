@@ -38,19 +38,19 @@ import picocli.CommandLine.TypeConversionException;
                     + " up, or memory, files, threads, disk or latency keep growing."
         })
 final class SoakCommand implements Callable<Integer> {
-    private static final Duration LENGTH = Duration.ofMinutes(10);
-    private static final Duration QUICK_LENGTH = Duration.ofSeconds(30);
-    private static final Duration NIGHT_LENGTH = Duration.ofHours(1);
+    private static final Duration DEFAULT_DURATION = Duration.ofMinutes(10);
+    private static final Duration QUICK_DURATION = Duration.ofSeconds(30);
+    private static final Duration NIGHT_DURATION = Duration.ofHours(1);
     private static final Duration NIGHT_KILL_EVERY = Duration.ofMinutes(4);
-    private static final int RATE = 400;
+    private static final int DEFAULT_RATE = 400;
     private static final int NIGHT_RATE = 160;
-    private static final Duration LENGTH_MIN = Duration.ofSeconds(5);
+    private static final Duration DURATION_MIN = Duration.ofSeconds(5);
     private static final Duration KILL_EVERY_MIN = Duration.ofSeconds(20);
     private static final long WARM_UP_SECONDS_MIN = 60;
     private static final long WARM_UP_SECONDS_MAX = 600;
     private static final int RATE_MIN = 10;
     private static final int RATE_MAX = 20_000;
-    private static final String FSYNC = "persistence.fsync=";
+    private static final String FSYNC_SETTING_PREFIX = "persistence.fsync=";
 
     /**
      * Silences the client warnings caused by kills. The strong reference keeps the logger and its level from being
@@ -148,13 +148,15 @@ final class SoakCommand implements Callable<Integer> {
     }
 
     private SoakPlan plan() {
-        Duration time =
-                Objects.requireNonNullElse(length, common.quick() ? QUICK_LENGTH : night ? NIGHT_LENGTH : LENGTH);
+        Duration time = Objects.requireNonNullElse(
+                length, common.quick() ? QUICK_DURATION : night ? NIGHT_DURATION : DEFAULT_DURATION);
         int servers = Objects.requireNonNullElse(nodes, night ? 3 : 1);
-        int steps = Objects.requireNonNullElse(rate, night ? NIGHT_RATE : RATE);
-        require(time.compareTo(LENGTH_MIN) >= 0, "--for must be at least " + LENGTH_MIN.toSeconds() + "s");
+        int stepsPerSecond = Objects.requireNonNullElse(rate, night ? NIGHT_RATE : DEFAULT_RATE);
+        require(time.compareTo(DURATION_MIN) >= 0, "--for must be at least " + DURATION_MIN.toSeconds() + "s");
         require(servers == 1 || servers == 3, "--nodes must be 1 or 3");
-        require(steps >= RATE_MIN && steps <= RATE_MAX, "--rate must be from " + RATE_MIN + " to " + RATE_MAX);
+        require(
+                stepsPerSecond >= RATE_MIN && stepsPerSecond <= RATE_MAX,
+                "--rate must be from " + RATE_MIN + " to " + RATE_MAX);
         require(
                 killEvery == null || killEvery.isZero() || killEvery.compareTo(KILL_EVERY_MIN) >= 0,
                 "--kill-every must be 0s or at least " + KILL_EVERY_MIN.toSeconds() + "s");
@@ -163,18 +165,19 @@ final class SoakCommand implements Callable<Integer> {
                 "a soak run has no rounds; use --for");
         List<String> settings = spec.commandLine().getParseResult().matchedOptionValue("--set", List.of());
         require(!settings.contains("persistence.enabled=false"), "a soak run needs persistence");
+        // The last --set of the fsync policy wins.
         String fsync = settings.stream()
-                .filter(setting -> setting.startsWith(FSYNC))
-                .reduce(FSYNC + "always", (_, later) -> later);
-        boolean durableWrites = servers > 1 || fsync.equals(FSYNC + "always");
-        require(durableWrites || !night, "--night on a single server needs " + FSYNC + "always");
+                .filter(setting -> setting.startsWith(FSYNC_SETTING_PREFIX))
+                .reduce(FSYNC_SETTING_PREFIX + "always", (_, later) -> later);
+        boolean durableWrites = servers > 1 || fsync.equals(FSYNC_SETTING_PREFIX + "always");
+        require(durableWrites || !night, "--night on a single server needs " + FSYNC_SETTING_PREFIX + "always");
         return new SoakPlan(
                 time,
                 Objects.requireNonNullElse(
                         warmUp,
                         Duration.ofSeconds(Math.clamp(time.toSeconds() / 4, WARM_UP_SECONDS_MIN, WARM_UP_SECONDS_MAX))),
                 servers,
-                steps,
+                stepsPerSecond,
                 Optional.ofNullable(killEvery == null && night ? NIGHT_KILL_EVERY : killEvery),
                 durableWrites,
                 night,

@@ -71,19 +71,24 @@ public final class CliCommandRegistry {
         CommandLine.IExecutionExceptionHandler previousHandler = commandLine.getExecutionExceptionHandler();
         List<String> words = List.of(arguments);
         Map<String, Supplier<CliCommandNode>> commands = commandFactories();
-        String first = words.isEmpty() ? "" : words.getFirst();
+        String firstArgument = words.isEmpty() ? "" : words.getFirst();
         // To start faster, only the command that the first argument names is built, if there is one.
-        boolean buildsOneCommand = !NEED_FULL_TREE.contains(first)
-                && (commands.containsKey(first) || commandLine.getSubcommands().containsKey(first));
+        boolean buildsOneCommand = !NEED_FULL_TREE.contains(firstArgument)
+                && (commands.containsKey(firstArgument)
+                        || commandLine.getSubcommands().containsKey(firstArgument));
         commands.forEach((name, command) -> {
-            if (!buildsOneCommand || name.equals(first)) {
-                List<String> rest = buildsOneCommand ? words.subList(1, words.size()) : List.of();
+            if (!buildsOneCommand || name.equals(firstArgument)) {
+                List<String> remainingArguments = buildsOneCommand ? words.subList(1, words.size()) : List.of();
                 CommandLine existing = commandLine.getSubcommands().get(name);
                 if (existing == null) {
-                    commandLine.addSubcommand(name, command.get().toSpec(context, rest));
-                } else if (rest.isEmpty() || !existing.getSubcommands().containsKey(rest.getFirst())) {
+                    commandLine.addSubcommand(name, command.get().toSpec(context, remainingArguments));
+                } else if (remainingArguments.isEmpty()
+                        || !existing.getSubcommands().containsKey(remainingArguments.getFirst())) {
                     // The program already has a group of this name, so the client's subcommands are merged into it.
-                    command.get().toSpec(context, rest).subcommands().forEach(existing::addSubcommand);
+                    command.get()
+                            .toSpec(context, remainingArguments)
+                            .subcommands()
+                            .forEach(existing::addSubcommand);
                 }
             }
         });

@@ -221,15 +221,17 @@ public final class SynapClient implements AutoCloseable {
     }
 
     /**
-     * Executes any command of the server, for commands that have no method in this client. The deadline includes
-     * a {@code wait_ms}. Cancelling the stage ends that wait; a result that arrives nevertheless is dropped with a warning.
+     * Executes any command of the server, for commands that have no method in this client. A {@code wait_ms} argument
+     * (long polling) counts against the deadline. Cancelling the stage ends that wait; a result that arrives
+     * nevertheless is dropped with a warning.
      */
     public CompletionStage<Value> command(String name, Arguments arguments) {
         if (!(arguments.get("wait_ms") instanceof Value.Whole(long millis) && millis > 0)) {
             return caller.call(Command.once(name), arguments);
         }
         Duration wait = Duration.ofMillis(Math.min(millis, WAIT_MILLIS_MAX));
-        // take() adds the wait to the deadline, so it is subtracted here to keep the total unchanged.
+        // take() sends a long-polling call and adds the wait to the deadline, so the wait is subtracted here. Its last
+        // argument would restore the items of a late result; throwing there logs the warning.
         Caller adjustedCaller = caller.within(caller.deadline().minus(wait));
         return adjustedCaller.take(Command.once(name), arguments, wait, WireValue::tree, _ -> {
             throw new IllegalStateException("the client cannot undo a command that it does not know");

@@ -86,16 +86,24 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     private final long retainedBytesMax;
     private final long sequence;
     private final long time;
+
+    /** The on-disk stream history files that the image refers to, with their content sizes. */
     private final Map<HistoryFileId, Integer> historyFiles;
+
+    /**
+     * The shard's count of changes that bypass copy-on-write, such as a reset, when the image was opened. The image
+     * fails if that count changes.
+     */
     private final long invalidationsAtOpen;
+
     private final ShardImageBuffer slice;
-    private final BTreeImageWriter trees = new BTreeImageWriter();
+    private final BTreeImageWriter treeWriter = new BTreeImageWriter();
 
     /** The buffers of saved items. The last buffer is being filled. */
     private final Deque<ShardImageBuffer> savedBuffers = new ArrayDeque<>();
 
     private long savedBytes;
-    private boolean overrun;
+    private boolean isOverrun;
     /** The index of the next cursor to read. */
     private int cursorIndex;
     /** The next unit to read; -1 after the last one. */
@@ -107,7 +115,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     CopyOnWriteShardImage(Shard shard, ShardDatabases databases, CopyOnWriteUnitRegistry units, long savedBytesMax) {
         this.shard = shard;
         this.databases = databases;
-        this.savedBytesMax = savedBytesMax(savedBytesMax, shard.usedBytes());
+        this.savedBytesMax = scaledSaveLimit(savedBytesMax, shard.usedBytes());
         this.retainedBytesMax = RETAINED_BYTES_FACTOR * savedBytesMax;
         this.sequence = shard.sequence();
         this.time = shard.time();
@@ -126,7 +134,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         this.unitReaderSlot = units.open(this);
     }
 
-    static long savedBytesMax(long bytesMin, long usedBytes) {
+    static long scaledSaveLimit(long bytesMin, long usedBytes) {
         return Math.max(bytesMin, Math.min(usedBytes / 2, SAVED_BYTES_CAP));
     }
 
@@ -145,34 +153,36 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         return historyFiles;
     }
 
+    /** Passes the next batch of items to the sink. Returns false when the image is complete. */
     @Override
     public boolean next(Sink sink) throws IOException {
         @Nullable ShardImageBuffer savedBuffer;
         boolean writesTree;
         shard.lock();
         try {
-            if (!overrun && (retainsTooMuch() || shard.imageInvalidations != invalidationsAtOpen)) {
+            if (!isOverrun && (retainsTooMuch() || shard.imageInvalidations != invalidationsAtOpen)) {
                 cancelAsOverrun();
             }
-            if (overrun) {
+            if (isOverrun) {
                 throw new ShardImageOverrunException("the image of shard " + shard.index() + " at sequence " + sequence
                         + " was cancelled: too much changed before it was read");
             }
             // Each call emits one buffer. Full buffers of saved items go first, to free their memory; then pending
             // B-trees, then the next slice of the scan, and finally the partly filled buffer.
-            ShardImageBuffer first = savedBuffers.peek();
-            boolean hasNoBacklog = first == null || (savedBuffers.size() == 1 && !isFull(first));
-            writesTree = hasNoBacklog && trees.hasMore();
+            ShardImageBuffer oldestSavedBuffer = savedBuffers.peek();
+            boolean hasNoBacklog =
+                    oldestSavedBuffer == null || (savedBuffers.size() == 1 && !hasReachedSliceSize(oldestSavedBuffer));
+            writesTree = hasNoBacklog && treeWriter.hasMore();
             boolean hasSlice = writesTree || (hasNoBacklog && readSlice());
             savedBuffer = hasSlice ? null : savedBuffers.poll();
             if (!hasSlice && savedBuffer == null) {
-                return trees.hasMore();
+                return treeWriter.hasMore();
             }
         } finally {
             shard.unlock();
         }
         if (writesTree) {
-            trees.write(slice);
+            treeWriter.write(slice);
         }
         if (savedBuffer == null) {
             slice.drain(sink);
@@ -198,7 +208,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         try {
             cursors.forEach(DatabaseCursor::close);
             units.close(unitReaderSlot);
-            trees.close();
+            treeWriter.close();
             savedBuffers.forEach(ShardImageBuffer::close);
             savedBuffers.clear();
         } finally {
@@ -208,8 +218,8 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     }
 
     private void cancelAsOverrun() {
-        overrun = true;
-        trees.releaseQueued();
+        isOverrun = true;
+        treeWriter.releaseQueued();
         savedBuffers.forEach(ShardImageBuffer::close);
         savedBuffers.clear();
     }
@@ -228,7 +238,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
 
     @Override
     public void save(CopyOnWriteUnit unit) {
-        ShardImageBuffer items = overrun ? null : bufferFor(units.bytesOf(unit));
+        ShardImageBuffer items = isOverrun ? null : bufferFor(units.bytesOf(unit));
         if (items != null) {
             units.write(unit, items);
         }
@@ -240,7 +250,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
      */
     private @Nullable ShardImageBuffer bufferFor(long bytes) {
         ShardImageBuffer last = savedBuffers.peekLast();
-        if (last != null && !isFull(last) && last.bytes() - last.used() >= bytes) {
+        if (last != null && !hasReachedSliceSize(last) && last.bytes() - last.used() >= bytes) {
             return last;
         }
         ShardImageBuffer items = savedBytes + bytes > savedBytesMax || retainsTooMuch()
@@ -256,13 +266,14 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     }
 
     /**
-     * Whether a buffer retains a slice's worth of large values. They take little space in the buffer, but stay in
-     * memory until they are read.
+     * Whether a buffer's items, together with the large values that they reference, have reached the size of a slice.
+     * Large values take little space in the buffer, but stay in memory until they are read.
      */
-    private static boolean isFull(ShardImageBuffer items) {
+    private static boolean hasReachedSliceSize(ShardImageBuffer items) {
         return items.heldBytes() >= SLICE_BYTES;
     }
 
+    /** Whether the image keeps too many deleted large values in memory; see {@link #RETAINED_BYTES_FACTOR}. */
     private boolean retainsTooMuch() {
         return databases.sum(keys -> keys.largeValues.retainedBytes()) > retainedBytesMax
                 && savedBuffers.stream().mapToLong(ShardImageBuffer::heldBytes).sum() > retainedBytesMax;
@@ -281,8 +292,8 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         return KeyValueEntry.version(entry) <= sequence;
     }
 
-    private boolean hasCapacity() {
-        return !isFull(slice) && slice.bytes() - slice.used() >= ITEM_BYTES_MAX;
+    private boolean sliceHasCapacity() {
+        return !hasReachedSliceSize(slice) && slice.bytes() - slice.used() >= ITEM_BYTES_MAX;
     }
 
     private static long itemBytes(long entry) {
@@ -305,18 +316,21 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         private final int database;
 
         /** The number that this cursor stores in a segment to record that the segment needs no further reading. */
-        private final long mark;
+        private final long readMarker;
 
         private final int listenerSlot;
 
         /** The first hash of the next segment to read. */
-        private long position;
+        private long nextSegmentHash;
 
+        /** The next slot to read in the current segment; above 0 only while that segment is partly read. */
         private int nextSlot;
+
         private boolean scanFinished;
         /** The database's table, or a table that was detached. */
         private KeyHashTable table;
 
+        /** The content of the database before it was flushed, retained for this cursor; null if there is none. */
         private @Nullable LazyFreedKeySpace detached;
         /** Whether this cursor is registered as a listener for changes. */
         private boolean isRegistered = true;
@@ -325,7 +339,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
             this.keys = keys;
             this.database = database;
             this.table = keys.table;
-            this.mark = keys.images.newMark();
+            this.readMarker = keys.images.newMark();
             this.listenerSlot = keys.images.findFreeSlot();
         }
 
@@ -335,17 +349,17 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
          */
         @Override
         public void beforeChange(long segment, long entry) {
-            if (scanFinished || overrun || isRead(segment)) {
+            if (scanFinished || isOverrun || isRead(segment)) {
                 return;
             }
-            if (nextSlot > 0 && HashTableSegment.start(segment) == position) {
-                for (int slotIndex = nextSlot; slotIndex < HashTableSegment.SLOTS && !overrun; slotIndex++) {
+            if (nextSlot > 0 && HashTableSegment.start(segment) == nextSegmentHash) {
+                for (int slotIndex = nextSlot; slotIndex < HashTableSegment.SLOTS && !isOverrun; slotIndex++) {
                     long slot = HashTableSegment.slot(segment, slotIndex);
                     if (slot != 0) {
                         save(HashTableSegment.entry(slot));
                     }
                 }
-                HashTableSegment.setMark(segment, listenerSlot, mark);
+                HashTableSegment.setMark(segment, listenerSlot, readMarker);
             } else if (entry != 0) {
                 save(entry);
             }
@@ -358,7 +372,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         @Override
         public void onDetached(LazyFreedKeySpace old, long bytes) {
             isRegistered = false;
-            if (scanFinished || overrun) {
+            if (scanFinished || isOverrun) {
                 return;
             }
             if (savedBytes + bytes > savedBytesMax) {
@@ -371,32 +385,35 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         }
 
         private boolean isRead(long segment) {
-            return Long.compareUnsigned(HashTableSegment.start(segment), position) < 0
-                    || HashTableSegment.mark(segment, listenerSlot) == mark;
+            return Long.compareUnsigned(HashTableSegment.start(segment), nextSegmentHash) < 0
+                    || HashTableSegment.mark(segment, listenerSlot) == readMarker;
         }
 
         /** Adds the next keys to the slice. Returns whether all keys are read. */
         boolean read() {
             int entries = 0;
             int segments = 0;
-            while (!scanFinished && entries < SLICE_ENTRIES_MAX && segments < SLICE_SEGMENTS_MAX && hasCapacity()) {
-                long segment = table.segment(position);
-                if (HashTableSegment.mark(segment, listenerSlot) == mark) {
+            while (!scanFinished
+                    && entries < SLICE_ENTRIES_MAX
+                    && segments < SLICE_SEGMENTS_MAX
+                    && sliceHasCapacity()) {
+                long segment = table.segment(nextSegmentHash);
+                if (HashTableSegment.mark(segment, listenerSlot) == readMarker) {
                     nextSlot = HashTableSegment.SLOTS;
                 }
-                while (nextSlot < HashTableSegment.SLOTS && entries < SLICE_ENTRIES_MAX && hasCapacity()) {
+                while (nextSlot < HashTableSegment.SLOTS && entries < SLICE_ENTRIES_MAX && sliceHasCapacity()) {
                     long slot = HashTableSegment.slot(segment, nextSlot++);
                     if (slot != 0 && isInImage(HashTableSegment.entry(slot))) {
-                        add(slice, HashTableSegment.entry(slot));
+                        writeEntry(slice, HashTableSegment.entry(slot));
                         entries++;
                     }
                 }
                 if (nextSlot == HashTableSegment.SLOTS) {
                     nextSlot = 0;
                     segments++;
-                    position = HashTableSegment.end(segment);
+                    nextSegmentHash = HashTableSegment.end(segment);
                     // The hash position wraps around to 0 after the last segment.
-                    scanFinished = position == 0;
+                    scanFinished = nextSegmentHash == 0;
                 }
             }
             return scanFinished;
@@ -404,27 +421,28 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
 
         private void save(long entry) {
             if (isInImage(entry) && KeyValueEntry.has(entry, KeyValueEntry.TREES)) {
-                trees.add(keys.pages, entry, database);
-                if (savedBytes + trees.bytes() > savedBytesMax) {
+                treeWriter.add(keys.pages, entry, database);
+                if (savedBytes + treeWriter.bytes() > savedBytesMax) {
                     cancelAsOverrun();
                 }
             } else if (isInImage(entry)) {
                 ShardImageBuffer items = bufferFor(itemBytes(entry));
                 if (items != null) {
-                    add(items, entry);
+                    writeEntry(items, entry);
                 }
             }
         }
 
-        private void add(ShardImageBuffer items, long entry) {
+        private void writeEntry(ShardImageBuffer items, long entry) {
             if (KeyValueEntry.has(entry, KeyValueEntry.TREES)) {
-                trees.add(keys.pages, entry, database);
+                treeWriter.add(keys.pages, entry, database);
                 return;
             }
             byte type = KeyValueEntry.isString(entry) ? OperationType.SET : OperationType.PACKED_ITEM;
             int keyLength = KeyValueEntry.keyLength(entry);
             boolean large = KeyValueEntry.isLarge(entry);
             int bytes = keyLength + (large ? 0 : KeyValueEntry.valueLength(entry));
+            // The value length is passed as 0 here, and is filled in when the item is completed below.
             long address = items.begin(
                     KeyValueEntry.version(entry), type, flags(entry), keyLength, 0, KeyValueEntry.deadline(entry), 0);
             items.database(database);

@@ -34,9 +34,12 @@ public final class CpuCachePrefetcher {
     private static final int LINE_BYTES = CacheLineLoader.LINE_BYTES;
 
     private final StorageEngine engine;
-    private final MappedChunkSet mapped;
+    private final MappedChunkSet mappedChunks;
 
-    /** This thread's reader stripe in {@link MappedChunkSet}, which it enters while it reads memory without locks. */
+    /**
+     * This thread's reader slot in {@link MappedChunkSet}. Entering it keeps memory from being unmapped while this
+     * thread reads without locks.
+     */
     private final int stripe;
 
     private final CacheLineLoader lines = new CacheLineLoader(KEYS_MAX * ENTRY_LINES_MAX);
@@ -54,26 +57,29 @@ public final class CpuCachePrefetcher {
      */
     private final long[] entries = new long[KEYS_MAX];
 
-    private int count;
+    private int keyCount;
 
     // The collection members to prefetch, each with the index of its key.
     private final long[] members = new long[KEYS_MAX];
     private final int[] memberLengths = new int[KEYS_MAX];
-    private final int[] memberKeys = new int[KEYS_MAX];
+    private final int[] memberKeyIndexes = new int[KEYS_MAX];
     private int memberCount;
 
     public CpuCachePrefetcher(StorageEngine engine) {
         this.engine = engine;
-        this.mapped = engine.pool.mapped();
-        this.stripe = mapped.newStripe();
+        this.mappedChunks = engine.pool.mapped();
+        this.stripe = mappedChunks.newStripe();
     }
 
-    /** Adds a key unless it is the same as the last; at most {@link #KEYS_MAX} before the next {@link #load}. */
+    /**
+     * Adds the key at this native address, unless it equals the previous key. At most {@link #KEYS_MAX} keys may be
+     * added before the next {@link #load}.
+     */
     public void add(long key, int keyLength) {
         long hash = KeyHash.hash(key, keyLength, engine.hashSeed);
-        if (count == 0 || hash != hashes[count - 1]) {
-            shards[count] = HashSlots.shardOf(key, keyLength);
-            hashes[count++] = hash;
+        if (keyCount == 0 || hash != hashes[keyCount - 1]) {
+            shards[keyCount] = HashSlots.shardOf(key, keyLength);
+            hashes[keyCount++] = hash;
         }
     }
 
@@ -84,13 +90,13 @@ public final class CpuCachePrefetcher {
     public void addMember(long member, int length) {
         members[memberCount] = member;
         memberLengths[memberCount] = length;
-        memberKeys[memberCount++] = count - 1;
+        memberKeyIndexes[memberCount++] = keyCount - 1;
     }
 
     /** Whether {@link #load} can save time: there are several keys, or several members of one large collection. */
     public boolean isUseful(int database) {
-        if (count != 1 || memberCount < 2) {
-            return count > 1;
+        if (keyCount != 1 || memberCount < 2) {
+            return keyCount > 1;
         }
         long lockedShards = tryLock(1L << shards[0]);
         try {
@@ -102,16 +108,16 @@ public final class CpuCachePrefetcher {
 
     /** Removes the added keys and members. */
     public void clear() {
-        count = 0;
+        keyCount = 0;
         memberCount = 0;
     }
 
-    /** Loads the memory of the added keys and members, and removes them. */
+    /** Prefetches the memory of the added keys and members, and clears the batch. */
     public void load(int database) {
         long lockedShards = tryLock(loadKeys(database));
         try {
             for (int i = 0; lockedShards != 0 && i < memberCount; i++) {
-                trees.add(lockedEntry(memberKeys[i], lockedShards, database), members[i], memberLengths[i]);
+                trees.add(lockedEntry(memberKeyIndexes[i], lockedShards, database), members[i], memberLengths[i]);
             }
             trees.load();
         } finally {
@@ -122,21 +128,21 @@ public final class CpuCachePrefetcher {
 
     /** Prefetches the keys. Returns a bit mask of the shards in which a member probably belongs to a B-tree. */
     private long loadKeys(int database) {
-        mapped.enter(stripe);
+        mappedChunks.enter(stripe);
         try {
             loadSlots(database);
             loadEntries();
             loadValues();
             long shardsWithTrees = 0;
             for (int i = 0; i < memberCount; i++) {
-                long entry = entries[memberKeys[i]];
+                long entry = entries[memberKeyIndexes[i]];
                 if (BTreePrefetcher.hasTrees(entry)) {
-                    shardsWithTrees |= 1L << shards[memberKeys[i]];
+                    shardsWithTrees |= 1L << shards[memberKeyIndexes[i]];
                 }
             }
             return shardsWithTrees;
         } finally {
-            mapped.exit(stripe);
+            mappedChunks.exit(stripe);
         }
     }
 
@@ -160,27 +166,27 @@ public final class CpuCachePrefetcher {
     }
 
     /**
-     * Returns the entry that matches a key's hash tag, which may belong to another key; 0 if there is none or the shard
-     * is not locked.
+     * Returns the first entry whose slot matches the stored bits of a key's hash, so it may belong to another key; 0 if
+     * there is none or the shard is not locked.
      */
-    private long lockedEntry(int key, long lockedShards, int database) {
-        ShardDatabase shardDatabase = (lockedShards & (1L << shards[key])) == 0
+    private long lockedEntry(int keyIndex, long lockedShards, int database) {
+        ShardDatabase shardDatabase = (lockedShards & (1L << shards[keyIndex])) == 0
                 ? null
-                : engine.shard(shards[key]).databases().find(database);
+                : engine.shard(shards[keyIndex]).databases().find(database);
         return shardDatabase == null
                 ? 0
-                : HashTableSegment.findTag(shardDatabase.keys.table.segment(hashes[key]), hashes[key]);
+                : HashTableSegment.findTag(shardDatabase.keys.table.segment(hashes[keyIndex]), hashes[keyIndex]);
     }
 
-    private long ifMapped(long address) {
-        return mapped.contains(address) ? address : 0;
+    private long addressIfMapped(long address) {
+        return mappedChunks.contains(address) ? address : 0;
     }
 
     /** Loads the slots where the searches start. */
     private void loadSlots(int database) {
-        for (int i = 0; i < count; i++) {
+        for (int i = 0; i < keyCount; i++) {
             ShardDatabase shardDatabase = engine.shard(shards[i]).databases().find(database);
-            segments[i] = shardDatabase == null ? 0 : ifMapped(shardDatabase.keys.table.segmentRacy(hashes[i]));
+            segments[i] = shardDatabase == null ? 0 : addressIfMapped(shardDatabase.keys.table.segmentRacy(hashes[i]));
             if (segments[i] != 0) {
                 lines.add(HashTableSegment.homeAddress(segments[i], hashes[i]));
             }
@@ -190,8 +196,8 @@ public final class CpuCachePrefetcher {
 
     /** Loads the first two cache lines of each entry, which cover a small entry completely. */
     private void loadEntries() {
-        for (int i = 0; i < count; i++) {
-            long entry = segments[i] == 0 ? 0 : ifMapped(HashTableSegment.findTag(segments[i], hashes[i]));
+        for (int i = 0; i < keyCount; i++) {
+            long entry = segments[i] == 0 ? 0 : addressIfMapped(HashTableSegment.findTag(segments[i], hashes[i]));
             entries[i] = entry;
             if (entry != 0) {
                 lines.add(entry);
@@ -205,7 +211,7 @@ public final class CpuCachePrefetcher {
 
     /** Loads the further lines of the entries' values. */
     private void loadValues() {
-        for (int i = 0; i < count; i++) {
+        for (int i = 0; i < keyCount; i++) {
             long entry = entries[i];
             if (entry == 0 || KeyValueEntry.isLarge(entry)) {
                 continue;

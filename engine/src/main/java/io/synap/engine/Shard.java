@@ -57,14 +57,17 @@ public final class Shard implements CollectionCursor.Owner {
     private final ShardLock lock = new ShardLock();
     private final int index;
     private final int valueBytesMax;
-    private final CopyOnWriteUnitRegistry units = new CopyOnWriteUnitRegistry();
+    private final CopyOnWriteUnitRegistry copyOnWriteUnits = new CopyOnWriteUnitRegistry();
     private final ShardQueueStore queues;
     private final ShardStreamStore streams;
     private final ShardTopicStore topics;
     private final IdempotencySessionStore sessions;
     private final ShardSystemRecordStore records;
     private final List<DataTypeStore> stores;
+
+    /** A reusable outcome for replayed operations. */
     final OperationOutcome replayOutcome = new OperationOutcome();
+
     private final ShardImageLoader imageLoader;
     final ShardMigrationState migration;
     /**
@@ -74,25 +77,29 @@ public final class Shard implements CollectionCursor.Owner {
     long imageInvalidations;
 
     /**
-     * Whether clients may use the shard: this shard group owns it, and it is not fenced. The result is cached here,
-     * because every command reads it.
+     * Whether clients may use the shard: this node's shard group (replica set) owns it, and it is not fenced (blocked
+     * from serving). {@link ShardMigrationState} updates this cached flag, which every command reads.
      */
     volatile boolean served = true;
 
-    private @Nullable ReadinessListener readiness;
+    private @Nullable ReadinessListener readinessListener;
     private long sequence;
     final ShardDatabases databases;
     long time;
 
     // The selected database.
     int selectedDatabase;
+
+    /** The keys of the selected database. */
     KeySpace keys;
+
     KeyOperationExecutor keyExecutor;
 
     private boolean tracksAccess;
 
     Shard(int index, EngineOptions options, PagePool pool) {
         this.tracksAccess = options.lfuMode() != LruLfuMode.NONE;
+        // The second argument is a random seed, which is nonzero and differs per shard.
         LruLfuClock accessClock = new LruLfuClock(options.lfuMode(), index * 2L + 1);
         this.databases = new ShardDatabases(pool, options.hashSeed(), accessClock, this::notifyReady);
         this.keys = databases.get(0).keys;
@@ -100,14 +107,14 @@ public final class Shard implements CollectionCursor.Owner {
         this.index = index;
         this.valueBytesMax = options.valueBytesMax();
         DataTypeStore.ShardResources resources =
-                new DataTypeStore.ShardResources(pool, options.hashSeed(), units, this::notifyReady);
+                new DataTypeStore.ShardResources(pool, options.hashSeed(), copyOnWriteUnits, this::notifyReady);
         this.queues = new ShardQueueStore(resources);
         this.streams = new ShardStreamStore(resources, this::time);
         this.topics = new ShardTopicStore(resources);
         this.sessions = new IdempotencySessionStore(resources);
         this.records = new ShardSystemRecordStore(resources);
         this.stores = List.of(queues, streams, topics, sessions, records);
-        this.migration = new ShardMigrationState(this, pool, units);
+        this.migration = new ShardMigrationState(this, pool, copyOnWriteUnits);
         this.imageLoader = new ShardImageLoader(index, databases, this::storeFor, migration);
     }
 
@@ -157,7 +164,10 @@ public final class Shard implements CollectionCursor.Owner {
         selectDatabase(0);
     }
 
-    /** Like {@link #lock}, but only for reading; see {@link ShardLock#lockForInspection}. */
+    /**
+     * Takes the lock for reading only, and selects database 0. Unlike {@link #lock}, it does not wait for a paused
+     * long-running transaction, so it may see changes that are not logged yet.
+     */
     public void lockForInspection() {
         lock.lockForInspection();
         selectDatabase(0);
@@ -240,7 +250,7 @@ public final class Shard implements CollectionCursor.Owner {
         return scanner().evictionCandidate(policy, random, excludedEntry, atTime);
     }
 
-    /** The memory of the large collections. */
+    /** Returns the allocator for the B-tree pages of the selected database's large collections. */
     @Override
     public BTreePageAllocator pages() {
         return keys.pages;
@@ -257,15 +267,18 @@ public final class Shard implements CollectionCursor.Owner {
     }
 
     void onReady(ReadinessListener listener) {
-        readiness = listener;
+        readinessListener = listener;
     }
 
-    /** The number of applied operations. */
+    /** The sequence number of the last applied operation. */
     public long sequence() {
         return sequence;
     }
 
-    /** The logical bytes of all data. From any thread. */
+    /**
+     * The logical bytes of all data: the size that is charged to the memory budget and is equal on all replicas.
+     * Thread-safe.
+     */
     public long usedBytes() {
         return databases.sum(keySpace -> keySpace.usedBytes.get()) + nonKeyBytes() + migration.usedBytes();
     }
@@ -352,7 +365,7 @@ public final class Shard implements CollectionCursor.Owner {
             if (type == OperationType.ADVANCE) {
                 advance(EncodedOperation.argument(operation), now, outcome, sink);
             } else if (type == OperationType.SKIP) {
-                skip(outcome);
+                skipToNextEpoch(outcome);
             } else if (type == OperationType.SWAP_DATABASES) {
                 databases.swap(selectedDatabase, (int) EncodedOperation.argument(operation));
                 streams.swap(operation);
@@ -386,7 +399,7 @@ public final class Shard implements CollectionCursor.Owner {
      * Executes SKIP, which jumps the sequence far ahead to start another epoch; see {@link EpochSequenceNumbers}. Key
      * versions and other numbers derived from the sequence jump with it.
      */
-    private void skip(OperationOutcome outcome) {
+    private void skipToNextEpoch(OperationOutcome outcome) {
         stores.forEach(DataTypeStore::skip);
         // apply() adds the remaining 1.
         sequence += EpochSequenceNumbers.SKIPPED - 1;
@@ -403,6 +416,7 @@ public final class Shard implements CollectionCursor.Owner {
         if (OperationType.isTopicType(type)) {
             return topics;
         }
+        // SESSION_ITEM restores an idempotency session from a snapshot, and REMEMBER caches a result in one.
         if (type == OperationType.SESSION_ITEM || type == OperationType.REMEMBER) {
             return sessions;
         }
@@ -418,7 +432,7 @@ public final class Shard implements CollectionCursor.Owner {
     }
 
     void notifyReady(DataTypeStore.Kind kind, byte[] name) {
-        ReadinessListener listener = readiness;
+        ReadinessListener listener = readinessListener;
         if (listener != null) {
             listener.notifyReady(index, kind, name);
         }
@@ -451,7 +465,11 @@ public final class Shard implements CollectionCursor.Owner {
         return migration.digest(digest, range);
     }
 
-    /** Chooses a range that is small enough to digest without a noticeable pause. */
+    /**
+     * Chooses a part of the state that is small enough to digest without a noticeable pause.
+     *
+     * @param round the number of the consistency check, which selects the part
+     */
     public ShardDigestRange sampleRange(long round) {
         return ShardDigestRange.of(keys.table.seed(), keyCount(), usedBytes(), round);
     }
@@ -482,7 +500,7 @@ public final class Shard implements CollectionCursor.Owner {
         imageInvalidations++;
         databases.clear();
         stores.stream().filter(store -> store != records).forEach(DataTypeStore::reset);
-        units.clear();
+        copyOnWriteUnits.clear();
         records.registerUnits();
     }
 
@@ -514,8 +532,13 @@ public final class Shard implements CollectionCursor.Owner {
         }
     }
 
+    /**
+     * Opens a copy-on-write snapshot.
+     *
+     * @param savedBytesMax the base limit for data that is copied because it changes before it is read
+     */
     ShardImage openImage(long savedBytesMax) {
-        return new CopyOnWriteShardImage(this, databases, units, savedBytesMax);
+        return new CopyOnWriteShardImage(this, databases, copyOnWriteUnits, savedBytesMax);
     }
 
     /**
@@ -528,6 +551,7 @@ public final class Shard implements CollectionCursor.Owner {
         imageLoader.loadItems(address, length, time, isMigration);
     }
 
+    /** Completes the restore of a snapshot, and adopts its sequence number and time. */
     void restoreEnd(long restoredSequence, long restoredTime) {
         stores.forEach(DataTypeStore::restoreEnd);
         setSequenceAndTime(restoredSequence, restoredTime);

@@ -34,6 +34,7 @@ public final class ShardDatabases {
         this.accessClock = accessClock;
     }
 
+    /** Returns the database with this number, and creates it on first use. */
     ShardDatabase get(int number) {
         ShardDatabase database = find(number);
         if (database == null) {
@@ -102,21 +103,21 @@ public final class ShardDatabases {
                 : sum(keySpace -> keySpace.usedBytes.get());
     }
 
-    long sum(ToLongFunction<KeySpace> count) {
+    long sum(ToLongFunction<KeySpace> metric) {
         long sum = 0;
         for (ShardDatabase database : databases) {
-            sum += database == null ? 0 : count.applyAsLong(database.keys);
+            sum += database == null ? 0 : metric.applyAsLong(database.keys);
         }
         return sum;
     }
 
     /** The number of the database with the earliest deadline; the lowest number wins a tie. */
     public int earliestDueDatabase() {
-        int first = 0;
+        int earliest = 0;
         for (int number = 1; number < databases.length; number++) {
-            first = nextDeadline(number) < nextDeadline(first) ? number : first;
+            earliest = nextDeadline(number) < nextDeadline(earliest) ? number : earliest;
         }
-        return first;
+        return earliest;
     }
 
     long nextDeadline(int number) {
@@ -124,23 +125,29 @@ public final class ShardDatabases {
         return database == null ? Long.MAX_VALUE : database.keys.nextDeadline();
     }
 
-    /** The database with the best candidate for eviction, see {@link Shard#evictionCandidate}. */
+    /**
+     * Samples one eviction candidate per database, and returns the database of the best one: the earliest deadline for
+     * VOLATILE_TTL, otherwise the least recently or frequently used.
+     *
+     * @param excludedEntry the address of an entry that must not be evicted; 0 for none
+     */
     int databaseToEvictFrom(EvictionPolicy policy, long random, long excludedEntry, long time) {
         int best = 0;
-        long highestRank = Long.MIN_VALUE;
+        long highestPriority = Long.MIN_VALUE;
         // If only database 0 exists, there is nothing to compare.
         for (int number = 0; databases.length > 1 && number < databases.length; number++) {
             long entry = keyCount(number) == 0
                     ? 0
                     : get(number).scanner.evictionCandidate(policy, random, excludedEntry, time);
             if (entry != 0) {
-                long rank = policy == EvictionPolicy.VOLATILE_TTL
+                long evictionPriority = policy == EvictionPolicy.VOLATILE_TTL
                         ? -KeyValueEntry.deadline(entry)
                         : accessClock.coldness(entry, time);
                 // Break ties between databases randomly.
-                if (rank > highestRank || (rank == highestRank && (random >>> number & 1) != 0)) {
+                if (evictionPriority > highestPriority
+                        || (evictionPriority == highestPriority && (random >>> number & 1) != 0)) {
                     best = number;
-                    highestRank = rank;
+                    highestPriority = evictionPriority;
                 }
             }
         }
@@ -170,7 +177,7 @@ public final class ShardDatabases {
         }
     }
 
-    /** The physical bytes of all blocks. */
+    /** The off-heap memory that the slab allocators of all databases hold, in bytes. */
     long slabBytes() {
         return sum(KeySpace::slabBytes);
     }

@@ -28,25 +28,25 @@ final class ShardImageLoader {
 
     private static final int VERSION_BYTES = 8;
 
-    private final int index;
+    private final int shardIndex;
     private final ShardDatabases databases;
     private final StoreLookup stores;
     private final ShardMigrationState migration;
     private final ValuePatch valuePatch = new ValuePatch();
 
-    ShardImageLoader(int index, ShardDatabases databases, StoreLookup stores, ShardMigrationState migration) {
+    ShardImageLoader(int shardIndex, ShardDatabases databases, StoreLookup stores, ShardMigrationState migration) {
         this.migration = migration;
-        this.index = index;
+        this.shardIndex = shardIndex;
         this.databases = databases;
         this.stores = stores;
     }
 
     /**
-     * Loads complete items.
+     * Loads the items in a memory range, which must end at an item boundary.
      *
      * @param time the shard's time
-     * @param isMigration whether the items come from another shard group, whose system records and placement are
-     *     skipped
+     * @param isMigration whether the items come from another shard group; its system records (such as users) and
+     *     its record of shard ownership are skipped
      */
     void loadItems(long address, long length, long time, boolean isMigration) {
         long cursor = address;
@@ -76,14 +76,15 @@ final class ShardImageLoader {
         }
     }
 
+    /** Restores a string (SET), a small collection (PACKED_ITEM) or one part of a large collection (TREE_ITEM). */
     private void loadKey(long version, long operation, long time) {
         long key = EncodedOperation.key(operation);
         int keyLength = EncodedOperation.keyLength(operation);
         long deadline = EncodedOperation.deadline(operation);
-        boolean expires = EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE);
-        check(HashSlots.shardOf(key, keyLength) == index, "a key belongs to another shard");
+        boolean hasDeadline = EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE);
+        check(HashSlots.shardOf(key, keyLength) == shardIndex, "a key belongs to another shard");
         check(version > 0 && version >>> VERSION_BITS == 0, "a version is out of range");
-        check(!expires || deadline > 0, "a deadline is out of range");
+        check(!hasDeadline || deadline > 0, "a deadline is out of range");
         KeySpace keys = databases.get(EncodedOperation.database(operation)).keys;
         long hash = keys.table.hashOf(key, keyLength);
         long slot = keys.table.slotOf(hash, key, keyLength);
@@ -117,14 +118,15 @@ final class ShardImageLoader {
         // operation, wherever its ID hashes to.
         check(
                 type == OperationType.SESSION_ITEM
-                        || HashSlots.shardOf(EncodedOperation.key(item), EncodedOperation.keyLength(item)) == index,
+                        || HashSlots.shardOf(EncodedOperation.key(item), EncodedOperation.keyLength(item))
+                                == shardIndex,
                 "a name belongs to another shard");
         stores.apply(type).restore(item, length);
     }
 
     private void check(boolean condition, String problem) {
         if (!condition) {
-            throw new IllegalStateException("image of shard " + index + ": " + problem);
+            throw new IllegalStateException("image of shard " + shardIndex + ": " + problem);
         }
     }
 }

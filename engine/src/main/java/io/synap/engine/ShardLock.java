@@ -17,7 +17,7 @@ public final class ShardLock {
     /** The holder waits for no other lock, or acquires locks only in shard order. */
     public static final int BRIEF = 1;
 
-    /** The holder may wait for any other lock. */
+    /** The holder may acquire further shard locks in any order, so waiting for it while holding a lock can deadlock. */
     public static final int EXPANDING = 2;
 
     /** The holder can keep the lock for seconds. */
@@ -56,7 +56,7 @@ public final class ShardLock {
     private int parked;
 
     /** The id of the thread that holds the lock, or 0. Only that thread can read its own id here. */
-    private long holder;
+    private long holderThreadId;
 
     /** The holder's reentry count, or {@link #INSPECTING}. */
     private int depth;
@@ -65,9 +65,12 @@ public final class ShardLock {
         var _ = lockUnless(Integer.MAX_VALUE);
     }
 
-    /** Takes the lock. Returns false instead of waiting if the holder's kind is {@code kind} or higher. */
-    public boolean lockUnless(int kind) {
-        return tryLock() || lockContended(kind, /* isInspection= */ false);
+    /**
+     * Takes the lock. Returns false instead of waiting if the holder's kind is {@code giveUpAtKind} or higher, in the
+     * order BRIEF, EXPANDING, LONG.
+     */
+    public boolean lockUnless(int giveUpAtKind) {
+        return tryLock() || lockContended(giveUpAtKind, /* isInspection= */ false);
     }
 
     public boolean tryLock() {
@@ -93,15 +96,19 @@ public final class ShardLock {
         }
     }
 
-    /** Makes the lock reentrant for the calling thread, which has taken it. */
+    /**
+     * Makes the lock reentrant for the calling thread, which has taken it.
+     *
+     * @param kind {@link #BRIEF}, {@link #EXPANDING} or {@link #LONG}
+     */
     public void hold(int kind) {
-        holder = Thread.currentThread().threadId();
+        holderThreadId = Thread.currentThread().threadId();
         STATE.setRelease(this, kind);
     }
 
     /** Ends {@link #hold} and unlocks. */
     public void release() {
-        holder = 0;
+        holderThreadId = 0;
         STATE.setRelease(this, FREE);
     }
 
@@ -110,7 +117,7 @@ public final class ShardLock {
      * {@link #resume}.
      */
     public void pause() {
-        holder = 0;
+        holderThreadId = 0;
         STATE.setRelease(this, PAUSED);
     }
 
@@ -119,15 +126,15 @@ public final class ShardLock {
         for (long attempt = 0; !STATE.compareAndSet(this, PAUSED, LONG); attempt++) {
             backOff(attempt);
         }
-        holder = Thread.currentThread().threadId();
+        holderThreadId = Thread.currentThread().threadId();
     }
 
     public boolean isHeldLong() {
         return (int) STATE.getAcquire(this) >= LONG;
     }
 
-    private boolean lockContended(int kind, boolean isInspection) {
-        if (holder == Thread.currentThread().threadId()) {
+    private boolean lockContended(int giveUpAtKind, boolean isInspection) {
+        if (holderThreadId == Thread.currentThread().threadId()) {
             depth++;
             return true;
         }
@@ -138,10 +145,12 @@ public final class ShardLock {
                 if (currentState == FREE && tryLock()) {
                     return true;
                 }
-                if (currentState >= kind) {
+                if (currentState >= giveUpAtKind) {
                     return false;
                 }
                 if (isInspection && currentState == PAUSED && STATE.compareAndSet(this, PAUSED, LONG)) {
+                    // The lock is borrowed. The state LONG keeps the paused holder from resuming until unlock()
+                    // restores PAUSED.
                     depth = INSPECTING;
                     return true;
                 }

@@ -33,18 +33,22 @@ import java.util.TreeMap;
  */
 final class ShardMigrationState {
 
+    /** The empty key of snapshot items and notifications that concern the whole shard. */
     private static final byte[] NO_NAME = {};
 
     /** The encoded size of the placement: state (1), group (4), migration count (8) and last migration sequence (8). */
     private static final int PLACEMENT_BYTES = 1 + 4 + 8 + 8;
 
     private static final int PIECES_PER_RECLAIM = 32;
-    private static final int FRAME_BYTES = 512 << 10;
+    private static final int FRAME_BUFFER_BYTES = 512 << 10;
 
     private final Shard shard;
     private final CopyOnWriteUnitRegistry units;
     private final LargeValueAllocator chunkAllocator;
+
+    /** The reservations that keep already copied stream history files from being deleted during the migration. */
     private final MigrationHistoryFileHolds historyFileHolds;
+
     private final SingleWriterCounter usedBytes = new SingleWriterCounter();
     private final PlacementUnit placementUnit = new PlacementUnit();
     private final OperationBodyReader body = new OperationBodyReader();
@@ -76,6 +80,7 @@ final class ShardMigrationState {
                 new MigrationHistoryFileHolds(() -> shard.streams().history().store(), units);
     }
 
+    /** Writes the placement to snapshots. */
     private final class PlacementUnit extends CopyOnWriteUnit {
         @Override
         protected long imageBytes() {
@@ -91,6 +96,7 @@ final class ShardMigrationState {
         }
     }
 
+    /** One buffered piece of the migration stream, stored off-heap. */
     private final class Chunk extends CopyOnWriteUnit {
         private final long sequence;
         private final long dataAddress;
@@ -113,6 +119,10 @@ final class ShardMigrationState {
         }
     }
 
+    /**
+     * Sets the placement, and recomputes whether the shard serves clients. A superseded placement fences the shard on
+     * all members of this group.
+     */
     private void setPlacement(ShardPlacement next) {
         // Publish the placement first: a thread that sees that the shard is not served reads the placement for the
         // reason.
@@ -143,7 +153,10 @@ final class ShardMigrationState {
         return usedBytes.get();
     }
 
-    /** Executes a migration operation, which always changes the state. */
+    /**
+     * Executes a migration operation, which always changes the state. MOVE_PLACE sets the placement, MOVE_PIECE buffers
+     * a chunk, MOVE_HOLD reserves history files, and the remaining type loads the buffered chunks.
+     */
     void execute(long operation, long operationTime, OperationOutcome outcome) {
         long sequence = EncodedOperation.sequenceAfter(shard.sequence(), operation);
         long now = Math.max(operationTime, shard.time());
@@ -160,6 +173,8 @@ final class ShardMigrationState {
                 if (next.state() != State.ARRIVING) {
                     historyFileHolds.clear();
                 }
+                // The shard belongs to another group (AWAY) or is about to be copied here (ARRIVING), so its local data
+                // is dropped.
                 if (next.state() == State.AWAY || next.state() == State.ARRIVING) {
                     discardChunks();
                     shard.clear();
@@ -199,18 +214,19 @@ final class ShardMigrationState {
      * the image.
      */
     private void loadBufferedFrames() {
+        // Loading bypasses copy-on-write, so open snapshots must fail.
         shard.imageInvalidations++;
-        try (ScratchMemoryRegion buffer = ScratchMemoryRegion.map(FRAME_BYTES)) {
+        try (ScratchMemoryRegion buffer = ScratchMemoryRegion.map(FRAME_BUFFER_BYTES)) {
             while (!chunks.isEmpty()) {
-                long header = consume(buffer, ShardMigrationFrames.HEADER_BYTES);
+                long header = readFromChunks(buffer, ShardMigrationFrames.HEADER_BYTES);
                 int length = ShardMigrationFrames.length(header);
                 long sequence = ShardMigrationFrames.sequence(header);
                 long time = ShardMigrationFrames.time(header);
-                if (length <= FRAME_BYTES) {
-                    loadFrame(consume(buffer, length), length, sequence, time);
+                if (length <= FRAME_BUFFER_BYTES) {
+                    loadFrame(readFromChunks(buffer, length), length, sequence, time);
                 } else {
                     try (ScratchMemoryRegion large = ScratchMemoryRegion.map(length)) {
-                        loadFrame(consume(large, length), length, sequence, time);
+                        loadFrame(readFromChunks(large, length), length, sequence, time);
                     }
                 }
             }
@@ -218,6 +234,7 @@ final class ShardMigrationState {
     }
 
     private void loadFrame(long content, int length, long sequence, long time) {
+        // ITEMS is a sentinel sequence number for a frame of snapshot items.
         if (sequence == ShardMigrationFrames.ITEMS) {
             shard.restoreItems(content, length, /* isMigration= */ true);
         } else if (length == 0) {
@@ -230,7 +247,7 @@ final class ShardMigrationState {
     }
 
     /** Moves the next bytes of the chunks to the buffer, and returns their address. */
-    private long consume(ScratchMemoryRegion buffer, int length) {
+    private long readFromChunks(ScratchMemoryRegion buffer, int length) {
         long target = buffer.address();
         for (int copiedBytes = 0; copiedBytes < length; ) {
             if (chunks.isEmpty()) {
@@ -257,6 +274,7 @@ final class ShardMigrationState {
         chunkAllocator.disown(chunk.dataAddress);
     }
 
+    /** Restores the placement, file reservations or a buffered chunk from the snapshot item at this address. */
     void restore(long item) {
         body.of(item);
         if (EncodedOperation.type(item) == OperationType.PLACEMENT_ITEM) {

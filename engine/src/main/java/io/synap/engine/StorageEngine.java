@@ -39,7 +39,10 @@ import java.util.Map;
 public final class StorageEngine implements StateMachine, AutoCloseable {
     final PagePool pool = new PagePool();
     private final Shard[] shards = new Shard[HashSlots.SHARDS];
+
+    /** The base limit for the bytes that an open snapshot may copy because they change before it reads them. */
     private final long imageSavedBytesMax;
+
     private final Shard placeholderShard;
     private final int valueBytesMax;
 
@@ -89,21 +92,24 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Fences or unfences a shard, under its lock. A fenced shard is not served on this node, regardless of its
-     * placement.
+     * Fences or unfences a shard, under its lock. A fenced shard is not served on this node, even if this node's shard
+     * group owns it.
      */
     public void fence(int index, boolean isFenced) {
         shard(index).migration.fence(isFenced);
     }
 
-    /** Whether a shard is fenced locally, or is superseded and therefore fenced on all members. */
+    /**
+     * Whether a shard is fenced on this node, or on all members of the group because its ownership record (placement)
+     * is superseded.
+     */
     public boolean isFenced(int index) {
         return shard(index).migration.isFenced || shard(index).placement().isSuperseded();
     }
 
     /**
-     * Sets the listener that is notified when something becomes ready. It is called under the shard's lock, so it must
-     * be fast.
+     * Sets the listener that is notified when data becomes available to blocked readers and consumers. It is called
+     * under the shard's lock, so it must be fast.
      */
     public void onReady(Shard.ReadinessListener listener) {
         for (Shard shard : shards) {
@@ -181,7 +187,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
                 .sum();
     }
 
-    /** The number of rooms with a deadline in one database. */
+    /** The number of streams (rooms) with a TTL in one database. */
     public long expiringRoomCount(int database) {
         return Arrays.stream(shards)
                 .mapToLong(shard -> shard.streams().roomIndex().of(database).expiringCount())
@@ -246,6 +252,10 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         }
     }
 
+    /**
+     * Like {@link #sequence}, but does not wait for a paused transaction, so it may count operations that are not
+     * logged yet.
+     */
     @Override
     public long appliedSequence(int shard) {
         Shard target = shards[shard];

@@ -239,9 +239,9 @@ final class CopyOnWriteShardImageTest {
 
     @Test
     void copyOnWriteLimitScalesWithShardSize() {
-        assertThat(CopyOnWriteShardImage.savedBytesMax(64 << 20, 1 << 20)).isEqualTo(64 << 20);
-        assertThat(CopyOnWriteShardImage.savedBytesMax(64 << 20, 1 << 30)).isEqualTo(512 << 20);
-        assertThat(CopyOnWriteShardImage.savedBytesMax(64 << 20, 1L << 40)).isEqualTo(1 << 30);
+        assertThat(CopyOnWriteShardImage.scaledSaveLimit(64 << 20, 1 << 20)).isEqualTo(64 << 20);
+        assertThat(CopyOnWriteShardImage.scaledSaveLimit(64 << 20, 1 << 30)).isEqualTo(512 << 20);
+        assertThat(CopyOnWriteShardImage.scaledSaveLimit(64 << 20, 1L << 40)).isEqualTo(1 << 30);
     }
 
     private static Operation append(String room, Bytes data) {

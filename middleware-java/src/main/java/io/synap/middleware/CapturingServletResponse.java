@@ -40,7 +40,10 @@ final class CapturingServletResponse extends HttpServletResponseWrapper {
         clientDisconnected = true;
     }
 
-    /** Ends the body, and returns the status for the record. */
+    /**
+     * Ends the body capture, and returns the status to record: 499 if the client disconnected before any status was
+     * sent, or 500 if the handler failed without setting an error status.
+     */
     int end(boolean failed, boolean isHead) {
         boolean hasBody = !isHead && getStatus() != SC_NO_CONTENT && getStatus() != SC_NOT_MODIFIED;
         body.end(hasBody ? body.bytes() : 0, !failed && !clientDisconnected && !isErrorPage);

@@ -86,11 +86,15 @@ public final class MonitorFilter implements Filter {
         return new MonitoredRequest.Head(request.getQueryString(), headers, request.getRemoteAddr());
     }
 
+    /**
+     * A request wrapper that captures the body, and records the request when the filter chain or its asynchronous
+     * processing ends.
+     */
     private static final class Watched extends HttpServletRequestWrapper implements AsyncListener {
         private final CapturingServletResponse response;
         private final MonitoredRequest monitored;
         // The path mapping is saved up front, because a dispatch changes the request's values.
-        private final String context;
+        private final String contextPath;
         private final String mappedEndpoint;
         private final String servletPath;
         private @Nullable CapturingServletInput input;
@@ -104,11 +108,11 @@ public final class MonitorFilter implements Filter {
             this.monitored = monitored;
             HttpServletMapping mapping = request.getHttpServletMapping();
             MappingMatch match = mapping.getMappingMatch();
-            context = request.getContextPath();
+            contextPath = request.getContextPath();
             servletPath = match == MappingMatch.PATH ? request.getServletPath() : "";
             mappedEndpoint = match == null || match == MappingMatch.DEFAULT
                     ? MonitoredRequest.UNMATCHED
-                    : context + (mapping.getPattern().startsWith("/") ? "" : "/") + mapping.getPattern();
+                    : contextPath + (mapping.getPattern().startsWith("/") ? "" : "/") + mapping.getPattern();
         }
 
         @Override
@@ -190,10 +194,11 @@ public final class MonitorFilter implements Filter {
             long contentLength = monitored.contentLength();
             long read = monitored.requestBody.bytes();
             boolean isEmpty = contentLength < 0 && read == 0 && getHeader("transfer-encoding") == null;
+            // The second argument says whether the application has read the whole body.
             monitored.requestBody.end(read, read == contentLength || isEmpty || (input != null && input.hasEnded()));
             int status = response.end(failed, getMethod().equals("HEAD"));
             String endpoint = getAttribute(SPRING_PATTERN) instanceof String pattern
-                    ? context + servletPath + pattern
+                    ? contextPath + servletPath + pattern
                     : mappedEndpoint;
             return new MonitoredRequest.Outcome(endpoint, status, response::headers);
         }

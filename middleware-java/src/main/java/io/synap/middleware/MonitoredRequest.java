@@ -90,6 +90,8 @@ public final class MonitoredRequest {
         correlationId = idIn(headers, "x-correlation-id")
                 .or(() -> idIn(headers, "x-request-id"))
                 .orElse(Objects.requireNonNullElse(traceId, id));
+        // A capture predicate is evaluated only when the request ends, so bodies must be buffered whenever one is
+        // configured.
         int bytesMax = sampled || content.when() != null ? content.bodyBytesMax() : 0;
         requestBody = new HttpBodyCapture(bytesMax);
         responseBody = new HttpBodyCapture(bytesMax);
@@ -136,14 +138,14 @@ public final class MonitoredRequest {
         Duration duration = Duration.ofNanos(System.nanoTime() - startNanos);
         try {
             if (!ended.getAndSet(true)) {
-                recordSender.add(line(outcome.get(), duration));
+                recordSender.add(toJsonLine(outcome.get(), duration));
             }
         } catch (RuntimeException e) {
             recordSender.reportFailure(e);
         }
     }
 
-    private byte[] line(Outcome outcome, Duration duration) {
+    private byte[] toJsonLine(Outcome outcome, Duration duration) {
         String template = Objects.requireNonNullElse(endpoint, outcome.endpoint());
         long contentLength = contentLength();
         JsonLineBuilder json = new JsonLineBuilder()
@@ -166,11 +168,11 @@ public final class MonitoredRequest {
                         "headers",
                         headers,
                         name -> GEO.matcher(name).matches()
-                                || (content.headers().contains(name) && isPublic(name)));
+                                || (content.headers().contains(name) && isSafeToRecord(name)));
         content.labels().forEach(json::text);
         if (sampled || shouldCapture(new RequestMonitor.Ended(method, path, template, outcome.status(), duration))) {
-            json.open("capture").text("query", query).texts("headers", headers, this::isPublic);
-            json.texts("response_headers", mergeHeaders(outcome.headers().get()), this::isPublic);
+            json.open("capture").text("query", query).texts("headers", headers, this::isSafeToRecord);
+            json.texts("response_headers", mergeHeaders(outcome.headers().get()), this::isSafeToRecord);
             requestBody.writeTo(json, "body");
             responseBody.writeTo(json, "response_body");
             json.close();
@@ -188,7 +190,7 @@ public final class MonitoredRequest {
         }
     }
 
-    private boolean isPublic(String header) {
+    private boolean isSafeToRecord(String header) {
         return !SECRET.matcher(header).find() && !content.secretHeaders().contains(header);
     }
 

@@ -34,7 +34,11 @@ public final class RequestMonitor implements AutoCloseable {
     /** A request that has ended. */
     public record Ended(String method, String path, String endpoint, int status, Duration duration) {}
 
-    /** The content that {@link MonitoredRequest} records. */
+    /**
+     * The settings for the content of each record.
+     *
+     * @param when selects completed requests whose headers and bodies are captured; null for none
+     */
     record Content(
             Map<String, String> labels,
             Set<String> headers,
@@ -57,7 +61,12 @@ public final class RequestMonitor implements AutoCloseable {
         sampleRate = options.sampleRate;
         skip = options.skip;
         recordSender = new RequestRecordSender(
-                options.route, options.token, options.flush, options.timeout, options.bufferBytesMax, options.onError);
+                options.route,
+                options.token,
+                options.flushInterval,
+                options.timeout,
+                options.bufferBytesMax,
+                options.onError);
         SecureRandom seeds = new SecureRandom();
         random = new Random(seeds.nextLong());
         idPrefix = HexFormat.of().toHexDigits(seeds.nextLong());
@@ -122,7 +131,7 @@ public final class RequestMonitor implements AutoCloseable {
         private double sampleRate;
         private @Nullable Predicate<Ended> when;
         private int bodyBytesMax = 16 << 10;
-        private Duration flush = Duration.ofSeconds(1);
+        private Duration flushInterval = Duration.ofSeconds(1);
         private Duration timeout = Duration.ofSeconds(5);
         private long bufferBytesMax = 8 << 20;
         private Consumer<Exception> onError = RequestRecordSender::log;
@@ -172,7 +181,9 @@ public final class RequestMonitor implements AutoCloseable {
             return this;
         }
 
-        /** The share of all requests that is captured, from 0 (the default) to 1. */
+        /**
+         * Sets the share of requests whose query string, headers and bodies are captured, from 0 (the default) to 1.
+         */
         public Builder sampleRate(double share) {
             require(share >= 0 && share <= 1, "sampleRate must be from 0 to 1");
             sampleRate = share;
@@ -200,7 +211,7 @@ public final class RequestMonitor implements AutoCloseable {
 
         /** The longest time that a record waits for its batch. Default: 1 s. */
         public Builder flushEvery(Duration time) {
-            flush = checked("flushEvery", time);
+            flushInterval = checked("flushEvery", time);
             return this;
         }
 

@@ -53,7 +53,7 @@ final class RequestRecordSender {
 
     // Guarded by this. A line stays in the queue until its batch has an outcome.
     private final ArrayDeque<byte[]> lines = new ArrayDeque<>();
-    private long bytes;
+    private long queuedBytes;
 
     /** The total number of records removed from the queue, which is the sequence number of its head. */
     private long removed;
@@ -62,7 +62,7 @@ final class RequestRecordSender {
     private long rejected;
     private long dropped;
     private long unknown;
-    private int failures;
+    private int consecutiveFailures;
     private volatile boolean closed;
 
     RequestRecordSender(
@@ -101,13 +101,13 @@ final class RequestRecordSender {
     }
 
     private synchronized boolean offer(byte[] line) {
-        if (closed || bytes + line.length > bytesMax) {
+        if (closed || queuedBytes + line.length > bytesMax) {
             dropped++;
             return false;
         }
         lines.add(line);
-        bytes += line.length;
-        if (failures == 0 && (lines.size() >= BATCH_RECORDS_MAX || bytes >= BATCH_BYTES_MAX)) {
+        queuedBytes += line.length;
+        if (consecutiveFailures == 0 && (lines.size() >= BATCH_RECORDS_MAX || queuedBytes >= BATCH_BYTES_MAX)) {
             LockSupport.unpark(thread);
         }
         return true;
@@ -140,7 +140,8 @@ final class RequestRecordSender {
     /** Returns the flush interval, with exponential backoff after consecutive failures. */
     private synchronized long pauseNanos() {
         return Math.max(
-                flushInterval.toNanos(), Math.min(PAUSE_NANOS_MAX, flushInterval.toNanos() << Math.min(failures, 15)));
+                flushInterval.toNanos(),
+                Math.min(PAUSE_NANOS_MAX, flushInterval.toNanos() << Math.min(consecutiveFailures, 15)));
     }
 
     void flush() {
@@ -231,15 +232,17 @@ final class RequestRecordSender {
         Matcher receipt = ACCEPTED.matcher(text);
         if (status / 100 != 2 || !receipt.find()) {
             // A proxy's error response does not reveal whether the server received the batch.
-            Failure other = status / 100 == 3 || status / 100 == 4 ? Failure.REFUSED : Failure.UNKNOWN;
+            Failure nonRetryableFailure = status / 100 == 3 || status / 100 == 4 ? Failure.REFUSED : Failure.UNKNOWN;
             return fail(
-                    text.contains("\"retry_is_safe\":true") ? Failure.RETRY : other, count, responseError(response));
+                    text.contains("\"retry_is_safe\":true") ? Failure.RETRY : nonRetryableFailure,
+                    count,
+                    responseError(response));
         }
         int stored = Integer.parseInt(receipt.group(1));
         synchronized (this) {
             accepted += stored;
             rejected += remove(count) - stored;
-            failures = 0;
+            consecutiveFailures = 0;
         }
         if (stored == count) {
             reported.set(false);
@@ -254,9 +257,10 @@ final class RequestRecordSender {
         return new IOException("the server has answered with " + response.statusCode() + ": " + start);
     }
 
+    /** Records and reports a failed batch, which stays queued only for RETRY. Always returns false. */
     private boolean fail(Failure failure, int count, Exception cause) {
         synchronized (this) {
-            failures++;
+            consecutiveFailures++;
             if (failure == Failure.REFUSED) {
                 dropped += remove(count);
             } else if (failure == Failure.UNKNOWN) {
@@ -269,7 +273,7 @@ final class RequestRecordSender {
 
     private int remove(int count) {
         for (int i = 0; i < count; i++) {
-            bytes -= lines.remove().length;
+            queuedBytes -= lines.remove().length;
         }
         removed += count;
         return count;

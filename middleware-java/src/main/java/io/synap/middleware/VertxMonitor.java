@@ -61,6 +61,8 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
         private final HttpServerResponse proxy;
         private volatile @Nullable Handler<Void> onEnd;
         private volatile @Nullable Handler<Void> onClose;
+
+        /** Whether the application has reset the response stream, which is recorded as status 500. */
         private volatile boolean isReset;
 
         Watched(HttpServerRequestInternal http, MonitoredRequest request) {

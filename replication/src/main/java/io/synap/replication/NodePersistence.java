@@ -47,7 +47,10 @@ public final class NodePersistence implements AutoCloseable {
     private final ManifestStore manifest;
     private final OperationLog log;
     private final DiskHistoryFileStore historyFiles;
+
+    /** Prevents the deletion of unreferenced history files until a replica has caught up after a full sync. */
     private final FullSyncHold fullSyncHold;
+
     private final Snapshotter snapshots;
 
     private NodePersistence(
@@ -81,7 +84,8 @@ public final class NodePersistence implements AutoCloseable {
         // The current log segment is durable. Record it in the manifest, so that recovery treats its absence as damage.
         manifest.change(m -> m.withSegmentAtLeast(outcome.nextSegment()));
 
-        // Clients may have seen operations that were lost, so skip ahead to avoid reusing their sequence numbers.
+        // If the replication history begins here because operations were lost, clients may have seen those operations.
+        // Advance each shard's sequence number, so that their numbers are not reused.
         if (!options.isReplica() && recovery.history().beginsAfterLossAt(recovery.sequences())) {
             ReplicationHistoryFork.skipSequences(machine, log);
         }
@@ -200,9 +204,10 @@ public final class NodePersistence implements AutoCloseable {
     }
 
     /**
-     * Starts a new history in which this server is the primary, durably. No operation may be applied meanwhile.
+     * Promotes this server to primary by durably starting another replication history. No operation may be applied
+     * meanwhile.
      *
-     * @return the new history
+     * @return the started history
      */
     public ReplicationHistory promote() throws IOException {
         ShardSequenceVector sequences = ShardSequenceVector.of(machine::sequence);
@@ -234,6 +239,7 @@ public final class NodePersistence implements AutoCloseable {
             log.close();
             long last = log.storedEnd().segment();
             manifest.change(m -> m.withSegmentAtLeast(last));
+            // Record which history files the data references, so that missing files can be detected.
             historyFiles.writeRequiredList();
         }
     }

@@ -49,7 +49,12 @@ import java.util.random.RandomGenerator;
  * throws {@link UnusableDataDirectoryException}, whose message refers to the {@code doctor} command.
  */
 final class StartupRecovery {
-    /** The result of the recovery, with which the server continues. */
+    /**
+     * The result of the recovery.
+     *
+     * @param segments the log segments that remain after truncation
+     * @param nextSegment the number of the segment that the server writes next
+     */
     record Outcome(RecoveryReport report, StorageManifest manifest, List<LiveWalSegment> segments, long nextSegment) {}
 
     private final Path directory;
@@ -65,7 +70,7 @@ final class StartupRecovery {
     private final Clock clock;
     private final RandomGenerator random;
 
-    private long replayed;
+    private long replayedOperations;
 
     StartupRecovery(
             Path directory,
@@ -103,7 +108,7 @@ final class StartupRecovery {
         persistResult(scan, continued);
         RecoveryReport report = new RecoveryReport(
                 snapshot,
-                replayed,
+                replayedOperations,
                 bytesOf(scan),
                 scan.endState(),
                 scan.sequences(),
@@ -156,6 +161,10 @@ final class StartupRecovery {
         }
     }
 
+    /**
+     * Replays the log on top of the snapshot. {@code manifest.segmentAtLeast()} is the highest segment known to have
+     * existed (0 for none), so a log that ends before it has lost data.
+     */
     private WalScanResult replay(StorageManifest manifest, ShardSequenceVector snapshotSequences) throws IOException {
         List<Long> segmentNumbers = WalSegmentNames.list(files, directory);
         if (manifest.segmentAtLeast() > 0
@@ -188,6 +197,11 @@ final class StartupRecovery {
                 .scan(segmentNumbers.stream().filter(number -> number >= from).toList());
     }
 
+    /**
+     * Applies one logged operation, unless its shard already contains it.
+     *
+     * @param operation the native address of the encoded operation
+     */
     private void replayOne(int shard, long sequence, long time, long operation) {
         long current = machine.sequence(shard);
         if (sequence <= current) {
@@ -197,12 +211,14 @@ final class StartupRecovery {
             throw new IllegalStateException("the state is at sequence " + current);
         }
         try {
+            // Backpressure: replay can produce history files (stream events tiered to disk) faster than they are
+            // written.
             historyFiles.awaitRecoveryCapacity();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         machine.replay(shard, sequence, time, operation);
-        replayed++;
+        replayedOperations++;
     }
 
     private void verifyLog(WalScanResult scan, ShardSequenceVector snapshotSequences, StorageManifest manifest)
@@ -248,6 +264,7 @@ final class StartupRecovery {
      */
     private StorageManifest continueHistory(StorageManifest manifest, WalScanResult scan) {
         if (isReplica) {
+            // Keep the history, and only clear the flag that marks the directory as a backup.
             return manifest.original();
         }
         ShardSequenceVector sequences = scan.sequences();
@@ -258,8 +275,9 @@ final class StartupRecovery {
             if (isCurrentHistoryUnused || !mayHaveLostOperations(scan.endState())) {
                 return manifest;
             }
-            // With an fsync before every reply, no client saw a lost write. The exception is a crash before all shards
-            // had skipped the sequence numbers of an earlier loss.
+            // HARD_STOP means that no client saw a lost write, which an fsync before every reply guarantees. After
+            // UNCLEAN_START, the shards skip sequence numbers so that none is reused. If the previous run crashed
+            // before it had finished such a skip, this start is unclean too.
             boolean lostWritesWereInvisible = syncsBeforeReply && !current.beginsAfterLossAt(sequences);
             cause = lostWritesWereInvisible
                     ? ReplicationHistory.Cause.HARD_STOP
@@ -284,6 +302,11 @@ final class StartupRecovery {
         return WalFiles.bytes(files, directory, scan.segments());
     }
 
+    /**
+     * Returns the error that stops the startup.
+     *
+     * @param loss a sentence that tells the operator what a repair would lose
+     */
     private UnusableDataDirectoryException damaged(String problem, String loss) {
         return UnusableDataDirectoryException.damaged(directory, problem, loss);
     }

@@ -21,10 +21,12 @@ import java.util.concurrent.locks.ReentrantLock;
  * confirms, consumers with prefetch and one multiple ack per batch. Thread-safe.
  */
 public record AmqpBenchClient(Type type) implements BrokerBenchClient {
+    private static final int PERSISTENT_DELIVERY_MODE = 2;
     private static final String DEFAULT_EXCHANGE = "";
     private static final long CONFIRM_TIMEOUT_MILLIS = 60_000;
-    private static final AMQP.BasicProperties PERSISTENT =
-            new AMQP.BasicProperties.Builder().deliveryMode(2).build();
+    private static final AMQP.BasicProperties PERSISTENT = new AMQP.BasicProperties.Builder()
+            .deliveryMode(PERSISTENT_DELIVERY_MODE)
+            .build();
 
     /** The value of a queue's argument {@code x-queue-type}. */
     public enum Type {
@@ -63,7 +65,7 @@ public record AmqpBenchClient(Type type) implements BrokerBenchClient {
 
     @Override
     public BenchConsumer consumer(int port, String queue, int batch) throws IOException {
-        return new Prefetched(connect(port), queue, batch);
+        return new PrefetchingConsumer(connect(port), queue, batch);
     }
 
     /** Excludes messages that are delivered but not yet acknowledged. */
@@ -91,7 +93,7 @@ public record AmqpBenchClient(Type type) implements BrokerBenchClient {
      * Counts deliveries on the client library's thread. The consuming thread is woken when the prefetch window is full,
      * because no more messages arrive before the ack.
      */
-    private static final class Prefetched implements BenchConsumer {
+    private static final class PrefetchingConsumer implements BenchConsumer {
         private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
         private final Connection connection;
@@ -100,14 +102,14 @@ public record AmqpBenchClient(Type type) implements BrokerBenchClient {
         private final ReentrantLock lock = new ReentrantLock();
         private final Condition prefetchFull = lock.newCondition();
 
-        // Guarded by the lock.
+        // The number of deliveries since the last ack. This field and the next two are guarded by the lock.
         private int delivered;
         private long lastTag;
 
         /** The error message of the consumer, or empty if it has not failed. */
         private String failure = "";
 
-        Prefetched(Connection connection, String queue, int batch) throws IOException {
+        PrefetchingConsumer(Connection connection, String queue, int batch) throws IOException {
             this.connection = connection;
             this.batch = batch;
             channel = connection.createChannel();
@@ -116,7 +118,7 @@ public record AmqpBenchClient(Type type) implements BrokerBenchClient {
                 @Override
                 public void handleDelivery(
                         String consumer, Envelope envelope, AMQP.BasicProperties properties, byte[] body) {
-                    Prefetched.this.onDelivery(envelope, body);
+                    PrefetchingConsumer.this.onDelivery(envelope, body);
                 }
 
                 @Override
@@ -126,6 +128,7 @@ public record AmqpBenchClient(Type type) implements BrokerBenchClient {
             });
         }
 
+        /** Waits briefly for a full batch, acknowledges all delivered messages, and returns their number. */
         @Override
         public int take() throws IOException, InterruptedException {
             int consumed;

@@ -22,6 +22,7 @@ import org.HdrHistogram.SynchronizedHistogram;
  * side is measured and no backlog grows. Confined to the measuring thread; each worker has one connection.
  */
 public final class BrokerLoadGenerator {
+    private static final int HISTOGRAM_SIGNIFICANT_DIGITS = 3;
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);
     private static final long BACKLOG_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
     private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
@@ -29,19 +30,19 @@ public final class BrokerLoadGenerator {
     /**
      * The load to generate.
      *
-     * @param batch the number of messages published, confirmed and taken together
+     * @param batch the number of messages published, confirmed and consumed together
      * @param backlogMax the maximum number of messages published and not consumed yet, if there are consumers
+     * @param measured the duration of the measurement after the warm-up
      */
-    public record Plan(int publishers, int takers, int batch, long backlogMax, Duration warmUp, Duration measured) {}
+    public record Plan(int publishers, int consumers, int batch, long backlogMax, Duration warmUp, Duration measured) {}
 
     /**
-     * The results. A message counts when it is consumed, or when it is confirmed if there are no consumers.
+     * The results. A message counts when it is consumed, or when it is confirmed if there are no consumers. The totals
+     * of published and consumed messages cover the whole run, including the warm-up.
      *
      * @param confirmNanos the time from the first message of a batch to the last confirm
-     * @param published the number of published messages in the whole run, warm-up included
-     * @param taken the number of taken messages in the whole run
      */
-    public record Outcome(OperationCost cost, Histogram confirmNanos, long published, long taken) {}
+    public record Outcome(OperationCost cost, Histogram confirmNanos, long published, long consumed) {}
 
     private final Plan plan;
     private final BenchConnectionFactory<BenchPublisher> publisherFactory;
@@ -50,7 +51,7 @@ public final class BrokerLoadGenerator {
 
     // The counters and flags below are shared with the worker threads.
     private final AtomicLong published = new AtomicLong();
-    private final AtomicLong taken = new AtomicLong();
+    private final AtomicLong consumed = new AtomicLong();
     private volatile boolean mayPublish = true;
     private volatile boolean mayConsume = true;
     private volatile boolean recording;
@@ -70,9 +71,9 @@ public final class BrokerLoadGenerator {
      * Runs the load; may be called once. With both publishers and consumers, the backlog is drained before returning.
      */
     public Outcome run() throws IOException, InterruptedException {
-        try (LoadThreads threads = new LoadThreads(plan.publishers() + plan.takers());
+        try (LoadThreads threads = new LoadThreads(plan.publishers() + plan.consumers());
                 ConnectionPool pool = ConnectionPool.of(
-                        plan.publishers(), plan.takers(), plan.batch(), publisherFactory, consumerFactory)) {
+                        plan.publishers(), plan.consumers(), plan.batch(), publisherFactory, consumerFactory)) {
             try {
                 return measure(threads, pool);
             } finally {
@@ -83,14 +84,14 @@ public final class BrokerLoadGenerator {
     }
 
     private Outcome measure(LoadThreads threads, ConnectionPool pool) throws IOException, InterruptedException {
-        Histogram confirms = new SynchronizedHistogram(LATENCY_NANOS_MAX, 3);
+        Histogram confirms = new SynchronizedHistogram(LATENCY_NANOS_MAX, HISTOGRAM_SIGNIFICANT_DIGITS);
         List<Future<?>> consumers = new ArrayList<>();
         List<Future<?>> publishers = new ArrayList<>();
         pool.consumers.forEach(each -> consumers.add(threads.start(() -> consume(each))));
         pool.publishers.forEach(each -> publishers.add(threads.start(() -> confirms.add(publish(each)))));
         threads.runFor(plan.warmUp());
 
-        AtomicLong counter = plan.takers() > 0 ? taken : published;
+        AtomicLong counter = plan.consumers() > 0 ? consumed : published;
         long before = counter.get();
         CpuStopwatch watch = new CpuStopwatch(cpu);
         recording = true;
@@ -101,7 +102,7 @@ public final class BrokerLoadGenerator {
 
         mayPublish = false;
         threads.join(publishers, DRAIN_TIMEOUT);
-        if (plan.publishers() > 0 && plan.takers() > 0) {
+        if (plan.publishers() > 0 && plan.consumers() > 0) {
             drain(threads);
         }
         mayConsume = false;
@@ -109,14 +110,14 @@ public final class BrokerLoadGenerator {
         if (count == 0) {
             throw new MeasurementException("no message was transferred during the measurement");
         }
-        return new Outcome(cost, confirms, published.get(), taken.get());
+        return new Outcome(cost, confirms, published.get(), consumed.get());
     }
 
     private Histogram publish(BenchPublisher publisher) throws IOException, InterruptedException {
-        Histogram confirms = new Histogram(LATENCY_NANOS_MAX, 3);
-        boolean bounded = plan.takers() > 0;
+        Histogram confirms = new Histogram(LATENCY_NANOS_MAX, HISTOGRAM_SIGNIFICANT_DIGITS);
+        boolean bounded = plan.consumers() > 0;
         while (mayPublish) {
-            if (bounded && published.get() - taken.get() >= plan.backlogMax()) {
+            if (bounded && published.get() - consumed.get() >= plan.backlogMax()) {
                 LockSupport.parkNanos(BACKLOG_PAUSE_NANOS);
                 continue;
             }
@@ -132,18 +133,18 @@ public final class BrokerLoadGenerator {
 
     private void consume(BenchConsumer benchConsumer) throws IOException, InterruptedException {
         while (mayConsume) {
-            taken.addAndGet(benchConsumer.take());
+            consumed.addAndGet(benchConsumer.take());
         }
     }
 
     private void drain(LoadThreads threads) throws IOException, InterruptedException {
-        if (!threads.await(() -> taken.get() >= published.get(), DRAIN_TIMEOUT)) {
+        if (!threads.await(() -> consumed.get() >= published.get(), DRAIN_TIMEOUT)) {
             throw new MeasurementException(
-                    "%d messages were confirmed, but only %d were received".formatted(published.get(), taken.get()));
+                    "%d messages were confirmed, but only %d were received".formatted(published.get(), consumed.get()));
         }
-        if (taken.get() > published.get()) {
+        if (consumed.get() > published.get()) {
             throw new MeasurementException(
-                    "%d messages were published, but %d were received".formatted(published.get(), taken.get()));
+                    "%d messages were published, but %d were received".formatted(published.get(), consumed.get()));
         }
     }
 }

@@ -13,13 +13,13 @@ import java.nio.ByteBuffer;
  */
 final class EtcdConnection extends KvBenchConnection {
     private static final byte[] PREFACE = BenchRespClient.ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-    private static final byte[] PUT = headers("Put");
-    private static final byte[] RANGE = headers("Range");
+    private static final byte[] PUT_HEADERS = headers("Put");
+    private static final byte[] RANGE_HEADERS = headers("Range");
 
     // HTTP/2 frame types and flags.
     private static final int DATA = 0;
     private static final int HEADERS = 1;
-    private static final int RESET = 3;
+    private static final int RST_STREAM = 3;
     private static final int SETTINGS = 4;
     private static final int PING = 6;
     private static final int GO_AWAY = 7;
@@ -35,7 +35,7 @@ final class EtcdConnection extends KvBenchConnection {
     private static final int PREFIX_BYTES = 5;
 
     /** The HTTP/2 stream id of the last call. A client uses odd ids: 1, 3, 5 and so on. */
-    private int stream = -1;
+    private int lastStreamId = -1;
 
     private final BufferedConnection connection;
 
@@ -47,7 +47,10 @@ final class EtcdConnection extends KvBenchConnection {
                 WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(WINDOW_BYTES).array());
     }
 
-    /** The calls are sequential. */
+    /**
+     * Writes the keys with the first {@code count} ids, with one blocking Put call each. The inherited {@code requests}
+     * encoder derives the key and the value from an id.
+     */
     @Override
     public void set(long[] keys, int count) throws IOException {
         for (int i = 0; i < count; i++) {
@@ -58,7 +61,7 @@ final class EtcdConnection extends KvBenchConnection {
             writeLengthPrefixed(request, requests.keyBytes(keys[i]));
             request.write(2 << 3 | 2);
             writeLengthPrefixed(request, requests.valueBytes(keys[i]));
-            var _ = call(PUT, request.toByteArray());
+            var _ = call(PUT_HEADERS, request.toByteArray());
         }
     }
 
@@ -71,7 +74,7 @@ final class EtcdConnection extends KvBenchConnection {
     public long size() throws IOException {
         // A RangeRequest: key (field 1) and range_end (field 2) are "\0", which selects all keys, and count_only (field
         // 9) is true.
-        ByteBuffer response = call(RANGE, new byte[] {1 << 3 | 2, 1, 0, 2 << 3 | 2, 1, 0, 9 << 3, 1});
+        ByteBuffer response = call(RANGE_HEADERS, new byte[] {1 << 3 | 2, 1, 0, 2 << 3 | 2, 1, 0, 9 << 3, 1});
         // The RangeResponse starts with its "header" field (tag, length, content). The "count" field (tag, varint)
         // follows, unless the count is 0.
         int headerLength = response.get(PREFIX_BYTES + 1);
@@ -82,14 +85,15 @@ final class EtcdConnection extends KvBenchConnection {
         return count;
     }
 
+    /** Makes a unary gRPC call, and returns the response message including its prefix. */
     private ByteBuffer call(byte[] headers, byte[] message) throws IOException {
-        stream += 2;
-        writeFrame(HEADERS, END_HEADERS, stream, headers);
+        lastStreamId += 2;
+        writeFrame(HEADERS, END_HEADERS, lastStreamId, headers);
         ByteBuffer data = ByteBuffer.allocate(PREFIX_BYTES + message.length);
         writeFrame(
                 DATA,
                 END_STREAM,
-                stream,
+                lastStreamId,
                 data.put((byte) 0).putInt(message.length).put(message).array());
         connection.send();
         ByteArrayOutputStream response = new ByteArrayOutputStream();
@@ -111,10 +115,11 @@ final class EtcdConnection extends KvBenchConnection {
         int lengthAndType = connection.ensureReadable(Integer.BYTES).getInt();
         int type = lengthAndType & 0xff;
         int flags = connection.ensureReadable(1).get();
+        // Skips the stream id, because only one call is in flight.
         connection.take(Integer.BYTES);
         byte[] payload = new byte[lengthAndType >>> 8];
         connection.ensureReadable(payload.length).get(payload);
-        if (type == RESET || type == GO_AWAY) {
+        if (type == RST_STREAM || type == GO_AWAY) {
             throw new MeasurementException("etcd has ended a call without an answer");
         } else if (type == DATA) {
             response.writeBytes(payload);

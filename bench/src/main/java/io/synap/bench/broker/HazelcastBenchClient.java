@@ -22,7 +22,7 @@ final class HazelcastBenchClient extends KvBenchConnection {
     private static final int GET = 0x010200;
     private static final int SIZE = 0x012a00;
     private static final long DEFAULT_TTL = -1;
-    private static final byte[] MAP = BenchRespClient.ascii("bench");
+    private static final byte[] MAP_NAME = BenchRespClient.ascii("bench");
 
     /** Hazelcast's serialization type id of {@code byte[]}. */
     private static final int BYTE_ARRAY = -12;
@@ -31,7 +31,7 @@ final class HazelcastBenchClient extends KvBenchConnection {
 
     private static final int HASH_SEED = 0x01000193;
 
-    private final UUID client = UUID.randomUUID();
+    private final UUID clientId = UUID.randomUUID();
     private final List<HazelcastMemberConnection> members = new ArrayList<>();
     /** For each partition, the index of its owner. */
     private final int[] owners;
@@ -63,9 +63,10 @@ final class HazelcastBenchClient extends KvBenchConnection {
         }
     }
 
+    /** Connects to a member, adds it to {@link #members}, and returns the port of each partition's owner. */
     private int[] connectMember(int port) throws IOException {
         members.add(new HazelcastMemberConnection(port));
-        return members.getLast().authenticate(client);
+        return members.getLast().authenticate(clientId);
     }
 
     @Override
@@ -78,6 +79,10 @@ final class HazelcastBenchClient extends KvBenchConnection {
         exchange(GET, keys, count);
     }
 
+    /**
+     * Sends one request for each of the first {@code count} key ids, and reads all replies. The correlation id of a
+     * request is its index in {@code keys}, which lets a GET reply be checked against the expected value.
+     */
     private void exchange(int type, long[] keys, int count) throws IOException {
         for (int i = 0; i < count; i++) {
             writeRequest(type, i, keys[i]);
@@ -105,27 +110,27 @@ final class HazelcastBenchClient extends KvBenchConnection {
         }
     }
 
-    private void writeRequest(int type, int id, long key) {
-        byte[] name = requests.keyBytes(key);
-        int partition = partition(name, owners.length);
+    private void writeRequest(int type, int correlationId, long keyId) {
+        byte[] keyBytes = requests.keyBytes(keyId);
+        int partition = partition(keyBytes, owners.length);
         HazelcastMemberConnection owner = members.get(owners[partition]);
         pending[owners[partition]]++;
         // The first field is the id of the thread, which matters only for locked keys.
-        ByteBuffer out = owner.begin(type, id, partition, type == SET ? 2 * Long.BYTES : Long.BYTES)
+        ByteBuffer out = owner.beginRequest(type, correlationId, partition, type == SET ? 2 * Long.BYTES : Long.BYTES)
                 .putLong(1);
         if (type == SET) {
             out.putLong(DEFAULT_TTL);
         }
-        owner.frame(MAP.length, 0).put(MAP);
-        writeByteArray(owner, name, type == SET ? 0 : HazelcastMemberConnection.LAST);
+        owner.beginFrame(MAP_NAME.length, 0).put(MAP_NAME);
+        writeByteArray(owner, keyBytes, type == SET ? 0 : HazelcastMemberConnection.LAST_FRAME_FLAG);
         if (type == SET) {
-            writeByteArray(owner, requests.valueBytes(key), HazelcastMemberConnection.LAST);
+            writeByteArray(owner, requests.valueBytes(keyId), HazelcastMemberConnection.LAST_FRAME_FLAG);
         }
     }
 
     /** Frames are little-endian, but serialized objects are big-endian. */
     private static void writeByteArray(HazelcastMemberConnection to, byte[] array, int flags) {
-        to.frame(ARRAY_HEAD_BYTES + array.length, flags)
+        to.beginFrame(ARRAY_HEAD_BYTES + array.length, flags)
                 .putInt(0)
                 .putInt(Integer.reverseBytes(BYTE_ARRAY))
                 .putInt(Integer.reverseBytes(array.length))
@@ -157,8 +162,9 @@ final class HazelcastBenchClient extends KvBenchConnection {
     @Override
     public long size() throws IOException {
         HazelcastMemberConnection member = members.getFirst();
-        var _ = member.begin(SIZE, 0, HazelcastMemberConnection.NO_PARTITION, 0);
-        member.frame(MAP.length, HazelcastMemberConnection.LAST).put(MAP);
+        var _ = member.beginRequest(SIZE, 0, HazelcastMemberConnection.NO_PARTITION, 0);
+        member.beginFrame(MAP_NAME.length, HazelcastMemberConnection.LAST_FRAME_FLAG)
+                .put(MAP_NAME);
         member.send();
         return member.take(member.readReplyHeader()).getInt();
     }

@@ -35,8 +35,8 @@ public enum JetStreamClient implements BrokerBenchClient {
     /** An event stream. Each reader is a pull consumer without acks. */
     STREAM;
 
-    private static final String CONSUMER = "bench";
-    private static final Duration WAIT = Duration.ofMillis(100);
+    private static final String DURABLE_CONSUMER_NAME = "bench";
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
     private static final long CONFIRM_TIMEOUT_SECONDS = 60;
 
     @Override
@@ -105,13 +105,14 @@ public enum JetStreamClient implements BrokerBenchClient {
         Connection connection = connect(port);
         AtomicReference<JetStreamSubscription> subscription = new AtomicReference<>(subscribe(connection, name));
         return BenchConsumer.over(() -> close(connection), () -> {
-            List<Message> messages = subscription.get().fetch(batch, WAIT);
+            List<Message> messages = subscription.get().fetch(batch, POLL_TIMEOUT);
             for (Message message : messages) {
                 BenchmarkPayload.verify(message.getData());
                 if (this == QUEUE) {
                     message.ack();
                 }
             }
+            // A short batch marks the end of the stream. Resubscribing restarts at the first message.
             if (this == STREAM && messages.size() < batch) {
                 subscription.get().unsubscribe();
                 subscription.set(subscribe(connection, name));
@@ -131,7 +132,7 @@ public enum JetStreamClient implements BrokerBenchClient {
                             name, PushSubscribeOptions.builder().ordered(true).build());
             return BenchConsumer.over(() -> close(connection), () -> {
                 for (int taken = 0; taken < batch; taken++) {
-                    Message message = subscription.nextMessage(WAIT);
+                    Message message = subscription.nextMessage(POLL_TIMEOUT);
                     if (message == null) {
                         return taken;
                     }
@@ -153,7 +154,7 @@ public enum JetStreamClient implements BrokerBenchClient {
         try {
             return connection
                     .jetStream()
-                    .subscribe(name, (this == QUEUE ? options.durable(CONSUMER) : options).build());
+                    .subscribe(name, (this == QUEUE ? options.durable(DURABLE_CONSUMER_NAME) : options).build());
         } catch (JetStreamApiException e) {
             throw new MeasurementException("the subscription to NATS failed: " + e.getMessage(), e);
         }

@@ -35,11 +35,19 @@ final class KafkaConnection implements Closeable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /** The length that encodes a null string or key. It also stands for an absent producer epoch. */
     private static final short NULL = -1;
+
     private static final short ACKS_ALL = -1;
     private static final int CONSUMER_REPLICA_ID = -1;
+
+    /** The ListOffsets timestamp that requests the log end offset. */
     private static final long LATEST = -1;
+
+    /** This and the next constant are Kafka error codes, which occur while a topic is being created. */
     private static final short UNKNOWN_PARTITION = 3;
+
     private static final short NOT_LEADER = 6;
 
     // Byte offsets in a record batch header.
@@ -63,7 +71,7 @@ final class KafkaConnection implements Closeable {
     private final CRC32C checksum = new CRC32C();
 
     /** The offset of the next record to fetch. */
-    private long next;
+    private long nextFetchOffset;
 
     KafkaConnection(int port, String topic) throws IOException {
         this.connection = new BufferedConnection(port);
@@ -73,7 +81,7 @@ final class KafkaConnection implements Closeable {
     /** Creates the topic with one partition and one replica, and waits until the broker leads it. */
     void create() throws IOException {
         // No replica assignments, no topic configs, and validate_only is false.
-        putTopic(begin(Api.CREATE_TOPICS))
+        putTopic(beginRequest(Api.CREATE_TOPICS))
                 .putInt(1)
                 .putShort((short) 1)
                 .putInt(0)
@@ -96,12 +104,14 @@ final class KafkaConnection implements Closeable {
     long endOffset() throws IOException {
         ByteBuffer reply = requestEndOffset();
         requireSuccess(reply.getShort(), Api.LIST_OFFSETS);
+        // Skips the timestamp.
         BufferedConnection.skip(reply, Long.BYTES);
         return reply.getLong();
     }
 
     private ByteBuffer requestEndOffset() throws IOException {
-        putTopicPartition(begin(Api.LIST_OFFSETS).putInt(CONSUMER_REPLICA_ID)).putLong(LATEST);
+        putTopicPartition(beginRequest(Api.LIST_OFFSETS).putInt(CONSUMER_REPLICA_ID))
+                .putLong(LATEST);
         return skipPartitionHeader(call());
     }
 
@@ -116,7 +126,8 @@ final class KafkaConnection implements Closeable {
      * @param values supplies values of 64 to 8,191 bytes
      */
     void produce(int count, Supplier<byte[]> values) throws IOException {
-        ByteBuffer out = begin(Api.PRODUCE).putShort(NULL).putShort(ACKS_ALL).putInt((int) TIMEOUT.toMillis());
+        ByteBuffer out =
+                beginRequest(Api.PRODUCE).putShort(NULL).putShort(ACKS_ALL).putInt((int) TIMEOUT.toMillis());
         int start = putTopicPartition(out).putInt(0).position();
         long now = System.currentTimeMillis();
         // The base offset, the length, the leader's epoch, the format, the checksum, the attributes.
@@ -134,6 +145,7 @@ final class KafkaConnection implements Closeable {
             // The record length. The offset delta i is a zigzag varint, which takes one byte below 64 and two bytes
             // from there on.
             putVarint(out, RECORD_BYTES - BenchmarkPayload.BYTES + value.length + (i < 64 ? 1 : 2));
+            // Writes the attributes, timestamp delta, offset delta, null key, value and header count.
             out.put((byte) 0).put((byte) 0);
             putVarint(out, i);
             putVarint(out, NULL);
@@ -156,37 +168,41 @@ final class KafkaConnection implements Closeable {
     int fetch(int count) throws IOException {
         int bytesMax = BATCH_HEAD_BYTES + count * RECORD_BYTES_MAX;
         // No wait, no minimum, and the isolation level "read uncommitted".
-        ByteBuffer out = begin(Api.FETCH)
+        ByteBuffer out = beginRequest(Api.FETCH)
                 .putInt(CONSUMER_REPLICA_ID)
                 .putInt(0)
                 .putInt(0)
                 .putInt(bytesMax)
                 .put((byte) 0);
-        putTopicPartition(out).putLong(next).putInt(bytesMax);
+        putTopicPartition(out).putLong(nextFetchOffset).putInt(bytesMax);
         ByteBuffer reply = call();
+        // Skips the throttle time.
         BufferedConnection.skip(reply, Integer.BYTES);
         requireSuccess(skipPartitionHeader(reply).getShort(), Api.FETCH);
-        long end = reply.getLong();
-        // The last stable offset, no aborted transactions, and the length of the rest.
+        long highWatermark = reply.getLong();
+        // Skips the last stable offset, the empty list of aborted transactions, and the size of the record set.
         BufferedConnection.skip(reply, Long.BYTES + 2 * Integer.BYTES);
-        int read = 0;
+        int recordCount = 0;
         // The last batch may be cut off.
         while (reply.remaining() >= BATCH_HEAD_BYTES
                 && reply.remaining() >= LOG_OVERHEAD_BYTES + reply.getInt(reply.position() + LENGTH_AT)) {
-            read += readBatch(reply);
+            recordCount += readBatch(reply);
         }
-        next = next < end ? next : 0;
-        return read;
+        nextFetchOffset = nextFetchOffset < highWatermark ? nextFetchOffset : 0;
+        return recordCount;
     }
 
+    /** Verifies the values of one record batch, advances the fetch offset, and returns the record count. */
     private int readBatch(ByteBuffer in) {
-        if (in.getLong(in.position()) != next) {
-            throw new MeasurementException("Kafka returned offset " + in.getLong(in.position()) + " for " + next);
+        if (in.getLong(in.position()) != nextFetchOffset) {
+            throw new MeasurementException(
+                    "Kafka returned offset " + in.getLong(in.position()) + " for " + nextFetchOffset);
         }
         int count = in.getInt(in.position() + COUNT_AT);
         BufferedConnection.skip(in, BATCH_HEAD_BYTES);
         for (int i = 0; i < count; i++) {
-            int end = readVarint(in) + in.position();
+            int recordEnd = readVarint(in) + in.position();
+            // Skips the record attributes.
             BufferedConnection.skip(in, 1);
             // Skips the timestamp delta, the offset delta and the length of the null key.
             for (int field = 0; field < 3; field++) {
@@ -194,14 +210,14 @@ final class KafkaConnection implements Closeable {
             }
             int length = readVarint(in);
             BenchmarkPayload.verify(in.array(), in.arrayOffset() + in.position(), length);
-            in.position(end);
+            in.position(recordEnd);
         }
-        next += count;
+        nextFetchOffset += count;
         return count;
     }
 
     /** Writes the request header: length, API key and version, correlation id and a null client id. */
-    private ByteBuffer begin(Api api) {
+    private ByteBuffer beginRequest(Api api) {
         return connection
                 .out()
                 .putInt(0)
@@ -216,6 +232,7 @@ final class KafkaConnection implements Closeable {
         return out.putInt(1).putShort((short) topic.length).put(topic);
     }
 
+    /** Writes the topic and a partition array that contains only partition 0. */
     private ByteBuffer putTopicPartition(ByteBuffer out) {
         return putTopic(out).putInt(1).putInt(0);
     }
@@ -254,10 +271,10 @@ final class KafkaConnection implements Closeable {
 
     private static int readVarint(ByteBuffer in) {
         int value = 0;
-        byte next = -1;
-        for (int shift = 0; next < 0; shift += 7) {
-            next = in.get();
-            value |= (next & 0x7f) << shift;
+        byte currentByte = -1;
+        for (int shift = 0; currentByte < 0; shift += 7) {
+            currentByte = in.get();
+            value |= (currentByte & 0x7f) << shift;
         }
         return (value >>> 1) ^ -(value & 1);
     }

@@ -47,7 +47,7 @@ public final class RedisListBenchClient implements BrokerBenchClient {
     private static int acknowledge(BenchRespClient connection, String processingList, int batch) throws IOException {
         int moved = 0;
         for (int i = 0; i < batch; i++) {
-            int length = connection.bulk();
+            int length = connection.readBulkInPlace();
             if (length >= 0) {
                 BenchmarkPayload.verify(connection.bytes(), connection.bulkStart(), length);
                 moved++;

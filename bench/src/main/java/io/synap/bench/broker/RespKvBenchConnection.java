@@ -37,7 +37,7 @@ final class RespKvBenchConnection extends KvBenchConnection {
         }
         connection.send();
         for (int i = 0; i < count; i++) {
-            int length = connection.bulk();
+            int length = connection.readBulkInPlace();
             requireValue(keys[i], connection.bytes(), connection.bulkStart(), length);
         }
     }

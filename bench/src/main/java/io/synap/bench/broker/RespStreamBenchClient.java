@@ -90,13 +90,13 @@ public final class RespStreamBenchClient implements BrokerBenchClient {
         /** Reads and verifies one entry of the form [id, [field, value]]. */
         private void readEvent() throws IOException {
             require(connection.readArrayLength() == 2);
-            int idLength = connection.bulk();
+            int idLength = connection.readBulkInPlace();
             require(idLength > 0 && idLength <= ID_BYTES_MAX);
             System.arraycopy(connection.bytes(), connection.bulkStart(), after, 1, idLength);
             afterLength = idLength + 1;
             require(connection.readArrayLength() == 2);
-            require(connection.bulk() == FIELD.length());
-            int length = connection.bulk();
+            require(connection.readBulkInPlace() == FIELD.length());
+            int length = connection.readBulkInPlace();
             check.verify(connection.bytes(), connection.bulkStart(), length);
         }
 

@@ -90,9 +90,9 @@ public final class SynapQueueBenchClient implements BrokerBenchClient {
             if (connection.readArrayLength() != MESSAGE_PARTS) {
                 throw new MeasurementException("QRECEIVE returned a message in an unexpected format");
             }
-            int receiptLength = connection.bulk();
+            int receiptLength = connection.readBulkInPlace();
             ack.argument(connection.bytes(), connection.bulkStart(), receiptLength);
-            int payloadLength = connection.bulk();
+            int payloadLength = connection.readBulkInPlace();
             BenchmarkPayload.verify(connection.bytes(), connection.bulkStart(), payloadLength);
             long deliveries = connection.readInteger();
             if (deliveries != 1) {

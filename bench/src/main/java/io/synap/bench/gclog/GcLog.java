@@ -22,6 +22,7 @@ public record GcLog(
         OptionalLong usedBytes,
         OptionalLong committedBytes,
         OptionalLong maxBytes) {
+    private static final int PAUSE_MILLIS_GROUP = 7;
 
     /** Matches {@code Pause Young (Normal) (G1 Evacuation Pause) 15M->3M(64M) 13.194ms}. ZGC pauses have no sizes. */
     private static final Pattern PAUSE =
@@ -32,7 +33,7 @@ public record GcLog(
     private static final Pattern Z_COLLECTION =
             Pattern.compile(".*\\bCollection \\(.*\\) \\d+[KMG]\\(\\d+%\\)->(\\d+)([KMG])\\(\\d+%\\) .*");
     private static final Pattern SAFEPOINT = Pattern.compile(".*\\] Safepoint \".*\\bTotal: (\\d+) ns.*");
-    private static final Pattern MAX = Pattern.compile(".*\\bHeap Max Capacity: (\\d+)([KMG])");
+    private static final Pattern MAX_CAPACITY = Pattern.compile(".*\\bHeap Max Capacity: (\\d+)([KMG])");
     private static final Pattern G1_EXIT =
             Pattern.compile(".*garbage-first heap .*\\bcommitted (\\d+)([KMG]), used (\\d+)([KMG]).*");
     /** Two lines, one for each generation; the heap is their sum. */
@@ -61,7 +62,7 @@ public record GcLog(
 
         void parseLine(String line) {
             if (!parsePause(line) && !parseZCollection(line) && !parseSafepoint(line) && !parseExitSummary(line)) {
-                Matcher capacity = MAX.matcher(line);
+                Matcher capacity = MAX_CAPACITY.matcher(line);
                 if (capacity.matches()) {
                     max = size(capacity, 1);
                 }
@@ -73,9 +74,10 @@ public record GcLog(
             if (!pause.matches()) {
                 return false;
             }
-            pauses.add(Double.parseDouble(pause.group(7)));
+            pauses.add(Double.parseDouble(pause.group(PAUSE_MILLIS_GROUP)));
             byCause.computeIfAbsent(CAUSE.matcher(line).replaceFirst("$1"), _ -> new ArrayList<>())
                     .add(pauses.getLast());
+            // Group 3 is the used heap after the pause, and group 5 is the committed heap.
             if (pause.group(3) != null) {
                 used = size(pause, 3);
                 committed = size(pause, 5);

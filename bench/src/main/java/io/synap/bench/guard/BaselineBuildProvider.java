@@ -25,12 +25,13 @@ import java.util.stream.Stream;
  * cached build. Confined to the measuring thread.
  */
 final class BaselineBuildProvider {
+    private static final int SHORT_HASH_LENGTH = 8;
     private static final int CACHED_BUILDS_MAX = 3;
     private static final Duration GIT_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
     private static final String BUILD_MARKER_FILE = ".built";
 
-    /** The files that the server and its launcher are made from. Reference commits can have the module {@code analysis}. */
+    /** The source paths of the server and its launcher. The module {@code analysis} exists only in older commits. */
     private static final List<String> SOURCES = Stream.concat(
                     Stream.of("pom.xml", ".mvn", "synap"),
                     Stream.of(
@@ -70,15 +71,18 @@ final class BaselineBuildProvider {
      *     otherwise
      * @throws MeasurementException if the commit is missing or cannot be built
      */
-    Build of(Optional<String> reference) throws IOException, InterruptedException {
+    Build resolveBuild(Optional<String> reference) throws IOException, InterruptedException {
         if (!Files.exists(home.resolve(".git")) || !ExecutableFinder.isInstalled("git")) {
             throw new MeasurementException(home + " has no git history, or git is not installed; use --against-home");
         }
-        String name = reference.isPresent() ? reference.get() : differsFrom(resolveCommit("HEAD")) ? "HEAD" : "HEAD~1";
+        String name = reference.isPresent()
+                ? reference.get()
+                : workingTreeDiffersFrom(resolveCommit("HEAD")) ? "HEAD" : "HEAD~1";
         String commit = resolveCommit(name);
-        String displayName =
-                commit.startsWith(name) ? commit.substring(0, 8) : name + " (" + commit.substring(0, 8) + ")";
-        return new Build(differsFrom(commit) ? getOrBuild(commit, displayName) : home, displayName);
+        String displayName = commit.startsWith(name)
+                ? commit.substring(0, SHORT_HASH_LENGTH)
+                : name + " (" + commit.substring(0, SHORT_HASH_LENGTH) + ")";
+        return new Build(workingTreeDiffersFrom(commit) ? getOrBuild(commit, displayName) : home, displayName);
     }
 
     private String resolveCommit(String name) throws IOException, InterruptedException {
@@ -92,7 +96,7 @@ final class BaselineBuildProvider {
         }
     }
 
-    private boolean differsFrom(String commit) throws IOException, InterruptedException {
+    private boolean workingTreeDiffersFrom(String commit) throws IOException, InterruptedException {
         return !gitOnSources("diff", "--name-only", commit).isEmpty()
                 || !gitOnSources("ls-files", "--others", "--exclude-standard").isEmpty();
     }

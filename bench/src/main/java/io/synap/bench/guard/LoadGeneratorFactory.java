@@ -30,18 +30,18 @@ import java.util.SplittableRandom;
  * server would read larger batches, and the saved system calls would mask its slowdown. Thread-safe, no state.
  */
 final class LoadGeneratorFactory {
-    private static final String NAME = "guard";
+    private static final String RESOURCE_NAME = "guard";
     private static final int BATCH = 64;
     private static final int KEYS = 10_000;
-    private static final int KEY_BATCHES = 80;
-    private static final int MESSAGE_BATCHES = 30;
+    private static final int KEY_BATCHES_PER_SLICE = 80;
+    private static final int MESSAGE_BATCHES_PER_SLICE = 30;
     private static final int SUBSCRIBERS = 4;
     private static final int HTTP_CONNECTIONS = 8;
     private static final int HTTP_ROUNDS = 20;
     private static final int HTTP_ROUNDS_PER_PUT = 5;
-    private static final int CALL_BATCHES = 16;
+    private static final int CALL_BATCHES_PER_SLICE = 16;
     private static final int WRITERS = 8;
-    private static final int WRITES = 80;
+    private static final int WRITES_PER_SLICE = 80;
     private static final Duration CONSUME_TIMEOUT = Duration.ofSeconds(30);
 
     private LoadGeneratorFactory() {}
@@ -49,18 +49,19 @@ final class LoadGeneratorFactory {
     /** One connection sends the same sequence of SET and GET to every server. */
     static FixedWorkLoadGenerator.Opener keys(int setPercent) {
         return server -> {
+            // Preloads the keys, so that every GET is a hit.
             ClosedLoopGenerator.load(server.port(), 0, KEYS, 1);
             PipelinedLoadConnection connection = new PipelinedLoadConnection(server.port(), LoadProtocol.KEYS);
             SplittableRandom random = new SplittableRandom(0);
             FixedWorkLoadGenerator.Slice slice = () -> {
-                for (int batch = 0; batch < KEY_BATCHES; batch++) {
+                for (int batch = 0; batch < KEY_BATCHES_PER_SLICE; batch++) {
                     for (int i = 0; i < BATCH; i++) {
                         boolean write = random.nextInt(100) < setPercent;
                         connection.request(random.nextInt(KEYS), write);
                     }
                     connection.flush();
                 }
-                return KEY_BATCHES * BATCH;
+                return KEY_BATCHES_PER_SLICE * BATCH;
             };
             return FixedWorkLoadGenerator.of(slice, connection);
         };
@@ -68,12 +69,12 @@ final class LoadGeneratorFactory {
 
     /** Returns the queue workload. One operation publishes, receives and acknowledges a message. */
     static FixedWorkLoadGenerator.Opener queue(BrokerBenchClient client) {
-        return server -> messages(client, server.port(), NAME + "-queue");
+        return server -> messages(client, server.port(), RESOURCE_NAME + "-queue");
     }
 
     /** Opens the stream workload. One operation appends, reads and trims an event. */
     static FixedWorkLoadGenerator stream(BenchServer server) throws IOException, InterruptedException {
-        String room = NAME + "-room";
+        String room = RESOURCE_NAME + "-room";
         FixedWorkLoadGenerator events = messages(new RespStreamBenchClient(), server.port(), room);
         BenchRespClient control = server.connect();
         FixedWorkLoadGenerator.Slice slice = () -> {
@@ -91,7 +92,7 @@ final class LoadGeneratorFactory {
         BenchConsumer benchConsumer = client.consumer(port, name, BATCH);
         FixedWorkLoadGenerator.Slice slice = () -> {
             long deadline = System.nanoTime() + CONSUME_TIMEOUT.toNanos();
-            for (int i = 0; i < MESSAGE_BATCHES; i++) {
+            for (int i = 0; i < MESSAGE_BATCHES_PER_SLICE; i++) {
                 publisher.publish(BATCH);
                 for (int taken = benchConsumer.take(); taken < BATCH; taken += benchConsumer.take()) {
                     if (System.nanoTime() - deadline > 0) {
@@ -99,7 +100,7 @@ final class LoadGeneratorFactory {
                     }
                 }
             }
-            return MESSAGE_BATCHES * BATCH;
+            return MESSAGE_BATCHES_PER_SLICE * BATCH;
         };
         return FixedWorkLoadGenerator.of(slice, publisher, benchConsumer);
     }
@@ -108,12 +109,12 @@ final class LoadGeneratorFactory {
     static FixedWorkLoadGenerator.Opener fanout(PubSubBenchProtocol benchProtocol) {
         return server -> {
             LockstepPubSubLoad fanout = new LockstepPubSubLoad(benchProtocol, server.port(), SUBSCRIBERS, BATCH);
-            return FixedWorkLoadGenerator.of(() -> fanout.publish(MESSAGE_BATCHES), fanout::close);
+            return FixedWorkLoadGenerator.of(() -> fanout.publish(MESSAGE_BATCHES_PER_SLICE), fanout::close);
         };
     }
 
     static FixedWorkLoadGenerator http(BenchServer server) throws IOException {
-        String path = "/api/v1/kv/" + NAME;
+        String path = "/api/v1/kv/" + RESOURCE_NAME;
         byte[] put = LoadRequestEncoder.httpRequest(
                 "PUT", path, "application/json", "{\"value\":\"" + "v".repeat(BATCH) + "\"}");
         byte[] get = BenchRespClient.ascii("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -138,12 +139,13 @@ final class LoadGeneratorFactory {
     /** SET and GET with the Java client. */
     static FixedWorkLoadGenerator webSocket(BenchServer server) {
         ClientBenchDriver driver = new SynapBenchDriver(server.httpPort());
-        int calls = CALL_BATCHES * BATCH / 2;
+        int calls = CALL_BATCHES_PER_SLICE * BATCH / 2;
         PipelinedCallLoad sets =
                 new PipelinedCallLoad(new PipelinedCallLoad.Plan(/* writes= */ true, calls, BATCH), driver);
         PipelinedCallLoad gets =
                 new PipelinedCallLoad(new PipelinedCallLoad.Plan(/* writes= */ false, calls, BATCH), driver);
         FixedWorkLoadGenerator.Slice slice = () -> {
+            // The constant supplier disables the load's own metering, because the caller measures the slice.
             var _ = sets.run(calls, () -> 0);
             var _ = gets.run(calls, () -> 0);
             return 2L * calls;
@@ -151,13 +153,17 @@ final class LoadGeneratorFactory {
         return FixedWorkLoadGenerator.of(slice, driver::close);
     }
 
-    /** Several clients set keys, each with one request in flight. */
+    /**
+     * Returns the concurrent write workload: several connections set keys, each with one request in flight. It reuses
+     * the broker interface, so "publishing" a message sets a key, and there are no consumers.
+     */
     static FixedWorkLoadGenerator.Opener writes(BrokerBenchClient client) {
         return server -> {
-            ConnectionPool connectionPool = new BrokerDestination(client, server.port(), NAME).connect(WRITERS, 0, 1);
+            ConnectionPool connectionPool =
+                    new BrokerDestination(client, server.port(), RESOURCE_NAME).connect(WRITERS, 0, 1);
             FixedWorkLoadGenerator.Slice slice = () -> {
-                var _ = connectionPool.publish(WRITES);
-                return WRITES;
+                var _ = connectionPool.publish(WRITES_PER_SLICE);
+                return WRITES_PER_SLICE;
             };
             return FixedWorkLoadGenerator.of(slice, connectionPool::close);
         };

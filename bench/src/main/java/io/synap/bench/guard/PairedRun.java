@@ -84,7 +84,8 @@ final class PairedRun {
         for (int settledSteps = 0;
                 settledSteps < SETTLED_STEPS_MIN && totalCpuNanos() < cpuEnd && clock.getAsLong() - deadline < 0; ) {
             List<Block> blocks = runBlocks(WARM_UP_STEP, 2);
-            settledSteps = isCompiled(blocks, Block::first) && isCompiled(blocks, Block::second) ? settledSteps + 1 : 0;
+            settledSteps =
+                    isJitSettled(blocks, Block::first) && isJitSettled(blocks, Block::second) ? settledSteps + 1 : 0;
         }
     }
 
@@ -94,7 +95,7 @@ final class PairedRun {
         return a.work() + a.compiling() + b.work() + b.compiling();
     }
 
-    private static boolean isCompiled(List<Block> blocks, Function<Block, Cost> side) {
+    private static boolean isJitSettled(List<Block> blocks, Function<Block, Cost> side) {
         List<Cost> costs = blocks.stream().map(side).toList();
         return costs.stream().mapToDouble(Cost::compiling).sum()
                 < JIT_CPU_FRACTION_MAX * costs.stream().mapToDouble(Cost::cpu).sum();
@@ -109,14 +110,15 @@ final class PairedRun {
                 estimate(blocks, block -> block.second().cpu() / 1e3).factor());
     }
 
+    /** Computes one value per block, and returns their median ({@code factor()}) with its confidence interval. */
     private static CostRatioEstimate estimate(List<Block> blocks, ToDoubleFunction<Block> value) {
         return CostRatioEstimate.of(blocks.stream().mapToDouble(value).toArray());
     }
 
-    private List<Block> runBlocks(Duration time, int atLeast) throws IOException, InterruptedException {
+    private List<Block> runBlocks(Duration time, int blocksMin) throws IOException, InterruptedException {
         List<Block> blocks = new ArrayList<>();
         long start = clock.getAsLong();
-        while (blocks.size() < atLeast || clock.getAsLong() - start < time.toNanos()) {
+        while (blocks.size() < blocksMin || clock.getAsLong() - start < time.toNanos()) {
             CostAccumulator a = new CostAccumulator(first);
             CostAccumulator b = new CostAccumulator(second);
             for (CostAccumulator accumulator : blocks.size() % 2 == 0 ? List.of(a, b, b, a) : List.of(b, a, a, b)) {

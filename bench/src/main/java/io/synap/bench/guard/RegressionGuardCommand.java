@@ -126,7 +126,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
         checkOptions();
         CpuRatioBaseline baseline = baseline(home);
         try (ChildProcessRegistry children = new ChildProcessRegistry(workFolder).withShutdownHook()) {
-            Map<String, String> versions = versions(children, workloads);
+            Map<String, String> versions = peerVersions(children, workloads);
             String peers = versions.isEmpty() ? "no peers" : String.join(", ", versions.values());
             MachineInfo machine = MachineInfo.describe(peers, workFolder, Clock.systemUTC());
             BaselineBuildProvider.Build referenceBuild;
@@ -136,7 +136,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
                         : referenceBuild(home, children);
             } catch (MeasurementException | IOException | UncheckedIOException e) {
                 notes.add("There is no build to compare with: " + e.getMessage());
-                return publish(new RegressionReport(suite(), "no build", machine, List.of(), notes));
+                return publish(new RegressionReport(suiteName(), "no build", machine, List.of(), notes));
             }
             RegressionVerdict.Rules rules = new RegressionVerdict.Rules(
                     runs, slowdownSeverityMax(home, referenceBuild), driftSeverityMax(baseline, machine));
@@ -156,10 +156,14 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             } else {
                 noteMissingRatios(verdicts);
             }
-            return publish(new RegressionReport(suite(), referenceBuild.name(), machine, verdicts, notes));
+            return publish(new RegressionReport(suiteName(), referenceBuild.name(), machine, verdicts, notes));
         }
     }
 
+    /**
+     * Returns the workloads named with {@code --families}. The default is the in-memory workloads, or all with
+     * {@code --full}.
+     */
     private List<RegressionWorkload> selectWorkloads() {
         List<String> validNames =
                 RegressionWorkload.ALL.stream().map(RegressionWorkload::name).toList();
@@ -200,14 +204,14 @@ public final class RegressionGuardCommand implements Callable<Integer> {
     private CpuRatioBaseline baseline(Path home) throws IOException {
         try {
             return CpuRatioBaseline.read(
-                    Objects.requireNonNullElse(baselineFile, home.resolve("bench/baseline.json")), suite());
+                    Objects.requireNonNullElse(baselineFile, home.resolve("bench/baseline.json")), suiteName());
         } catch (MeasurementException e) {
             throw usageError(String.valueOf(e.getMessage()));
         }
     }
 
     /** Returns the versions of the installed peers, keyed by name. The short suite uses only Redis. */
-    private Map<String, String> versions(ChildProcessRegistry children, List<RegressionWorkload> workloads)
+    private Map<String, String> peerVersions(ChildProcessRegistry children, List<RegressionWorkload> workloads)
             throws IOException, InterruptedException {
         Map<String, String> versions = new TreeMap<>();
         Set<String> seen = new HashSet<>();
@@ -233,9 +237,13 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             throws IOException, InterruptedException {
         return againstHome != null
                 ? new BaselineBuildProvider.Build(againstHome.toAbsolutePath(), againstHome.toString())
-                : new BaselineBuildProvider(home, children, progress()).of(Optional.ofNullable(against));
+                : new BaselineBuildProvider(home, children, progress()).resolveBuild(Optional.ofNullable(against));
     }
 
+    /**
+     * Returns the cap on the severity of a slowdown. For identical sources it adds a note to the report and returns
+     * FINE, which disables the check.
+     */
     private RegressionSeverity slowdownSeverityMax(Path home, BaselineBuildProvider.Build referenceBuild) {
         if (againstHome == null && referenceBuild.home().equals(home)) {
             notes.add("Both servers have the same sources, so the factors show only the noise of this machine.");
@@ -244,6 +252,10 @@ public final class RegressionGuardCommand implements Callable<Integer> {
         return RegressionSeverity.CRITICAL;
     }
 
+    /**
+     * Returns the cap on the severity of drift. FINE disables the check, which happens if the baseline is being
+     * updated, is missing, or comes from another machine type. The last case adds a note to the report.
+     */
     private RegressionSeverity driftSeverityMax(CpuRatioBaseline baseline, MachineInfo machine) {
         if (updateBaseline || baseline.machine().isEmpty()) {
             return RegressionSeverity.FINE;
@@ -292,12 +304,13 @@ public final class RegressionGuardCommand implements Callable<Integer> {
                     .filter(each -> undecided.contains(each.name()))
                     .toList());
             verdicts.replaceAll(each -> Optional.ofNullable(results.get(each.family()))
-                    .map(each::with)
+                    .map(each::withRun)
                     .orElse(each));
         }
         return verdicts;
     }
 
+    /** Prints the report, writes the requested files, and returns the exit code. */
     private int publish(RegressionReport report) throws IOException {
         spec.commandLine().getOut().print(report.table());
         spec.commandLine().getOut().flush();
@@ -310,7 +323,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
         return report.exitCode();
     }
 
-    private String suite() {
+    private String suiteName() {
         return full ? "full" : "short";
     }
 

@@ -43,7 +43,7 @@ record RegressionReport(
 
     int exitCode() {
         boolean compared =
-                verdicts.stream().anyMatch(verdict -> !verdict.measured().isEmpty());
+                verdicts.stream().anyMatch(verdict -> !verdict.successfulRuns().isEmpty());
         return compared || severity() != RegressionSeverity.FINE ? severity().exitCode() : NOT_COMPARED;
     }
 
@@ -106,38 +106,43 @@ record RegressionReport(
         return remarks;
     }
 
+    /**
+     * Returns the table row of a workload. In each paired result, the first server is the reference build and the
+     * second is the current build.
+     */
     private static List<String> cells(RegressionVerdict verdict) {
-        List<PairedRun.Result> results = verdict.measured().stream()
+        List<PairedRun.Result> results = verdict.successfulRuns().stream()
                 .map(RegressionTrialResult.Measured::builds)
                 .toList();
         List<String> peerRatios = new ArrayList<>();
         verdict.ratios().forEach((name, ratio) -> {
             Double stored = verdict.stored().get(name);
-            peerRatios.add(number(ratio) + " × " + name + (stored == null ? "" : " (baseline " + number(stored) + ")"));
+            peerRatios.add(formatNumber(ratio) + " × " + name
+                    + (stored == null ? "" : " (baseline " + formatNumber(stored) + ")"));
         });
         return List.of(
                 verdict.family(),
                 median(results, PairedRun.Result::firstMicros),
                 median(results, PairedRun.Result::secondMicros),
-                factors(results, PairedRun.Result::cpu),
-                factors(results, PairedRun.Result::time),
+                formatCostRatios(results, PairedRun.Result::cpu),
+                formatCostRatios(results, PairedRun.Result::time),
                 String.join(", ", peerRatios),
-                result(verdict));
+                resultLabel(verdict));
     }
 
-    private static String result(RegressionVerdict verdict) {
+    private static String resultLabel(RegressionVerdict verdict) {
         if (verdict.severity() == RegressionSeverity.FINE) {
-            return verdict.measured().isEmpty() ? "not compared" : "fine";
+            return verdict.successfulRuns().isEmpty() ? "not compared" : "fine";
         }
         return verdict.severity().label() + (verdict.slowdown() == verdict.severity() ? "" : ": drift");
     }
 
     private static String median(List<PairedRun.Result> results, Function<PairedRun.Result, Double> value) {
         OptionalDouble median = new BenchSamples(results.stream().map(value).toList()).median();
-        return median.isPresent() ? number(median.getAsDouble()) : "–";
+        return median.isPresent() ? formatNumber(median.getAsDouble()) : "–";
     }
 
-    private static String factors(
+    private static String formatCostRatios(
             List<PairedRun.Result> results, Function<PairedRun.Result, CostRatioEstimate> measure) {
         return results.stream()
                 .map(measure)
@@ -145,7 +150,7 @@ record RegressionReport(
                 .collect(Collectors.joining(", "));
     }
 
-    private static String number(double value) {
+    private static String formatNumber(double value) {
         return String.format(Locale.ROOT, value < 1 ? "%.3f" : "%.2f", value);
     }
 

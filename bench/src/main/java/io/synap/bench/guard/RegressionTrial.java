@@ -32,21 +32,19 @@ final class RegressionTrial {
     private static final Duration WORKLOAD_TIMEOUT = Duration.ofMinutes(10);
 
     /**
-     * A trial's input.
-     *
-     * @param settings for both builds, as {@code path=value}
-     * @param rivals the names of the other servers that are measured
+     * The input of a trial: the home folders of the reference and the current build, the settings for both as
+     * {@code path=value}, and the names of the peers (competing servers, such as Redis) to measure.
      */
     record Plan(
-            Path before,
-            Path now,
+            Path reference,
+            Path current,
             List<String> settings,
             MeasurementDurations measurementDurations,
-            Set<String> rivals) {}
+            Set<String> peers) {}
 
     /** A failure of the reference build, which does not count against the current build. */
-    private static final class OtherBuildException extends IOException {
-        OtherBuildException(Exception cause) {
+    private static final class ReferenceBuildException extends IOException {
+        ReferenceBuildException(Exception cause) {
             super(cause.getMessage(), cause);
         }
     }
@@ -55,8 +53,8 @@ final class RegressionTrial {
         T run() throws IOException, InterruptedException;
     }
 
-    private record Running(BenchServer server, ThreadCpuSampler cpu) {
-        Running ready() throws InterruptedException {
+    private record RunningServer(BenchServer server, ThreadCpuSampler cpu) {
+        RunningServer awaitReady() throws InterruptedException {
             server.awaitReady(READY_TIMEOUT);
             return this;
         }
@@ -92,13 +90,13 @@ final class RegressionTrial {
             RegressionServerSetup setup, List<RegressionWorkload> workloads, Map<String, RegressionTrialResult> runs)
             throws InterruptedException {
         try (ChildProcessRegistry children = new ChildProcessRegistry(workFolder).withShutdownHook()) {
-            Running now = launch(children, setup.launcher(children, plan.now(), plan.settings()), setup);
-            Running before = onReferenceBuild(
-                    () -> launch(children, setup.launcher(children, plan.before(), plan.settings()), setup));
-            var _ = now.ready();
-            var _ = onReferenceBuild(before::ready);
+            RunningServer current = launch(children, setup.launcher(children, plan.current(), plan.settings()), setup);
+            RunningServer reference = onReferenceBuild(
+                    () -> launch(children, setup.launcher(children, plan.reference(), plan.settings()), setup));
+            var _ = current.awaitReady();
+            var _ = onReferenceBuild(reference::awaitReady);
             for (RegressionWorkload workload : workloads) {
-                RegressionTrialResult run = runWithTimeout(() -> measure(children, workload, before, now));
+                RegressionTrialResult run = runWithTimeout(() -> measure(children, workload, reference, current));
                 runs.put(workload.name(), run);
                 progress.println("  " + workload.name() + ": " + RegressionReport.describe(run));
                 progress.flush();
@@ -108,17 +106,19 @@ final class RegressionTrial {
         }
     }
 
-    private static Running launch(
+    /** Starts a server, with a CPU sampler for all child processes that the start created. */
+    private static RunningServer launch(
             ChildProcessRegistry children, BenchServerProvider serverProvider, RegressionServerSetup setup)
             throws IOException, InterruptedException {
-        Set<ProcessHandle> earlier = ProcessHandle.current().children().collect(Collectors.toSet());
+        Set<ProcessHandle> existingProcesses =
+                ProcessHandle.current().children().collect(Collectors.toSet());
         BenchServer server = serverProvider.launch(setup.options(children.temporaryFolder("synap-guard-")));
         List<Path> processes = ProcessHandle.current()
                 .children()
-                .filter(process -> !earlier.contains(process))
+                .filter(process -> !existingProcesses.contains(process))
                 .map(process -> Path.of("/proc", Long.toString(process.pid())))
                 .toList();
-        return new Running(server, new ThreadCpuSampler(processes));
+        return new RunningServer(server, new ThreadCpuSampler(processes));
     }
 
     /**
@@ -126,7 +126,7 @@ final class RegressionTrial {
      * own.
      */
     private RegressionTrialResult runWithTimeout(Callable<RegressionTrialResult> measurement)
-            throws OtherBuildException, InterruptedException {
+            throws ReferenceBuildException, InterruptedException {
         FutureTask<RegressionTrialResult> task = new FutureTask<>(measurement);
         Thread.ofPlatform().daemon().name("load").start(task);
         try {
@@ -137,7 +137,7 @@ final class RegressionTrial {
             MeasurementException timeout = new MeasurementException(
                     "the load did not end within " + WORKLOAD_TIMEOUT.toMinutes() + " minutes", e);
             if (waitingForReference) {
-                throw new OtherBuildException(timeout);
+                throw new ReferenceBuildException(timeout);
             }
             throw timeout;
         } finally {
@@ -146,25 +146,27 @@ final class RegressionTrial {
     }
 
     private RegressionTrialResult measure(
-            ChildProcessRegistry children, RegressionWorkload workload, Running before, Running now)
+            ChildProcessRegistry children, RegressionWorkload workload, RunningServer reference, RunningServer current)
             throws IOException, InterruptedException {
         MeasurementDurations measurementDurations = plan.measurementDurations().times(workload.timeFactor());
-        try (FixedWorkLoadGenerator currentLoad = workload.load().open(now.server());
+        try (FixedWorkLoadGenerator currentLoad = workload.load().open(current.server());
                 FixedWorkLoadGenerator referenceLoad =
-                        onReferenceBuild(() -> workload.load().open(before.server()))) {
-            PairedRun.Side side = new PairedRun.Side(currentLoad.slice(), now.cpu()::read);
+                        onReferenceBuild(() -> workload.load().open(reference.server()))) {
+            PairedRun.Side currentSide = new PairedRun.Side(currentLoad.slice(), current.cpu()::read);
             // The reference build is sampled first, so a kernel without thread CPU times does not count against the
             // current build.
-            PairedRun.Side other = new PairedRun.Side(
-                    () -> onReferenceBuild(referenceLoad.slice()::run), () -> onReferenceBuild(before.cpu()::read));
-            PairedRun.Result builds = new PairedRun(other, side, System::nanoTime).compare(measurementDurations);
-            Map<String, CostRatioEstimate> rivals = new TreeMap<>();
+            PairedRun.Side referenceSide = new PairedRun.Side(
+                    () -> onReferenceBuild(referenceLoad.slice()::run), () -> onReferenceBuild(reference.cpu()::read));
+            PairedRun.Result builds =
+                    new PairedRun(referenceSide, currentSide, System::nanoTime).compare(measurementDurations);
+            Map<String, CostRatioEstimate> peers = new TreeMap<>();
             for (RegressionWorkload.BaselinePeer peer : workload.rivals()) {
-                if (plan.rivals().contains(peer.name())) {
-                    compareWithPeer(children, workload, peer, side).ifPresent(ratio -> rivals.put(peer.name(), ratio));
+                if (plan.peers().contains(peer.name())) {
+                    compareWithPeer(children, workload, peer, currentSide)
+                            .ifPresent(ratio -> peers.put(peer.name(), ratio));
                 }
             }
-            return new RegressionTrialResult.Measured(builds, rivals);
+            return new RegressionTrialResult.Measured(builds, peers);
         }
     }
 
@@ -178,11 +180,11 @@ final class RegressionTrial {
             PairedRun.Side synapSide)
             throws InterruptedException {
         try {
-            Running running = launch(
+            RunningServer running = launch(
                             children,
                             workload.setup().peer(children, peer.name()).orElseThrow(),
                             workload.setup())
-                    .ready();
+                    .awaitReady();
             try (BenchServer server = running.server();
                     FixedWorkLoadGenerator load = peer.load().open(server)) {
                 PairedRun pairedRun = new PairedRun(
@@ -198,12 +200,13 @@ final class RegressionTrial {
         }
     }
 
-    private <T> T onReferenceBuild(Step<T> step) throws OtherBuildException, InterruptedException {
+    /** Runs a step, and attributes any failure or hang in it to the reference build. */
+    private <T> T onReferenceBuild(Step<T> step) throws ReferenceBuildException, InterruptedException {
         waitingForReference = true;
         try {
             return step.run();
         } catch (IOException | RuntimeException e) {
-            throw new OtherBuildException(e);
+            throw new ReferenceBuildException(e);
         } finally {
             waitingForReference = false;
         }
@@ -211,7 +214,7 @@ final class RegressionTrial {
 
     private static RegressionTrialResult failed(Throwable cause) {
         return new RegressionTrialResult.Failed(
-                !(cause instanceof OtherBuildException),
+                !(cause instanceof ReferenceBuildException),
                 Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
     }
 }

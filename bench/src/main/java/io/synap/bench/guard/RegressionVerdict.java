@@ -26,43 +26,46 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
     /**
      * The verdict rules.
      *
-     * @param runsMax an odd number
-     * @param slowdownMax the worst severity of a slowdown against the other build
-     * @param driftMax the worst severity of a drift from the baseline
+     * @param runsMax the maximum number of runs; odd, so that a vote cannot tie
+     * @param slowdownMax the cap on the severity of a slowdown
+     * @param driftMax the cap on the severity of drift
      */
     record Rules(int runsMax, RegressionSeverity slowdownMax, RegressionSeverity driftMax) {}
 
     /** Extracts one cost ratio from a run (empty if the run lacks it), and caps the severity that it can cause. */
-    private record Measure(
+    private record CostMetric(
             Function<RegressionTrialResult.Measured, Optional<CostRatioEstimate>> estimate, RegressionSeverity max) {}
 
-    RegressionVerdict with(RegressionTrialResult run) {
+    RegressionVerdict withRun(RegressionTrialResult run) {
         return new RegressionVerdict(
                 family, Stream.concat(runs.stream(), Stream.of(run)).toList(), stored, rules);
     }
 
-    List<RegressionTrialResult.Measured> measured() {
+    List<RegressionTrialResult.Measured> successfulRuns() {
         return runs.stream()
                 .filter(RegressionTrialResult.Measured.class::isInstance)
                 .map(RegressionTrialResult.Measured.class::cast)
                 .toList();
     }
 
-    /** Whether the workload needs another run. */
+    /**
+     * Returns whether the workload needs another run: runs remain, and either none was made, a failure lacks a
+     * majority, or a suspected regression lacks one.
+     */
     boolean isUndecided() {
         if (runs.size() >= rules.runsMax()) {
             return false;
         }
-        boolean failed = measured().size() < runs.size();
+        boolean hasFailedRun = successfulRuns().size() < runs.size();
         return runs.isEmpty()
-                || (failed && currentBuildFailures() < majority())
-                || Stream.concat(slowdowns(), drifts()).anyMatch(this::isUndecided);
+                || (hasFailedRun && currentBuildFailures() < majority())
+                || Stream.concat(slowdownMetrics(), driftMetrics()).anyMatch(this::needsMoreVotes);
     }
 
-    private boolean isUndecided(Measure measure) {
-        List<CostRatioEstimate> estimates = estimates(measure);
+    private boolean needsMoreVotes(CostMetric metric) {
+        List<CostRatioEstimate> estimates = estimates(metric);
         // A rerun is useful only if the metric can fail the check and some run suggests a regression.
-        if (measure.max().compareTo(RegressionSeverity.FAILURE) < 0
+        if (metric.max().compareTo(RegressionSeverity.FAILURE) < 0
                 || estimates.stream().noneMatch(CostRatioEstimate::isSuspect)) {
             return false;
         }
@@ -73,12 +76,12 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
 
     /** The severity against the reference build. It is a failure if the current build fails in a majority of runs. */
     RegressionSeverity slowdown() {
-        return currentBuildFailures() >= majority() ? RegressionSeverity.FAILURE : worst(slowdowns());
+        return currentBuildFailures() >= majority() ? RegressionSeverity.FAILURE : worst(slowdownMetrics());
     }
 
     /** The severity against the baseline. */
     RegressionSeverity drift() {
-        return worst(drifts());
+        return worst(driftMetrics());
     }
 
     RegressionSeverity severity() {
@@ -88,7 +91,7 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
     /** Returns the median CPU ratio over all runs, keyed by peer name. */
     Map<String, Double> ratios() {
         Map<String, List<Double>> ratiosByPeer = new TreeMap<>();
-        for (RegressionTrialResult.Measured run : measured()) {
+        for (RegressionTrialResult.Measured run : successfulRuns()) {
             run.rivals()
                     .forEach((name, ratio) -> ratiosByPeer
                             .computeIfAbsent(name, _ -> new ArrayList<>())
@@ -100,45 +103,46 @@ record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<St
         return medians;
     }
 
-    private Stream<Measure> slowdowns() {
+    private Stream<CostMetric> slowdownMetrics() {
         return Stream.of(
-                new Measure(run -> Optional.of(run.builds().cpu()), rules.slowdownMax()),
-                new Measure(run -> Optional.of(run.builds().time()), rules.slowdownMax()));
+                new CostMetric(run -> Optional.of(run.builds().cpu()), rules.slowdownMax()),
+                new CostMetric(run -> Optional.of(run.builds().time()), rules.slowdownMax()));
     }
 
-    private Stream<Measure> drifts() {
+    /** Returns one metric per peer: the measured CPU ratio to that peer, divided by the baseline ratio. */
+    private Stream<CostMetric> driftMetrics() {
         return stored.entrySet().stream()
-                .map(each -> new Measure(
+                .map(each -> new CostMetric(
                         run -> Optional.ofNullable(run.rivals().get(each.getKey()))
                                 .map(ratio -> ratio.dividedBy(each.getValue())),
                         rules.driftMax()));
     }
 
-    private List<CostRatioEstimate> estimates(Measure measure) {
-        return measured().stream()
-                .map(measure.estimate())
+    private List<CostRatioEstimate> estimates(CostMetric metric) {
+        return successfulRuns().stream()
+                .map(metric.estimate())
                 .flatMap(Optional::stream)
                 .toList();
     }
 
-    private RegressionSeverity worst(Stream<Measure> measures) {
-        return measures.map(this::majoritySeverity)
+    private RegressionSeverity worst(Stream<CostMetric> metrics) {
+        return metrics.map(this::majoritySeverity)
                 .max(Comparator.naturalOrder())
                 .orElse(RegressionSeverity.FINE);
     }
 
-    private RegressionSeverity majoritySeverity(Measure measure) {
+    private RegressionSeverity majoritySeverity(CostMetric metric) {
         // A warning-only metric triggers no reruns, so a majority of the existing runs decides.
         int votesNeeded =
-                measure.max() == RegressionSeverity.WARNING ? measured().size() / 2 + 1 : majority();
+                metric.max() == RegressionSeverity.WARNING ? successfulRuns().size() / 2 + 1 : majority();
         // With the severities sorted from worst to best, the n-th is the worst severity that at least n runs reach.
-        RegressionSeverity majorityVote = estimates(measure).stream()
+        RegressionSeverity majorityVote = estimates(metric).stream()
                 .map(CostRatioEstimate::severity)
                 .sorted(Comparator.reverseOrder())
                 .skip(votesNeeded - 1L)
                 .findFirst()
                 .orElse(RegressionSeverity.FINE);
-        return Collections.min(List.of(majorityVote, measure.max()));
+        return Collections.min(List.of(majorityVote, metric.max()));
     }
 
     private long currentBuildFailures() {

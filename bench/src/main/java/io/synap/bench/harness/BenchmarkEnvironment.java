@@ -33,13 +33,17 @@ import java.util.stream.Stream;
  * The context of one benchmark scenario (a "row" of a suite): its settings, servers and results. When the scenario
  * ends, the servers are stopped and their data is deleted. Metrics are reported in order of first use. Confined to the
  * measuring thread.
+ *
+ * <p>A provider launches one kind of server, and a peer is a competitor of Synap, such as Redis. A target pairs a
+ * provider (its {@code source()}) with the client that drives it. A round is one repetition of the measurement on every
+ * server.
  */
 public final class BenchmarkEnvironment {
     public static final Duration READY_TIMEOUT = Duration.ofMinutes(5);
 
     private static final Duration QUICK_WARM_UP = Duration.ofSeconds(4);
 
-    private record Started(BenchServerProvider serverProvider, BenchServer server, Path folder) {}
+    private record StartedServer(BenchServerProvider serverProvider, BenchServer server, Path folder) {}
 
     private static final class RowSkippedException extends RuntimeException {
         RowSkippedException(String reason) {
@@ -53,11 +57,11 @@ public final class BenchmarkEnvironment {
     private final BenchWorkloadSettings settings;
     private final PrintWriter progress;
     private final ResourceFootprintRecorder footprints;
-    private final List<Started> started = new ArrayList<>();
+    private final List<StartedServer> started = new ArrayList<>();
     private final List<Path> folders = new ArrayList<>();
     private final Map<String, BenchSampleCollector> metrics = new LinkedHashMap<>();
     private final Set<String> notes = new LinkedHashSet<>();
-    private final List<LineChartData> curves = new ArrayList<>();
+    private final List<LineChartData> charts = new ArrayList<>();
     private Optional<String> activeServer = Optional.empty();
 
     public BenchmarkEnvironment(
@@ -89,7 +93,7 @@ public final class BenchmarkEnvironment {
         List<BenchmarkMetric> results = metrics.values().stream()
                 .flatMap(each -> each.metrics().stream())
                 .toList();
-        return new BenchScenarioResult.Measured(name, results, List.copyOf(notes), curves, footprints.all());
+        return new BenchScenarioResult.Measured(name, results, List.copyOf(notes), charts, footprints.all());
     }
 
     /** Skips the row, with this reason, unless the condition holds. */
@@ -103,6 +107,7 @@ public final class BenchmarkEnvironment {
         assume(ExecutableFinder.isInstalled(program), program + " is not installed");
     }
 
+    /** Skips the row if Synap is an external server that the benchmark cannot start itself. */
     public void assumeStartable() {
         assume(synap.isStartable(), "the server is already running");
     }
@@ -135,7 +140,9 @@ public final class BenchmarkEnvironment {
         return Stream.concat(Stream.of(synap), peers.stream()).toList();
     }
 
-    /** The servers in the order of this round; see {@link #inRoundOrder(int, List, Function)}. */
+    /**
+     * Iterates over the servers forward in even rounds and backward in odd ones, and updates the {@link #activeServer}.
+     */
     public Iterable<BenchServer> inRoundOrder(int round, List<BenchServer> servers) {
         return inRoundOrder(round, servers, BenchServer::name);
     }
@@ -150,12 +157,12 @@ public final class BenchmarkEnvironment {
         return () -> new Iterator<>() {
             private final Iterator<T> order = (round % 2 == 0 ? items : items.reversed()).iterator();
 
-            private final Optional<String> outer = activeServer;
+            private final Optional<String> enclosingActiveServer = activeServer;
 
             @Override
             public boolean hasNext() {
                 // The previous item is finished, so the active server of the enclosing iteration, if any, is restored.
-                activeServer = outer;
+                activeServer = enclosingActiveServer;
                 return order.hasNext();
             }
 
@@ -191,8 +198,9 @@ public final class BenchmarkEnvironment {
             throws IOException, InterruptedException {
         // A cluster is compared with a standalone Synap server. Both providers have the same name, so the standalone
         // server gets its own label.
-        boolean single = peers.contains(serverProvider) && serverProvider.name().equals(synap.name());
-        return footprints.launch(single ? "single server" : serverProvider.name(), serverProvider, options);
+        boolean isStandalonePeer =
+                peers.contains(serverProvider) && serverProvider.name().equals(synap.name());
+        return footprints.launch(isStandalonePeer ? "single server" : serverProvider.name(), serverProvider, options);
     }
 
     /** Starts all servers with the same persistence, each in an empty folder, and waits for them. */
@@ -214,7 +222,7 @@ public final class BenchmarkEnvironment {
         for (BenchServerProvider serverProvider : inRoundOrder(0, providers, BenchServerProvider::name)) {
             Path folder = newFolder(serverProvider);
             servers.add(launch(serverProvider, adjust.apply(ServerLaunchOptions.of(persistence, folder))));
-            started.add(new Started(serverProvider, servers.getLast(), folder));
+            started.add(new StartedServer(serverProvider, servers.getLast(), folder));
         }
         for (BenchServer server : inRoundOrder(0, servers)) {
             server.awaitReady(READY_TIMEOUT);
@@ -264,7 +272,7 @@ public final class BenchmarkEnvironment {
         return find(each -> each.server().equals(server)).folder();
     }
 
-    private Started find(Predicate<Started> filter) {
+    private StartedServer find(Predicate<StartedServer> filter) {
         return started.stream().filter(filter).findFirst().orElseThrow();
     }
 
@@ -313,7 +321,7 @@ public final class BenchmarkEnvironment {
     }
 
     public void addChart(LineChartData chartData) {
-        curves.add(chartData);
+        charts.add(chartData);
     }
 
     /** Adds a note for the reader of the results, unless it is there already. */

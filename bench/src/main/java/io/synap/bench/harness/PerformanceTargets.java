@@ -3,7 +3,13 @@ package io.synap.bench.harness;
 import io.synap.bench.report.PerformanceTarget;
 import java.util.Map;
 
-/** The performance targets by metric id. They appear only in terminal and JSON output. Thread-safe, no state. */
+/**
+ * The performance targets by metric id. They appear only in terminal and JSON output. Thread-safe, no state.
+ *
+ * <p>An id names the scenario, the operation, optionally the compared server, and the metric. In ids, p1, p16 and p64
+ * are pipeline depths, whereas p99 and p999 are percentiles. "cpu" is server CPU per operation, "resident" is RSS in
+ * MiB, and "stretch" is the latency during background work divided by the normal latency.
+ */
 final class PerformanceTargets {
     private static final Map<String, PerformanceTarget> TARGETS = Map.ofEntries(
             ratio("p64.set.p64.throughput", 2.3),

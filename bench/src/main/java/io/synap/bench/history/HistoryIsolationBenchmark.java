@@ -32,7 +32,12 @@ import org.HdrHistogram.Histogram;
  * block on the disk ("hung"). Confined to the measuring thread.
  */
 public final class HistoryIsolationBenchmark implements BenchmarkScenario {
-    private static final String ID = "history.get.";
+    private static final int CLOSED_LOOP_CONNECTIONS = 4;
+
+    /** The key-value load is read-only. */
+    private static final int SET_PERCENT = 0;
+
+    private static final String METRIC_ID_PREFIX = "history.get.";
     private static final long KEYS = 100_000;
     private static final int CONNECTIONS = 16;
     private static final int READ_BATCH = 100;
@@ -54,6 +59,8 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
                 HistoryRooms.MEMORY_MAX,
                 "persistence.history.read_timeout_millis=" + waitMillis);
         long firstMillis = System.currentTimeMillis();
+        // A room is a stream, and sealing moves its older events to history files. This room is filled first, so all
+        // files listed below belong to it.
         var _ = HistoryRooms.fill(server, HistoryRooms.sealedRoom(server, "hung"), HUNG_EVENTS);
         long lastMillis = System.currentTimeMillis();
         var _ = HistoryRooms.awaitSealed(server);
@@ -65,8 +72,10 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
         long events = HistoryRooms.events(env, 10);
         var _ = HistoryRooms.fill(server, room, events);
         var _ = HistoryRooms.awaitSealed(server);
-        ClosedLoopGenerator.load(server.port(), 0, KEYS, 4);
-        var _ = ClosedLoopGenerator.runMixed(server.port(), KEYS, 4, env.warmUp(env.synap()), 0);
+        // Loads the keys, and warms up GET and history reads.
+        ClosedLoopGenerator.load(server.port(), 0, KEYS, CLOSED_LOOP_CONNECTIONS);
+        var _ = ClosedLoopGenerator.runMixed(
+                server.port(), KEYS, CLOSED_LOOP_CONNECTIONS, env.warmUp(env.synap()), SET_PERCENT);
         HistoryRooms.warmReads(server, room, events, env.warmUp(env.synap()));
         var _ = new OpenLoopGenerator(plan(env, server))
                 .run(MeasurementWindow.of(env.settings().steady()));
@@ -78,7 +87,8 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
                     env, "unpaced", p99DuringReads(env, server, room, events, /* isPaced= */ false) / baselineP99);
         }
         // Looks up the metric that was recorded above, so the title is ignored.
-        double baselineP99 = env.synapMetric(ID + "alone.p99", "", "ms").median(server.name());
+        double baselineP99 =
+                env.synapMetric(METRIC_ID_PREFIX + "alone.p99", "", "ms").median(server.name());
         try {
             replaceByFifos(env, hungFiles);
             for (int round = 0; round < env.rounds(); round++) {
@@ -95,7 +105,8 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
     }
 
     private static OpenLoopGenerator.Plan plan(BenchmarkEnvironment env, BenchServer server) {
-        return new OpenLoopGenerator.Plan(server.port(), env.settings().requestsPerSecond(), CONNECTIONS, KEYS, 0);
+        return new OpenLoopGenerator.Plan(
+                server.port(), env.settings().requestsPerSecond(), CONNECTIONS, KEYS, SET_PERCENT);
     }
 
     /** Returns the p99 in milliseconds. */
@@ -110,17 +121,22 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
                 + (long) (plan.requestsPerSecond() * plan.warmUp().toMillis() / 1000);
         double cpu = watch.costPerOperation(requests).serverMicros();
         double p99 = latency.getValueAtPercentile(99) / 1e6;
-        env.synapMetric(ID + id + ".p50", "GET " + title + ", p50", "ms").add(latency.getValueAtPercentile(50) / 1e6);
-        env.synapMetric(ID + id + ".p99", "GET " + title + ", p99", "ms")
+        env.synapMetric(METRIC_ID_PREFIX + id + ".p50", "GET " + title + ", p50", "ms")
+                .add(latency.getValueAtPercentile(50) / 1e6);
+        env.synapMetric(METRIC_ID_PREFIX + id + ".p99", "GET " + title + ", p99", "ms")
                 .unguarded()
                 .add(p99);
-        env.synapMetric(ID + id + ".cpu", "GET " + title, "µs CPU/op").add(cpu);
+        env.synapMetric(METRIC_ID_PREFIX + id + ".cpu", "GET " + title, "µs CPU/op")
+                .add(cpu);
         env.printProgress("GET %s: p99 %.2f ms, %.2f µs CPU", title, p99, cpu);
         return p99;
     }
 
+    /**
+     * Records the ratio of the GET p99 to its baseline. It is "unguarded", that is, excluded from regression checks.
+     */
     private static void recordSlowdown(BenchmarkEnvironment env, String id, double factor) {
-        env.synapMetric(ID + id + ".stretch", "p99 with " + id + " reads / alone", "×")
+        env.synapMetric(METRIC_ID_PREFIX + id + ".stretch", "p99 with " + id + " reads / alone", "×")
                 .unguarded()
                 .add(factor);
     }
@@ -140,7 +156,7 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
             } finally {
                 mayRead = false;
             }
-            env.synapMetric(ID + id + ".reads", id + " reads of history", "event/s")
+            env.synapMetric(METRIC_ID_PREFIX + id + ".reads", id + " reads of history", "event/s")
                     .unguarded()
                     .add(readEvents.get() * 1e9 / (System.nanoTime() - start));
             threads.join(List.of(reader), TIMEOUT);
@@ -148,6 +164,7 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
         }
     }
 
+    /** Reads the whole stream repeatedly, until {@link #mayRead} is cleared. */
     private void read(BrokerDestination room, long events, boolean isPaced) throws IOException, InterruptedException {
         long start = System.nanoTime();
         while (mayRead) {

@@ -14,6 +14,8 @@ import java.util.Map;
  * them with one write, and read the replies element by element. These methods throw on an error reply.
  */
 public final class BenchRespClient implements Closeable {
+    private static final int CRLF_BYTES = 2;
+
     private final BenchRespRequest request = new BenchRespRequest();
     private int bulkStart;
     private final BufferedConnection connection;
@@ -30,7 +32,7 @@ public final class BenchRespClient implements Closeable {
         }
     }
 
-    /** As {@link #run}, for a command whose reply is an integer. */
+    /** Sends one command on a connection of its own, and returns its integer reply. */
     public static long queryLong(int port, String... words) throws IOException {
         try (BenchRespClient client = new BenchRespClient(port)) {
             return client.number(words);
@@ -60,7 +62,7 @@ public final class BenchRespClient implements Closeable {
         for (int i = 0; i < length; i++) {
             bytes[i] = connection.readByte();
         }
-        connection.take(2);
+        connection.take(CRLF_BYTES);
         return new BenchRespReply(BenchRespReply.Kind.TEXT, new String(bytes, StandardCharsets.ISO_8859_1));
     }
 
@@ -109,7 +111,7 @@ public final class BenchRespClient implements Closeable {
     public int readArrayLength() throws IOException {
         byte type = connection.readByte();
         int length = Math.toIntExact(readNumber(type));
-        require(type == '*' || (type == '$' && length < 0), type);
+        requireReplyType(type == '*' || (type == '$' && length < 0), type);
         return length;
     }
 
@@ -117,21 +119,21 @@ public final class BenchRespClient implements Closeable {
     public long readInteger() throws IOException {
         byte type = connection.readByte();
         long value = readNumber(type);
-        require(type == ':', type);
+        requireReplyType(type == ':', type);
         return value;
     }
 
     /** Reads a complete bulk string; returns its length, -1 for nil. Its bytes are valid until the next read. */
-    public int bulk() throws IOException {
+    public int readBulkInPlace() throws IOException {
         byte type = connection.readByte();
         int length = Math.toIntExact(readNumber(type));
         if (type == '_') {
             // Infinispan answers with the null of RESP3.
             return -1;
         }
-        require(type == '$', type);
+        requireReplyType(type == '$', type);
         if (length >= 0) {
-            bulkStart = connection.take(length + 2);
+            bulkStart = connection.take(length + CRLF_BYTES);
         }
         return length;
     }
@@ -155,13 +157,13 @@ public final class BenchRespClient implements Closeable {
         }
         long number = readNumber(type);
         switch (type) {
-            case '$' -> connection.take(number < 0 ? 0 : Math.toIntExact(number) + 2);
+            case '$' -> connection.take(number < 0 ? 0 : Math.toIntExact(number) + CRLF_BYTES);
             case '*' -> {
                 for (int i = 0; i < number; i++) {
                     skipReply();
                 }
             }
-            default -> require(type == ':', type);
+            default -> requireReplyType(type == ':', type);
         }
     }
 
@@ -184,7 +186,7 @@ public final class BenchRespClient implements Closeable {
         return negative ? -value : value;
     }
 
-    private static void require(boolean expected, byte type) {
+    private static void requireReplyType(boolean expected, byte type) {
         if (!expected) {
             throw new MeasurementException("unexpected reply type " + (char) type);
         }

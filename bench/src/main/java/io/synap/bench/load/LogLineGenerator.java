@@ -15,6 +15,8 @@ import java.util.SplittableRandom;
  * The same seed gives the same messages. Confined to one thread.
  */
 public final class LogLineGenerator {
+    private static final int ERROR_PERCENT = 2;
+    private static final int ERROR_OR_WARNING_PERCENT = 5;
     private static final List<String> SERVICES = List.of("cart", "stock", "search", "mail", "login", "ship", "bill");
 
     /**
@@ -63,12 +65,17 @@ public final class LogLineGenerator {
     public String text(int lines, long fromMillis, long toMillis) {
         StringBuilder text = new StringBuilder(lines * 128);
         for (int i = 0; i < lines; i++) {
-            int kind = random.nextInt(100);
+            int levelRoll = random.nextInt(100);
             text.append(Instant.ofEpochMilli(fromMillis + (toMillis - fromMillis) * i / lines))
-                    .append(kind < 2 ? " ERROR [" : kind < 5 ? " WARN [" : " INFO [")
+                    .append(
+                            levelRoll < ERROR_PERCENT
+                                    ? " ERROR ["
+                                    : levelRoll < ERROR_OR_WARNING_PERCENT ? " WARN [" : " INFO [")
                     .append(oneOf(SERVICES))
                     .append("] ");
-            fill(oneOf(kind < 2 ? ERRORS : kind < 5 ? WARNINGS : INFOS), text);
+            expandTemplate(
+                    oneOf(levelRoll < ERROR_PERCENT ? ERRORS : levelRoll < ERROR_OR_WARNING_PERCENT ? WARNINGS : INFOS),
+                    text);
             text.append('\n');
         }
         return text.toString();
@@ -90,6 +97,8 @@ public final class LogLineGenerator {
                 LOCAL_TIME.formatTo(Instant.ofEpochMilli((long) millis), text);
                 appendEntry(text);
                 out.append(text);
+                // The mean pause is proportional to the entry's share of the file, so the file spans about the whole
+                // time range.
                 millis += random.nextExponential() * text.length() * (toMillis - fromMillis) / bytes;
             }
         }
@@ -97,17 +106,21 @@ public final class LogLineGenerator {
     }
 
     private void appendEntry(StringBuilder text) {
-        int kind = random.nextInt(100);
-        String template = oneOf(kind < 2 ? ERRORS : kind < 5 ? WARNINGS : INFOS);
+        int levelRoll = random.nextInt(100);
+        String template =
+                oneOf(levelRoll < ERROR_PERCENT ? ERRORS : levelRoll < ERROR_OR_WARNING_PERCENT ? WARNINGS : INFOS);
         // Derives the logger from the template, so that a message always comes from the same class.
         int loggerIndex = template.length();
         String service = SERVICES.get(loggerIndex % SERVICES.size());
         text.append(" [").append(oneOf(THREADS)).append(1 + random.nextInt(16));
-        text.append(kind < 2 ? "] ERROR " : kind < 5 ? "] WARN  " : "] INFO  ");
+        text.append(
+                levelRoll < ERROR_PERCENT
+                        ? "] ERROR "
+                        : levelRoll < ERROR_OR_WARNING_PERCENT ? "] WARN  " : "] INFO  ");
         text.append("com.shop.").append(service).append('.').append(CLASSES.get(loggerIndex % CLASSES.size()));
-        fill(template, text.append(" - "));
-        if (kind == 0) {
-            fill(oneOf(EXCEPTIONS), text.append('\n'));
+        expandTemplate(template, text.append(" - "));
+        if (levelRoll == 0) {
+            expandTemplate(oneOf(EXCEPTIONS), text.append('\n'));
             for (int frames = random.nextInt(5, 25); frames > 0; frames--) {
                 String type = oneOf(CLASSES);
                 text.append("\n\tat com.shop.")
@@ -126,7 +139,7 @@ public final class LogLineGenerator {
         text.append('\n');
     }
 
-    private void fill(String template, StringBuilder text) {
+    private void expandTemplate(String template, StringBuilder text) {
         for (int i = 0; i < template.length(); i++) {
             char next = template.charAt(i);
             switch (next) {

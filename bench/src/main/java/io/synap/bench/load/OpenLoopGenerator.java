@@ -24,6 +24,7 @@ import org.HdrHistogram.Histogram;
  * This wait is part of every latency and is the same for every server.
  */
 public final class OpenLoopGenerator {
+    private static final int HISTOGRAM_SIGNIFICANT_DIGITS = 3;
     private static final Duration WARM_UP = Duration.ofSeconds(1);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_NANOS = 50_000;
@@ -59,8 +60,8 @@ public final class OpenLoopGenerator {
 
     private final Plan plan;
     private final SplittableRandom random = new SplittableRandom(42);
-    private final Histogram latency = new Histogram(LATENCY_NANOS_MAX, 3);
-    private final Histogram lateness = new Histogram(LATENCY_NANOS_MAX, 3);
+    private final Histogram latency = new Histogram(LATENCY_NANOS_MAX, HISTOGRAM_SIGNIFICANT_DIGITS);
+    private final Histogram schedulingLag = new Histogram(LATENCY_NANOS_MAX, HISTOGRAM_SIGNIFICANT_DIGITS);
     private final List<PipelinedLoadConnection> connections = new ArrayList<>();
 
     /** The {@link System#nanoTime} at which the warm-up ended; {@code Long.MAX_VALUE} until then. */
@@ -91,14 +92,14 @@ public final class OpenLoopGenerator {
         long start = System.nanoTime();
         long cpuBefore = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
         FixedRateSchedule schedule = new FixedRateSchedule(start, plan.requestsPerSecond());
-        long begin = start + plan.warmUp().toNanos();
-        boolean started = false;
+        long warmUpEndNanos = start + plan.warmUp().toNanos();
+        boolean measuring = false;
         long now = start;
-        while (!started || window.isOpen(now)) {
-            if (!started && now - begin >= 0) {
+        while (!measuring || window.isOpen(now)) {
+            if (!measuring && now - warmUpEndNanos >= 0) {
                 measuredFrom = now;
                 window.begin(now);
-                started = true;
+                measuring = true;
             }
             sendDue(schedule, now);
             sendAndReceive(selector);
@@ -110,7 +111,7 @@ public final class OpenLoopGenerator {
         long cpu = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - cpuBefore;
         drain(selector, now);
         double answeredPerSecond = latency.getTotalCount() * 1e9 / (System.nanoTime() - measuredFrom);
-        return new Outcome(latency, lateness, (double) cpu / (now - start), answeredPerSecond);
+        return new Outcome(latency, schedulingLag, (double) cpu / (now - start), answeredPerSecond);
     }
 
     private void sendDue(FixedRateSchedule schedule, long now) {
@@ -122,7 +123,7 @@ public final class OpenLoopGenerator {
             long key = random.nextLong(plan.keys());
             connection.request(key, random.nextInt(100) < plan.setPercent(), scheduledNanos);
             if (isMeasured(scheduledNanos)) {
-                lateness.recordValue(Math.min(now - scheduledNanos, LATENCY_NANOS_MAX));
+                schedulingLag.recordValue(Math.min(now - scheduledNanos, LATENCY_NANOS_MAX));
             }
         }
     }

@@ -27,17 +27,17 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
     private static final int CONNECTIONS_PER_LOOP = 2;
 
     private static final Duration WARM_UP = Duration.ofSeconds(2);
-    private static final Duration SLICE = Duration.ofMillis(400);
+    private static final Duration MEASUREMENT_DURATION = Duration.ofMillis(400);
     private static final String VALUE = "v".repeat(LoadRequestEncoder.VALUE_BYTES);
     private static final String SCRIPT = "return redis.call('INCR', KEYS[1])";
     // The kernel truncates thread names to 15 bytes.
     private static final String LOOP_THREAD = "vert.x-eventloo";
-    private static final String LOG_THREAD = "synap-log";
+    private static final String WAL_WRITER_THREAD = "synap-log";
 
     private final int loops = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
 
-    private record Work(String id, String title, PreEncodedPipelineLoad load) {
-        Work(String id, String title, Function<String, String[]> command) {
+    private record Workload(String id, String title, PreEncodedPipelineLoad load) {
+        Workload(String id, String title, Function<String, String[]> command) {
             this(id, title, new PreEncodedPipelineLoad(KEYS, command));
         }
     }
@@ -45,22 +45,27 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeStartable();
-        Work eval = new Work("eval", "EVAL", key -> new String[] {"EVAL", SCRIPT, "1", "n" + key});
-        measure(
+        Workload eval = new Workload("eval", "EVAL", key -> new String[] {"EVAL", SCRIPT, "1", "n" + key});
+        measureOnFreshServer(
                 env,
                 /* undeclaredKeys= */ true,
                 List.of(
-                        new Work("get", "GET", key -> new String[] {"GET", key}),
-                        new Work("set", "SET", key -> new String[] {"SET", key, VALUE}),
-                        new Work("incr", "INCR", key -> new String[] {"INCR", "n" + key}),
+                        new Workload("get", "GET", key -> new String[] {"GET", key}),
+                        new Workload("set", "SET", key -> new String[] {"SET", key, VALUE}),
+                        new Workload("incr", "INCR", key -> new String[] {"INCR", "n" + key}),
                         eval));
-        measure(
+        measureOnFreshServer(
                 env,
                 /* undeclaredKeys= */ false,
-                List.of(new Work("declared", "EVAL, declared keys only", eval.load())));
+                List.of(new Workload("declared", "EVAL, declared keys only", eval.load())));
     }
 
-    private void measure(BenchmarkEnvironment env, boolean undeclaredKeys, List<Work> workloads)
+    /**
+     * Starts a server, and runs each workload on one event loop and on all.
+     *
+     * @param undeclaredKeys whether Lua scripts may access keys that are not listed in KEYS
+     */
+    private void measureOnFreshServer(BenchmarkEnvironment env, boolean undeclaredKeys, List<Workload> workloads)
             throws IOException, InterruptedException {
         List<String> settings = new ArrayList<>(List.of(
                 "server.event_loops=" + loops,
@@ -81,15 +86,15 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
                     singleLoopConnections.add(allConnections.getLast());
                 }
             }
-            for (Work work : workloads) {
-                var _ = work.load().run(singleLoopConnections, WARM_UP);
-                var _ = work.load().run(allConnections, SLICE);
+            for (Workload workload : workloads) {
+                var _ = workload.load().run(singleLoopConnections, WARM_UP);
+                var _ = workload.load().run(allConnections, MEASUREMENT_DURATION);
             }
             for (int round = 0; round < env.rounds(); round++) {
-                for (Work work : workloads) {
+                for (Workload workload : workloads) {
                     for (List<SocketChannel> connections : env.inRoundOrder(
                             round, List.of(singleLoopConnections, allConnections), _ -> server.name())) {
-                        measureSlice(env, server, work, connections);
+                        measureSlice(env, server, workload, connections);
                     }
                 }
             }
@@ -101,14 +106,15 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
         env.stopAll();
     }
 
+    /** Runs the load once, and records the throughput and the thread CPU time between two sampler readings. */
     private static void measureSlice(
-            BenchmarkEnvironment env, BenchServer server, Work work, List<SocketChannel> connections)
+            BenchmarkEnvironment env, BenchServer server, Workload workload, List<SocketChannel> connections)
             throws IOException, InterruptedException {
         int activeLoops = connections.size() / CONNECTIONS_PER_LOOP;
         ThreadCpuSampler threads = new ThreadCpuSampler(List.of(Path.of("/proc/" + server.pid())));
         var _ = threads.read();
         long startNanos = System.nanoTime();
-        double operations = work.load().run(connections, SLICE);
+        double operations = workload.load().run(connections, MEASUREMENT_DURATION);
         long nanos = System.nanoTime() - startNanos;
         var _ = threads.read();
         List<Long> cpuNanosPerLoop = threads.lastIntervalNanos(LOOP_THREAD);
@@ -121,14 +127,14 @@ public final class EventLoopScalingBenchmark implements BenchmarkScenario {
             throw new MeasurementException(
                     "the load has not reached " + activeLoops + " event loops: " + cpuNanosPerLoop);
         }
-        String id = "scaling.loops." + work.id() + "." + activeLoops;
-        String title = work.title() + ", " + activeLoops + (activeLoops == 1 ? " loop" : " loops");
+        String id = "scaling.loops." + workload.id() + "." + activeLoops;
+        String title = workload.title() + ", " + activeLoops + (activeLoops == 1 ? " loop" : " loops");
         env.synapMetric(id + ".throughput", title, "op/s").unguarded().add(operations * 1e9 / nanos);
         env.synapMetric(id + ".cpu", title + ", event loops", "ns CPU/op")
                 .unguarded()
                 .add(loopNanos / operations);
-        if (!work.id().equals("get")) {
-            long logNanos = threads.lastIntervalNanos(LOG_THREAD).stream()
+        if (!workload.id().equals("get")) {
+            long logNanos = threads.lastIntervalNanos(WAL_WRITER_THREAD).stream()
                     .mapToLong(each -> each)
                     .sum();
             env.synapMetric(id + ".log", title + ", log writer", "ns CPU/op")

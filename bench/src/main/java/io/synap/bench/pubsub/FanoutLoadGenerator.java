@@ -27,10 +27,11 @@ public final class FanoutLoadGenerator {
     /**
      * The load to generate.
      *
-     * @param subscribers the number of connections; each creates all subscriptions of the subject
-     * @param pipeline how many messages are sent and answered together
-     * @param aheadBytesMax how many bytes may be in transit to the slowest subscriber; servers disconnect one that is
-     * too far behind
+     * @param benchTopology the channels and subscriptions
+     * @param subscribers the number of connections; each creates all subscriptions of the topology
+     * @param pipeline the number of messages per batch
+     * @param aheadBytesMax how many bytes may be in transit to the slowest subscriber; servers disconnect one that
+     *     is too far behind
      */
     public record Plan(
             PubSubBenchTopology benchTopology,
@@ -53,7 +54,7 @@ public final class FanoutLoadGenerator {
     private final int port;
     private final ServerCpuClock cpu;
 
-    // Shared with the publisher's thread.
+    // The number of messages that the server has acknowledged. Written by the publisher's thread.
     private final AtomicLong sent = new AtomicLong();
     private volatile boolean stopped;
 
@@ -96,6 +97,7 @@ public final class FanoutLoadGenerator {
         threads.join(List.of(sending), DRAIN_TIMEOUT);
         var _ = threads.await(() -> loadSubscribers.minReceived() >= sent.get(), DRAIN_TIMEOUT);
         requireExactDeliveryCount(loadSubscribers);
+        // The count is checked again after the subscribers finish, to detect late duplicates.
         loadSubscribers.end();
         threads.join(List.of(receiving), DRAIN_TIMEOUT);
         requireExactDeliveryCount(loadSubscribers);
@@ -109,10 +111,10 @@ public final class FanoutLoadGenerator {
     private void publish(
             PubSubConnection publisher, PubSubBenchTraffic benchTraffic, FanoutLoadSubscribers loadSubscribers)
             throws IOException {
-        byte[] all = benchTraffic.requests();
-        ByteBuffer requests = ByteBuffer.allocateDirect(all.length).put(all);
+        byte[] encodedBatches = benchTraffic.requests();
+        ByteBuffer requests = ByteBuffer.allocateDirect(encodedBatches.length).put(encodedBatches);
         ByteBuffer in = ByteBuffer.allocateDirect(READ_BYTES);
-        int batchBytes = all.length / benchTraffic.batches();
+        int batchBytes = encodedBatches.length / benchTraffic.batches();
         long lagMessagesMax = plan.aheadBytesMax() / benchTraffic.pushBytes();
         long batches = 0;
         while (!stopped) {
@@ -125,6 +127,7 @@ public final class FanoutLoadGenerator {
             int from = requests.limit() == requests.capacity() ? 0 : requests.limit();
             publisher.send(requests.limit(from + batchBytes).position(from));
             batches++;
+            // Waits for the replies to all batches sent so far.
             publisher.awaitItems(batches, in);
             sent.setRelease(batches * plan.pipeline());
         }

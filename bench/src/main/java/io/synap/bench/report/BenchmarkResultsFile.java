@@ -22,7 +22,8 @@ import java.util.function.Predicate;
  * Synap and "theirs" the compared server. Thread-safe, no state.
  */
 public final class BenchmarkResultsFile {
-    private static final int FORMAT = 1;
+    private static final int FORMAT_VERSION = 1;
+
     /** The peer assumed for files that do not record a peer name. */
     private static final String DEFAULT_PEER = "Redis";
 
@@ -31,42 +32,44 @@ public final class BenchmarkResultsFile {
     private BenchmarkResultsFile() {}
 
     public static void write(BenchSuiteResults results, Path file) throws IOException {
-        write(tree(results), file);
+        writeJson(encodeResults(results), file);
     }
 
     /** Writes the rows of all suites to one file, each tagged with its suite. */
     static void write(Map<BenchmarkSuite, BenchSuiteResults> suites, Path file) throws IOException {
         BenchSuiteResults first = suites.values().iterator().next();
-        ObjectNode root = tree(new BenchSuiteResults(first.machine(), first.command(), List.of()));
+        ObjectNode root = encodeResults(new BenchSuiteResults(first.machine(), first.command(), List.of()));
         ObjectNode runs = root.putObject("suites");
         suites.forEach((suite, results) -> {
             runs.putObject(suite.id())
                     .put("command", results.command())
                     .set("machine", JSON.valueToTree(results.machine()));
             runs.withObjectProperty(suite.id()).set("earlier_runs", JSON.valueToTree(results.earlierRuns()));
-            results.rows().forEach(row -> root.withArrayProperty("rows").add(row(row).put("suite", suite.id())));
+            results.rows()
+                    .forEach(row ->
+                            root.withArrayProperty("rows").add(encodeRow(row).put("suite", suite.id())));
         });
-        write(root, file);
+        writeJson(root, file);
     }
 
-    private static ObjectNode tree(BenchSuiteResults results) {
+    private static ObjectNode encodeResults(BenchSuiteResults results) {
         ObjectNode root = JSON.createObjectNode();
-        root.put("format", FORMAT);
+        root.put("format", FORMAT_VERSION);
         root.put("command", results.command());
         root.set("machine", JSON.valueToTree(results.machine()));
         ArrayNode rows = root.putArray("rows");
-        results.rows().forEach(row -> rows.add(row(row)));
+        results.rows().forEach(row -> rows.add(encodeRow(row)));
         return root;
     }
 
-    private static void write(ObjectNode root, Path file) throws IOException {
+    private static void writeJson(ObjectNode root, Path file) throws IOException {
         Files.writeString(file, JSON.writerWithDefaultPrettyPrinter().writeValueAsString(root) + "\n");
     }
 
     /** The rows of all suites in the file. */
     public static BenchSuiteResults read(Path file) throws IOException {
-        JsonNode root = open(file);
-        return results(root, root.path("rows"), _ -> true);
+        JsonNode root = readAndValidate(file);
+        return decodeResults(root, root.path("rows"), _ -> true);
     }
 
     /**
@@ -74,19 +77,19 @@ public final class BenchmarkResultsFile {
      * command line.
      */
     static Map<BenchmarkSuite, BenchSuiteResults> readSuites(Path file) throws IOException {
-        JsonNode root = open(file);
+        JsonNode root = readAndValidate(file);
         Map<BenchmarkSuite, BenchSuiteResults> suites = new LinkedHashMap<>();
         List<String> command = List.of(root.path("command").asText().split(" ", -1));
         for (BenchmarkSuite suite : BenchmarkSuite.values()) {
             if (root.path("suites").has(suite.id())) {
                 suites.put(
                         suite,
-                        results(
+                        decodeResults(
                                 root.path("suites").path(suite.id()),
                                 root.path("rows"),
                                 row -> row.path("suite").asText().equals(suite.id())));
             } else if (!root.has("suites") && command.indexOf(suite.id()) == command.indexOf("bench") + 1) {
-                suites.put(suite, results(root, root.path("rows"), _ -> true));
+                suites.put(suite, decodeResults(root, root.path("rows"), _ -> true));
             }
         }
         if (suites.isEmpty()) {
@@ -95,27 +98,29 @@ public final class BenchmarkResultsFile {
         return suites;
     }
 
-    private static JsonNode open(Path file) throws IOException {
+    private static JsonNode readAndValidate(Path file) throws IOException {
         JsonNode root;
         try {
             root = JSON.readTree(Files.readAllBytes(file));
         } catch (JsonProcessingException e) {
             throw new IOException(file + " is not JSON: " + e.getOriginalMessage(), e);
         }
-        if (root.path("format").asInt() != FORMAT || !root.path("machine").isObject()) {
-            throw new IOException(file + " is not a benchmark result of format " + FORMAT);
+        if (root.path("format").asInt() != FORMAT_VERSION
+                || !root.path("machine").isObject()) {
+            throw new IOException(file + " is not a benchmark result of format " + FORMAT_VERSION);
         }
         return root;
     }
 
-    private static BenchSuiteResults results(JsonNode run, JsonNode rowNodes, Predicate<JsonNode> filter)
+    private static BenchSuiteResults decodeResults(JsonNode run, JsonNode rowNodes, Predicate<JsonNode> filter)
             throws IOException {
         List<BenchScenarioResult> rows = new ArrayList<>();
         for (JsonNode row : rowNodes) {
             if (filter.test(row)) {
-                rows.add(row(row));
+                rows.add(decodeRow(row));
             }
         }
+        // Rows carried over from an earlier run keep that run's command and machine, keyed by row name.
         Map<String, BenchSuiteResults.Run> earlier = new HashMap<>();
         for (var row : run.path("earlier_runs").properties()) {
             earlier.put(row.getKey(), JSON.treeToValue(row.getValue(), BenchSuiteResults.Run.class));
@@ -127,7 +132,7 @@ public final class BenchmarkResultsFile {
                 earlier);
     }
 
-    private static ObjectNode row(BenchScenarioResult result) {
+    private static ObjectNode encodeRow(BenchScenarioResult result) {
         ObjectNode node = JSON.createObjectNode().put("row", result.row());
         switch (result) {
             case BenchScenarioResult.Measured(
@@ -137,7 +142,7 @@ public final class BenchmarkResultsFile {
                     List<LineChartData> curves,
                     List<ResourceFootprint> footprints) -> {
                 ArrayNode list = node.putArray("figures");
-                metrics.forEach(metric -> list.add(metric(metric)));
+                metrics.forEach(metric -> list.add(encodeMetric(metric)));
                 ArrayNode texts = node.putArray("notes");
                 notes.forEach(texts::add);
                 node.set("curves", JSON.valueToTree(curves));
@@ -149,7 +154,7 @@ public final class BenchmarkResultsFile {
         return node;
     }
 
-    private static BenchScenarioResult row(JsonNode node) throws IOException {
+    private static BenchScenarioResult decodeRow(JsonNode node) throws IOException {
         String name = node.path("row").asText();
         if (node.has("skipped")) {
             return new BenchScenarioResult.Skipped(name, node.path("skipped").asText());
@@ -158,18 +163,18 @@ public final class BenchmarkResultsFile {
             return new BenchScenarioResult.Failed(name, node.path("failed").asText());
         }
         List<BenchmarkMetric> metrics = new ArrayList<>();
-        node.path("figures").forEach(metric -> metrics.add(metric(metric)));
+        node.path("figures").forEach(metric -> metrics.add(decodeMetric(metric)));
         List<String> notes = new ArrayList<>();
         node.path("notes").forEach(note -> notes.add(note.asText()));
         return new BenchScenarioResult.Measured(
                 name,
                 metrics,
                 notes,
-                list(node.path("curves"), LineChartData.class),
-                list(node.path("footprints"), ResourceFootprint.class));
+                decodeList(node.path("curves"), LineChartData.class),
+                decodeList(node.path("footprints"), ResourceFootprint.class));
     }
 
-    private static <T> List<T> list(JsonNode array, Class<T> type) throws IOException {
+    private static <T> List<T> decodeList(JsonNode array, Class<T> type) throws IOException {
         List<T> items = new ArrayList<>();
         for (JsonNode item : array) {
             items.add(JSON.treeToValue(item, type));
@@ -177,7 +182,7 @@ public final class BenchmarkResultsFile {
         return items;
     }
 
-    private static ObjectNode metric(BenchmarkMetric metric) {
+    private static ObjectNode encodeMetric(BenchmarkMetric metric) {
         ObjectNode node = JSON.createObjectNode()
                 .put("id", metric.id())
                 .put("title", metric.title())
@@ -200,7 +205,7 @@ public final class BenchmarkResultsFile {
         return node;
     }
 
-    private static BenchmarkMetric metric(JsonNode node) {
+    private static BenchmarkMetric decodeMetric(JsonNode node) {
         PerformanceTarget target = PerformanceTarget.none();
         if (node.has("target_ratio")) {
             target = new PerformanceTarget.Ratio(node.path("target_ratio").asDouble());
@@ -214,12 +219,12 @@ public final class BenchmarkResultsFile {
                 MetricDirection.valueOf(node.path("better").asText().toUpperCase(Locale.ROOT)),
                 target,
                 node.path("guarded").asBoolean(),
-                samples(node.path("ours_samples")),
+                decodeSamples(node.path("ours_samples")),
                 node.path("peer").asText(DEFAULT_PEER),
-                samples(node.path("theirs_samples")));
+                decodeSamples(node.path("theirs_samples")));
     }
 
-    private static BenchSamples samples(JsonNode node) {
+    private static BenchSamples decodeSamples(JsonNode node) {
         List<Double> samples = new ArrayList<>();
         node.forEach(sample -> samples.add(sample.asDouble()));
         return new BenchSamples(samples);

@@ -41,19 +41,19 @@ public final class SvgBarChart {
     }
 
     public static String render(BenchSuiteResults results) {
-        List<BenchmarkMetric> speeds = withRatio(results, ".throughput");
-        List<BenchmarkMetric> costs = withRatio(results, ".cpu");
+        List<BenchmarkMetric> throughputMetrics = withRatio(results, ".throughput");
+        List<BenchmarkMetric> cpuMetrics = withRatio(results, ".cpu");
         BenchResultColumns columns = BenchResultColumns.of(results);
         String peer = columns.onlyPeer().orElse("each peer");
         int left = 2 * MARGIN
                 + LETTER_WIDTH
-                        * Stream.concat(speeds.stream(), costs.stream())
+                        * Stream.concat(throughputMetrics.stream(), cpuMetrics.stream())
                                 .mapToInt(metric -> columns.title(metric).length())
                                 .max()
                                 .orElse(0);
         int width = left + BAR_WIDTH_MAX + VALUE_WIDTH;
-        int costTop = panelHeight(speeds);
-        int height = costTop + panelHeight(costs) + MARGIN;
+        int costTop = panelHeight(throughputMetrics);
+        int height = costTop + panelHeight(cpuMetrics) + MARGIN;
         StringBuilder svg = new StringBuilder(String.format(
                 Locale.ROOT,
                 "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%d\" height=\"%d\" viewBox=\"0 0 %d %d\""
@@ -64,15 +64,15 @@ public final class SvgBarChart {
                 height));
         svg.append("  <title>Synap and " + escape(peer) + ": throughput and server CPU per operation</title>\n")
                 .append(STYLE);
-        panel(svg, left, 0, "Throughput, " + peer + " = 1 (longer is better)", "speed", columns, speeds);
-        panel(
+        drawPanel(svg, left, 0, "Throughput, " + peer + " = 1 (longer is better)", "speed", columns, throughputMetrics);
+        drawPanel(
                 svg,
                 left,
                 costTop,
                 "Server CPU per operation, " + peer + " = 1 (shorter is better)",
                 "cost",
                 columns,
-                costs);
+                cpuMetrics);
         return svg.append("</svg>\n").toString();
     }
 
@@ -87,12 +87,12 @@ public final class SvgBarChart {
         return metrics.isEmpty() ? 0 : PANEL_HEAD + metrics.size() * BAR_STEP + MARGIN;
     }
 
-    private static void panel(
+    private static void drawPanel(
             StringBuilder svg,
             int left,
             int top,
             String title,
-            String kind,
+            String cssClass,
             BenchResultColumns columns,
             List<BenchmarkMetric> metrics) {
         if (metrics.isEmpty()) {
@@ -108,28 +108,28 @@ public final class SvgBarChart {
         append(svg, "  <text class=\"title\" x=\"%d\" y=\"%d\">%s</text>\n", MARGIN, top + 28, escape(title));
         int y = top + PANEL_HEAD;
         for (BenchmarkMetric metric : metrics) {
-            bar(svg, left, y, kind, columns.title(metric), metric, scale);
+            drawBar(svg, left, y, cssClass, columns.title(metric), metric, scale);
             y += BAR_STEP;
         }
-        double peer = left + scale;
+        double peerLineX = left + scale;
         append(
                 svg,
                 "  <line class=\"peer\" x1=\"%.1f\" y1=\"%d\" x2=\"%.1f\" y2=\"%d\"/>\n",
-                peer,
+                peerLineX,
                 top + PANEL_HEAD - 6,
-                peer,
+                peerLineX,
                 y - BAR_STEP + BAR_HEIGHT + 6);
     }
 
-    private static void bar(
-            StringBuilder svg, int left, int y, String kind, String label, BenchmarkMetric metric, double scale) {
+    private static void drawBar(
+            StringBuilder svg, int left, int y, String cssClass, String label, BenchmarkMetric metric, double scale) {
         double ratio = metric.ratio().orElse(0);
         int baseline = y + BAR_HEIGHT - 4;
         append(svg, "  <text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>\n", left - 10, baseline, escape(label));
         append(
                 svg,
                 "  <rect class=\"%s\" x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" rx=\"2\"/>\n",
-                kind,
+                cssClass,
                 left,
                 y,
                 ratio * scale,

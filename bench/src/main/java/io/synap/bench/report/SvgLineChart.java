@@ -15,7 +15,7 @@ final class SvgLineChart {
     private static final int PLOT_WIDTH = 500;
     private static final int PLOT_HEIGHT = 260;
     private static final int BOTTOM = TOP + PLOT_HEIGHT;
-    private static final int LEGEND = LEFT + PLOT_WIDTH + 24;
+    private static final int LEGEND_LEFT = LEFT + PLOT_WIDTH + 24;
     private static final int LEGEND_STEP = 22;
     private static final int COLOURS = 6;
     private static final String HEAD = """
@@ -84,13 +84,13 @@ final class SvgLineChart {
     private void drawAxes() {
         append(svg, "  <title>%s</title>\n", escape(chartData.title()));
         append(svg, "  <text class='title' x='16' y='28'>%s</text>\n", escape(chartData.title()));
-        for (double mark : xScale.marks()) {
-            append(svg, "  <path class='grid' d='M%.1f %dV%d'/>\n", x(mark), TOP, BOTTOM);
-            drawText(x(mark), BOTTOM + 18, "middle", NumberFormatter.formatCompact(mark));
+        for (double tick : xScale.marks()) {
+            append(svg, "  <path class='grid' d='M%.1f %dV%d'/>\n", toPixelX(tick), TOP, BOTTOM);
+            drawText(toPixelX(tick), BOTTOM + 18, "middle", NumberFormatter.formatCompact(tick));
         }
-        for (double mark : yScale.marks()) {
-            append(svg, "  <path class='grid' d='M%d %.1fh%d'/>\n", LEFT, y(mark), PLOT_WIDTH);
-            drawText(LEFT - 8, y(mark) + 4, "end", NumberFormatter.formatCompact(mark));
+        for (double tick : yScale.marks()) {
+            append(svg, "  <path class='grid' d='M%d %.1fh%d'/>\n", LEFT, toPixelY(tick), PLOT_WIDTH);
+            drawText(LEFT - 8, toPixelY(tick) + 4, "end", NumberFormatter.formatCompact(tick));
         }
         drawText(LEFT + PLOT_WIDTH / 2.0, BOTTOM + 42, "middle", label(chartData.x()));
         append(
@@ -106,7 +106,7 @@ final class SvgLineChart {
 
     private void drawLine(int index, LineChartData.Line line) {
         append(svg, "  <g class='s%d'>\n  <polyline class='line' points='", index % COLOURS);
-        visiblePoints(line).forEach(point -> append(svg, "%.1f,%.1f ", x(point.x()), y(point.y())));
+        visiblePoints(line).forEach(point -> append(svg, "%.1f,%.1f ", toPixelX(point.x()), toPixelY(point.y())));
         svg.append("'/>\n");
         for (LineChartData.Point point : visiblePoints(line)) {
             String tip = "%s: %s %s at %s %s"
@@ -119,24 +119,24 @@ final class SvgLineChart {
             append(
                     svg,
                     "  <circle class='dot' cx='%.1f' cy='%.1f' r='3.5'><title>%s</title></circle>\n",
-                    x(point.x()),
-                    y(point.y()),
+                    toPixelX(point.x()),
+                    toPixelY(point.y()),
                     escape(tip));
         }
         int top = TOP + 8 + index * LEGEND_STEP;
-        append(svg, "  <path class='line' d='M%d %dh28'/>\n  </g>\n", LEGEND, top);
-        drawText(LEGEND + 36, top + 4, "start", line.server());
+        append(svg, "  <path class='line' d='M%d %dh28'/>\n  </g>\n", LEGEND_LEFT, top);
+        drawText(LEGEND_LEFT + 36, top + 4, "start", line.server());
     }
 
     private void drawText(double x, double y, String anchor, String text) {
         append(svg, "  <text x='%.1f' y='%.1f' text-anchor='%s'>%s</text>\n", x, y, anchor, escape(text));
     }
 
-    private double x(double value) {
+    private double toPixelX(double value) {
         return LEFT + PLOT_WIDTH * xScale.position(value);
     }
 
-    private double y(double value) {
+    private double toPixelY(double value) {
         return BOTTOM - PLOT_HEIGHT * yScale.position(value);
     }
 }

@@ -28,7 +28,7 @@ import java.util.function.Function;
 public final class ApiBenchmarkContext {
     static final int SENDERS = 4;
 
-    private static final Duration SLICE = Duration.ofMillis(150);
+    private static final Duration ROUND_DURATION = Duration.ofMillis(150);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
     private static final Duration STALL_MAX = Duration.ofSeconds(60);
 
@@ -38,12 +38,12 @@ public final class ApiBenchmarkContext {
     }
 
     /** Sends the request with a given index. Called concurrently. */
-    interface Numbered {
+    interface IndexedRequest {
         void run(int number) throws IOException;
     }
 
     /** Reads a counter from the server. */
-    interface Count {
+    interface CounterReader {
         long read() throws IOException;
     }
 
@@ -62,7 +62,10 @@ public final class ApiBenchmarkContext {
         api = new BenchHttpClient(server.httpPort());
     }
 
-    /** A row that starts Synap alone, with persistence, and runs the script. */
+    /**
+     * Creates a benchmark scenario (a "row" of the results) that starts only Synap, with persistence, and runs the
+     * script.
+     */
     public static BenchmarkScenario row(Script script) {
         return row(_ -> new String[0], script);
     }
@@ -100,7 +103,7 @@ public final class ApiBenchmarkContext {
     }
 
     /** Returns the full work count, or a reduced one in a quick run. */
-    int count(int full) {
+    int scaledCount(int full) {
         return (int) env.settings().count(full);
     }
 
@@ -111,7 +114,7 @@ public final class ApiBenchmarkContext {
     }
 
     /** Records a sample. Latencies in ms are too noisy for the regression guard, so they are marked unguarded. */
-    void add(String id, String title, String unit, double value) {
+    void recordSample(String id, String title, String unit, double value) {
         BenchSampleCollector metric = env.synapMetric(id, title, unit);
         (unit.equals("ms") ? metric.unguarded() : metric).add(value);
         env.printProgress("%s: %,.2f %s", title, value, unit);
@@ -122,9 +125,10 @@ public final class ApiBenchmarkContext {
     }
 
     /**
-     * Repeats a call for one {@link #SLICE} per round, and records its median latency. A warm-up round is discarded.
+     * Repeats a call for {@link #ROUND_DURATION} per round, and records its median latency. A warm-up round is
+     * discarded.
      */
-    void time(String id, String title, Call call) throws IOException, InterruptedException {
+    void measureLatency(String id, String title, Call call) throws IOException, InterruptedException {
         for (int round = -1; round < rounds(); round++) {
             List<Double> millis = new ArrayList<>();
             long begin = System.nanoTime();
@@ -132,16 +136,16 @@ public final class ApiBenchmarkContext {
                 long start = System.nanoTime();
                 call.run();
                 millis.add((System.nanoTime() - start) / 1e6);
-            } while (System.nanoTime() - begin < SLICE.toNanos());
+            } while (System.nanoTime() - begin < ROUND_DURATION.toNanos());
             if (round >= 0) {
-                add(id, title, "ms", new BenchSamples(millis).median().orElseThrow());
+                recordSample(id, title, "ms", new BenchSamples(millis).median().orElseThrow());
             }
         }
     }
 
     /** Times a GET. The response must be neither partial nor timed out, and must have a value at the JSON pointer. */
     void timeGet(String id, String title, String path, String pointer) throws IOException, InterruptedException {
-        time(id, title, () -> {
+        measureLatency(id, title, () -> {
             JsonNode response = api.get(path);
             JsonNode metadata = response.path("metadata");
             require(
@@ -153,7 +157,7 @@ public final class ApiBenchmarkContext {
     }
 
     /** Sends the requests from 0 to {@code count} with {@link #SENDERS} threads. */
-    void inParallel(int count, Numbered request) throws IOException, InterruptedException {
+    void inParallel(int count, IndexedRequest request) throws IOException, InterruptedException {
         AtomicInteger next = new AtomicInteger();
         Callable<Long> sender = () -> {
             for (int number = next.getAndIncrement(); number < count; number = next.getAndIncrement()) {
@@ -165,15 +169,17 @@ public final class ApiBenchmarkContext {
     }
 
     /** Waits until a counter equals the expected value. Fails if it overshoots, or stalls for a minute. */
-    void await(String counterName, long expected, Count count) throws IOException {
+    void awaitCounter(String counterName, long expected, CounterReader count) throws IOException {
         long lastChangeNanos = System.nanoTime();
-        for (long before = -1, now = count.read(); now != expected; before = now, now = count.read()) {
-            if (now != before) {
+        for (long previous = -1, current = count.read();
+                current != expected;
+                previous = current, current = count.read()) {
+            if (current != previous) {
                 lastChangeNanos = System.nanoTime();
             }
             require(
-                    now < expected && System.nanoTime() - lastChangeNanos < STALL_MAX.toNanos(),
-                    "the server has %d %s, expected %d".formatted(now, counterName, expected));
+                    current < expected && System.nanoTime() - lastChangeNanos < STALL_MAX.toNanos(),
+                    "the server has %d %s, expected %d".formatted(current, counterName, expected));
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
     }

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * warm-up. "Mining" is the extraction of message patterns from log lines. Thread-safe, no state.
  */
 public final class ApiBenchmarkScripts {
+    private static final int WORDS_PER_LINE = 6;
     private static final int FILE_LINES = 50_000;
     private static final int BATCH_RECORDS = 1_000;
     private static final int BATCHES = 300;
@@ -31,52 +32,57 @@ public final class ApiBenchmarkScripts {
     private ApiBenchmarkScripts() {}
 
     /** Measures the upload and analysis of a log file, and queries on the result. */
-    public static void files(ApiBenchmarkContext run) throws IOException, InterruptedException {
-        BenchHttpClient api = run.api();
-        int lines = run.count(FILE_LINES);
+    public static void files(ApiBenchmarkContext context) throws IOException, InterruptedException {
+        BenchHttpClient api = context.api();
+        int lines = context.scaledCount(FILE_LINES);
         long now = System.currentTimeMillis();
         String text =
                 new LogLineGenerator(1).text(lines, now - Duration.ofHours(1).toMillis(), now);
         String size = formatCount(lines) + " lines";
         AtomicInteger projects = new AtomicInteger();
-        run.time("logs.file.upload", "upload and mining of " + size, () -> {
-            var _ = upload(run, run.createProject("upload-" + projects.incrementAndGet()), text);
+        context.measureLatency("logs.file.upload", "upload and mining of " + size, () -> {
+            var _ = upload(context, context.createProject("upload-" + projects.incrementAndGet()), text);
         });
-        String project = run.createProject("shop");
-        String analyses = project + "/analyses";
-        String request = "{\"wait\":true,\"file\":\"" + upload(run, project, text) + "\"";
-        run.time("logs.file.analysis", "analysis of " + size, () -> {
-            JsonNode response = api.post(analyses, request + ",\"refresh\":true}");
+        String projectPath = context.createProject("shop");
+        String analyses = projectPath + "/analyses";
+        String unclosedRequestJson = "{\"wait\":true,\"file\":\"" + upload(context, projectPath, text) + "\"";
+        context.measureLatency("logs.file.analysis", "analysis of " + size, () -> {
+            JsonNode response = api.post(analyses, unclosedRequestJson + ",\"refresh\":true}");
             // On a slow machine the response arrives before the analysis completes.
             if (response.path("records").asLong() != lines) {
                 String path = analyses + "/" + response.path("id").asText();
-                run.await(
+                context.awaitCounter(
                         "analysed lines",
                         lines,
                         () -> api.get(path).path("records").asLong());
             }
         });
-        run.time("logs.file.repeated", "repeated analysis request", () -> {
+        context.measureLatency("logs.file.repeated", "repeated analysis request", () -> {
             ApiBenchmarkContext.require(
-                    api.post(analyses, request + "}").path("cached").asBoolean(), "the result was not stored");
+                    api.post(analyses, unclosedRequestJson + "}").path("cached").asBoolean(),
+                    "the result was not stored");
         });
-        String id = api.post(analyses, request + "}").path("id").asText();
-        run.timeGet("logs.file.result", "stored analysis result", analyses + "/" + id, "/result");
-        run.time("logs.file.report", "HTML report", () -> drain(api, analyses + "/" + id + "/export/html"));
-        run.time(
+        String id = api.post(analyses, unclosedRequestJson + "}").path("id").asText();
+        context.timeGet("logs.file.result", "stored analysis result", analyses + "/" + id, "/result");
+        context.measureLatency(
+                "logs.file.report", "HTML report", () -> drain(api, analyses + "/" + id + "/export/html"));
+        context.measureLatency(
                 "logs.file.explain",
                 "rule-based explanation",
-                () -> api.post(project + "/explain", "{\"ai\":\"off\"}"));
-        for (int round = 0; round < run.rounds(); round++) {
+                () -> api.post(projectPath + "/explain", "{\"ai\":\"off\"}"));
+        for (int round = 0; round < context.rounds(); round++) {
+            // The first analysis keeps the server busy while the submission of the second is timed.
             api.post(analyses, "{\"refresh\":true}");
             long start = System.nanoTime();
             api.post(analyses, "{\"refresh\":true}");
-            run.add("logs.file.accepted", "analysis submission under load", "ms", (System.nanoTime() - start) / 1e6);
+            context.recordSample(
+                    "logs.file.accepted", "analysis submission under load", "ms", (System.nanoTime() - start) / 1e6);
         }
     }
 
-    private static String upload(ApiBenchmarkContext run, String project, String text) throws IOException {
-        JsonNode file = run.api().post(project + "/files?wait=true&name=app.log", text);
+    /** Uploads the text as a log file, waits until it is mined, and returns the file id. */
+    private static String upload(ApiBenchmarkContext context, String projectPath, String text) throws IOException {
+        JsonNode file = context.api().post(projectPath + "/files?wait=true&name=app.log", text);
         ApiBenchmarkContext.require(
                 file.path("status").asText().equals("completed"), "the file was not mined: " + file);
         return file.path("id").asText();
@@ -92,40 +98,41 @@ public final class ApiBenchmarkScripts {
      * Measures the ingestion of request records until they are aggregated into time windows, and queries on those
      * windows.
      */
-    public static void requests(ApiBenchmarkContext run) throws IOException, InterruptedException {
-        String project = run.createProject("shop");
+    public static void requests(ApiBenchmarkContext context) throws IOException, InterruptedException {
+        String projectPath = context.createProject("shop");
         String monitor = "/api/v1/monitor";
         String batch = batchOfRequests();
-        int batches = run.count(BATCHES);
+        int batches = context.scaledCount(BATCHES);
         long count = (long) batches * BATCH_RECORDS;
-        for (int round = -1; round < run.rounds(); round++) {
-            CpuStopwatch watch = run.stopwatch();
-            run.inParallel(batches, _ -> run.api().post(project + "/requests", batch));
+        for (int round = -1; round < context.rounds(); round++) {
+            CpuStopwatch watch = context.stopwatch();
+            context.inParallel(batches, _ -> context.api().post(projectPath + "/requests", batch));
             // The server's count of aggregated ("folded") records is cumulative, and round + 2 rounds have run,
             // including the warm-up.
-            run.await(
+            context.awaitCounter(
                     "folded records",
                     count * (round + 2),
-                    () -> run.api()
+                    () -> context.api()
                             .get(monitor + "/metrics/status?project=shop")
                             .at("/data/0/folded")
                             .asLong());
             OperationCost cost = watch.costPerOperation(count);
             if (round >= 0) {
                 String title = "batches of requests, until they are in windows";
-                run.add("logs.requests.throughput", title, "records/s", cost.perSecond());
-                run.add("logs.requests.cpu", title, "µs CPU/record", cost.serverMicros());
+                context.recordSample("logs.requests.throughput", title, "records/s", cost.perSecond());
+                context.recordSample("logs.requests.cpu", title, "µs CPU/record", cost.serverMicros());
             }
         }
-        run.timeGet("logs.requests.windows", "a page of windows", monitor + "/metrics?project=shop", "/data/99");
-        run.timeGet(
+        // The last argument is a JSON pointer that must exist in the response: /data/99 requires a page of 100 items.
+        context.timeGet("logs.requests.windows", "a page of windows", monitor + "/metrics?project=shop", "/data/99");
+        context.timeGet(
                 "logs.requests.sum", "the sum of 400 series", monitor + "/metrics/aggregate?project=shop", "/total");
-        run.timeGet(
+        context.timeGet(
                 "logs.requests.endpoints",
                 "400 endpoints by p95",
                 monitor + "/endpoints?project=shop&order_by=p95Latency",
                 "/data/99");
-        run.timeGet(
+        context.timeGet(
                 "logs.requests.list",
                 "a page of failed requests",
                 monitor + "/requests?project=shop&status=500",
@@ -150,63 +157,69 @@ public final class ApiBenchmarkScripts {
     }
 
     /** Measures job submission and processing. Each job is persisted before the server responds. */
-    public static void jobs(ApiBenchmarkContext run) throws IOException, InterruptedException {
-        BenchHttpClient api = run.api();
+    public static void jobs(ApiBenchmarkContext context) throws IOException, InterruptedException {
+        BenchHttpClient api = context.api();
         api.post("/api/v1/jobs", "{\"type\":\"mail\",\"handler\":\"worker\"}");
         String queue = "/api/v1/queues/" + BenchHttpClient.urlEncode("{logs}:jobs:mail");
-        ApiBenchmarkContext.Numbered publish =
+        ApiBenchmarkContext.IndexedRequest publish =
                 number -> api.post("/api/v1/jobs/mail/run", "{\"payload\":" + number + "}");
-        ApiBenchmarkContext.Numbered work = _ -> {
+        ApiBenchmarkContext.IndexedRequest receiveAndAck = _ -> {
             JsonNode receipt =
                     api.post(queue + "/receive", "{\"wait_ms\":5000}").findPath("receipt");
             ApiBenchmarkContext.require(receipt.isTextual(), "a job was not delivered");
             api.post(queue + "/messages/" + receipt.asText() + "/ack", "");
         };
-        int jobs = run.count(JOBS);
-        for (int round = -1; round < run.rounds(); round++) {
-            CpuStopwatch watch = run.stopwatch();
-            run.inParallel(jobs, publish);
+        int jobs = context.scaledCount(JOBS);
+        for (int round = -1; round < context.rounds(); round++) {
+            CpuStopwatch watch = context.stopwatch();
+            context.inParallel(jobs, publish);
             double rate = watch.costPerOperation(jobs).perSecond();
-            run.inParallel(jobs, work);
+            context.inParallel(jobs, receiveAndAck);
             if (round >= 0) {
-                run.add("logs.jobs.throughput", "jobs published by four clients", "jobs/s", rate);
+                context.recordSample("logs.jobs.throughput", "jobs published by four clients", "jobs/s", rate);
             }
         }
-        run.time("logs.jobs.one", "one job: run, receive, ack", () -> {
+        context.measureLatency("logs.jobs.one", "one job: run, receive, ack", () -> {
             publish.run(0);
-            work.run(0);
+            receiveAndAck.run(0);
         });
-        run.timeGet("logs.jobs.history", "a page of the job history", "/api/v1/jobs/runs", "/data/0");
+        context.timeGet("logs.jobs.history", "a page of the job history", "/api/v1/jobs/runs", "/data/0");
     }
 
     /** Measures endpoints whose cost grows with the number of patterns, projects or queues. */
-    public static void lists(ApiBenchmarkContext run) throws IOException, InterruptedException {
-        BenchHttpClient api = run.api();
-        int queues = run.count(QUEUES);
-        run.inParallel(queues, number -> api.put("/api/v1/queues/queue-" + number, "{}"));
-        run.time("lists.metrics", "/metrics with " + formatCount(queues) + " queues", () -> drain(api, "/metrics"));
+    public static void lists(ApiBenchmarkContext context) throws IOException, InterruptedException {
+        BenchHttpClient api = context.api();
+        int queues = context.scaledCount(QUEUES);
+        context.inParallel(queues, number -> api.put("/api/v1/queues/queue-" + number, "{}"));
+        context.measureLatency(
+                "lists.metrics", "/metrics with " + formatCount(queues) + " queues", () -> drain(api, "/metrics"));
 
-        int patterns = run.count(PATTERNS);
-        String project = run.createProject("patterns");
-        CpuStopwatch watch = run.stopwatch();
-        var _ = upload(run, project, dissimilarLines(patterns));
+        int patterns = context.scaledCount(PATTERNS);
+        String projectPath = context.createProject("patterns");
+        CpuStopwatch watch = context.stopwatch();
+        var _ = upload(context, projectPath, dissimilarLines(patterns));
         double cpu = watch.costPerOperation(patterns).serverMicros();
         long minedPatterns =
-                api.get(project + "/streaming/stats").path("patterns").asLong();
+                api.get(projectPath + "/streaming/stats").path("patterns").asLong();
         ApiBenchmarkContext.require(
                 minedPatterns > patterns / 2, patterns + " different lines have only " + minedPatterns + " patterns");
-        run.add("lists.pattern.cpu", "a line with a pattern of its own, just after the start", "µs CPU/line", cpu);
-        run.add(
+        context.recordSample(
+                "lists.pattern.cpu", "a line with a pattern of its own, just after the start", "µs CPU/line", cpu);
+        context.recordSample(
                 "lists.pattern.heap",
                 "heap per pattern",
                 "bytes",
-                run.server().metric("synap_logs_worker_memory_bytes") / minedPatterns);
-        run.timeGet(
-                "lists.patterns", "a page of " + formatCount(patterns) + " patterns", project + "/patterns", "/data/0");
+                context.server().metric("synap_logs_worker_memory_bytes") / minedPatterns);
+        context.timeGet(
+                "lists.patterns",
+                "a page of " + formatCount(patterns) + " patterns",
+                projectPath + "/patterns",
+                "/data/0");
 
-        int projects = run.count(PROJECTS);
-        run.inParallel(projects, number -> api.post(run.createProject("p" + number) + "/logs", "order 17 is paid"));
-        run.timeGet(
+        int projects = context.scaledCount(PROJECTS);
+        context.inParallel(
+                projects, number -> api.post(context.createProject("p" + number) + "/logs", "order 17 is paid"));
+        context.timeGet(
                 "lists.projects", "a page of " + formatCount(projects) + " projects", "/api/v1/projects", "/data/0");
     }
 
@@ -214,9 +227,9 @@ public final class ApiBenchmarkScripts {
     private static String dissimilarLines(int lines) {
         SplittableRandom random = new SplittableRandom(1);
         StringBuilder text = new StringBuilder();
-        for (int i = 1; i <= lines * 6; i++) {
+        for (int i = 1; i <= lines * WORDS_PER_LINE; i++) {
             random.ints(7, 'g', 'z' + 1).forEach(text::appendCodePoint);
-            text.append(i % 6 == 0 ? '\n' : ' ');
+            text.append(i % WORDS_PER_LINE == 0 ? '\n' : ' ');
         }
         return text.toString();
     }

@@ -17,7 +17,11 @@ import java.util.Locale;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
 
-/** Queues or streams: throughput, latency of confirms, and the server's CPU time. Confined to the measuring thread. */
+/**
+ * Measures the throughput, publisher confirm latency and server CPU time of a queue or stream on each target (a server
+ * with its client). {@link Spec#SET} reuses this for replicated key writes, where publishing a message sets a key.
+ * Confined to the measuring thread.
+ */
 public final class BrokerThroughputBenchmark implements BenchmarkScenario {
     /** Limits how far the publishers may run ahead of the consumers. */
     private static final long BACKLOG_BATCHES_PER_CLIENT = 8L;
@@ -60,10 +64,13 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
     }
 
     private final Spec spec;
+
+    /** The number of messages that each target must hold, keyed by target name. It is verified after every load. */
     private final Map<String, Long> expectedCounts = new HashMap<>();
+
     private final String id;
     private final List<BenchmarkTarget<BrokerBenchClient>> targets;
-    private final GeneratorCosts generator = new GeneratorCosts();
+    private final GeneratorCosts generatorCosts = new GeneratorCosts();
 
     /** Creates the benchmark. @param id the prefix of its metric ids, as {@code SUITE.ROW} */
     public BrokerThroughputBenchmark(String id, Spec spec, List<BenchmarkTarget<BrokerBenchClient>> targets) {
@@ -108,7 +115,7 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
         warmUp.report(env, id + ".warm-up", throughput(env).median(env.synap().name()));
         env.note(
                 "%d publishers and %d consumers; µs of the generator's CPU/%s: %s",
-                spec.publishers(), spec.takers(), spec.item(), generator.describe("%s %.2f", generator::min));
+                spec.publishers(), spec.takers(), spec.item(), generatorCosts.describe("%s %.2f", generatorCosts::min));
     }
 
     /** Measures a single client, which gains nothing from group commit and so sees the full commit latency. */
@@ -151,7 +158,7 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
                         env.server(target)::cpuMicros)
                 .run();
         // A read-only load removes no events.
-        long removed = publishers > 0 ? outcome.taken() : 0;
+        long removed = publishers > 0 ? outcome.consumed() : 0;
         destination.awaitMessageCount(expectedCounts.merge(target.name(), outcome.published() - removed, Long::sum));
         return outcome;
     }
@@ -164,19 +171,19 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
         OperationCost cost = outcome.cost();
         throughput(env).add(name, cost.perSecond());
         env.versusPeers(id + ".cpu", spec.title(), "µs CPU/" + spec.item()).add(name, cost.serverMicros());
-        generator.add(name, cost.generatorMicros());
+        generatorCosts.add(name, cost.generatorMicros());
         Histogram confirms = outcome.confirmNanos();
-        String confirmed = "";
+        String confirmLatencyText = "";
         if (confirms.getTotalCount() > 0) {
             String title = spec.batch() == 1 ? "confirm" : "confirm of " + spec.batch();
             double p50 = confirms.getValueAtPercentile(50) / NANOS_PER_MILLI;
             double p99 = confirms.getValueAtPercentile(99) / NANOS_PER_MILLI;
             env.versusPeers(id + ".confirm.p50", title + ", p50", "ms").add(name, p50);
             env.versusPeers(id + ".confirm.p99", title + ", p99", "ms").add(name, p99);
-            confirmed = String.format(Locale.ROOT, ", confirm p99 %.2f ms", p99);
+            confirmLatencyText = String.format(Locale.ROOT, ", confirm p99 %.2f ms", p99);
         }
         env.printProgress(
                 "%-16s %,9.0f %s/s, %.2f µs CPU%s; generator %.2f µs CPU",
-                name, cost.perSecond(), spec.item(), cost.serverMicros(), confirmed, cost.generatorMicros());
+                name, cost.perSecond(), spec.item(), cost.serverMicros(), confirmLatencyText, cost.generatorMicros());
     }
 }

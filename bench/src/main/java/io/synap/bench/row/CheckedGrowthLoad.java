@@ -51,12 +51,15 @@ final class CheckedGrowthLoad implements AutoCloseable {
             List<String> failures) {}
 
     private final List<SynapClient> clients = new ArrayList<>();
+
+    /** The nodes of the shard group with which the cluster starts. */
     private final List<RestartableSynapNode> firstGroup;
+
     private final SynapClient writer;
-    private final LoadThreads thread = new LoadThreads(1);
+    private final LoadThreads writerThread = new LoadThreads(1);
     private final List<Future<?>> writing = new ArrayList<>();
-    private final List<Received> rooms = new ArrayList<>();
-    private final List<Received> channels = new ArrayList<>();
+    private final List<ReceivedSequences> roomSubscribers = new ArrayList<>();
+    private final List<ReceivedSequences> channelSubscribers = new ArrayList<>();
     private volatile boolean stopped;
 
     /** The number of the step that the writer has begun. */
@@ -90,23 +93,23 @@ final class CheckedGrowthLoad implements AutoCloseable {
         step = initialKeys - 1;
         SynapClient reader = connect(firstGroup.reversed());
         for (int room = 0; room < ROOMS; room++) {
-            writer.rooms().blocking().create(room(room));
-            Received received = new Received();
-            rooms.add(received);
-            var _ = Live.forEach(reader.rooms().follow(room(room), From.first()), item -> {
+            writer.rooms().blocking().create(roomName(room));
+            ReceivedSequences received = new ReceivedSequences();
+            roomSubscribers.add(received);
+            var _ = Live.forEach(reader.rooms().follow(roomName(room), From.first()), item -> {
                 if (item instanceof RoomItem.Event<String> event) {
                     received.add(event.event().value());
                 }
             });
         }
         subscribeAt(firstGroup.reversed());
-        writing.add(thread.start(this::write));
+        writing.add(writerThread.start(this::write));
     }
 
     /** Adds a subscriber of the channel. It must get each message that is published after this call. */
     void subscribeAt(List<RestartableSynapNode> members) {
         SynapClient client = connect(members);
-        Received received = new Received();
+        ReceivedSequences received = new ReceivedSequences();
         var _ = Live.forEach(client.pubsub().subscribe(CHANNEL), item -> {
             if (item instanceof PubSubItem.Message<String> message) {
                 received.add(message.payload());
@@ -115,26 +118,27 @@ final class CheckedGrowthLoad implements AutoCloseable {
         // A round trip on the same connection ensures that the subscription is active.
         var _ = client.pubsub().blocking().subscribers(CHANNEL);
         received.expectFrom(step + 1);
-        channels.add(received);
+        channelSubscribers.add(received);
     }
 
     private void write() throws InterruptedException {
-        for (int number = step + 1; !stopped; number++) {
-            int sequence = number;
+        for (int sequenceNumber = step + 1; !stopped; sequenceNumber++) {
+            int sequence = sequenceNumber;
             step = sequence;
             String text = Integer.toString(sequence);
             send(ackedKeys, sequence, () -> writer.kv().blocking().set(key(sequence), value(sequence)));
-            send(ackedEvents, sequence, () -> writer.rooms().blocking().publish(room(sequence), text));
+            send(ackedEvents, sequence, () -> writer.rooms().blocking().publish(roomName(sequence), text));
             send(ackedMessages, sequence, () -> writer.pubsub().blocking().publish(CHANNEL, text));
             Thread.sleep(PAUSE);
         }
     }
 
-    private void send(BitSet acknowledged, int number, Runnable request) {
+    /** Runs a blocking request, and records its latency and either its acknowledgement or its failure. */
+    private void send(BitSet acknowledged, int sequenceNumber, Runnable request) {
         long beginNanos = System.nanoTime();
         try {
             request.run();
-            acknowledged.set(number);
+            acknowledged.set(sequenceNumber);
         } catch (SynapClientException e) {
             failures.add(e.toString());
         }
@@ -144,26 +148,32 @@ final class CheckedGrowthLoad implements AutoCloseable {
     /** Stops the writer, waits for the last deliveries, and reads all keys through these nodes. */
     Totals finish(List<RestartableSynapNode> members) throws IOException, InterruptedException {
         stopped = true;
-        thread.join(writing, TIMEOUT.multipliedBy(4));
+        writerThread.join(writing, TIMEOUT.multipliedBy(4));
         int lastMessage = ackedMessages.length() - 1;
         // Deliveries still missing after the timeout count as lost.
-        var _ = thread.await(
-                () -> eventsLost() == 0 && channels.stream().allMatch(each -> each.has(lastMessage)), TIMEOUT);
+        var _ = writerThread.await(
+                () -> eventsLost() == 0 && channelSubscribers.stream().allMatch(each -> each.has(lastMessage)),
+                TIMEOUT);
         return new Totals(
                 ackedKeys.cardinality(),
                 keysLost(connect(members)),
                 ackedEvents.cardinality(),
                 eventsLost(),
-                rooms.stream().mapToInt(Received::disordered).sum(),
-                channels.stream().mapToInt(each -> each.expected(ackedMessages)).sum(),
-                channels.stream().mapToInt(each -> each.missing(ackedMessages)).sum(),
+                roomSubscribers.stream().mapToInt(ReceivedSequences::disordered).sum(),
+                channelSubscribers.stream()
+                        .mapToInt(each -> each.expected(ackedMessages))
+                        .sum(),
+                channelSubscribers.stream()
+                        .mapToInt(each -> each.missing(ackedMessages))
+                        .sum(),
                 slowestNanos / 1e6,
                 List.copyOf(failures));
     }
 
     private int eventsLost() {
         return (int) ackedEvents.stream()
-                .filter(number -> !rooms.get(number % ROOMS).has(number))
+                .filter(sequenceNumber ->
+                        !roomSubscribers.get(sequenceNumber % ROOMS).has(sequenceNumber))
                 .count();
     }
 
@@ -172,14 +182,15 @@ final class CheckedGrowthLoad implements AutoCloseable {
         for (int first = 0; first < ackedKeys.length(); first += BATCH) {
             List<Boolean> matches = batch(
                     IntStream.range(first, first + BATCH).filter(ackedKeys::get),
-                    number -> reader.kv().get(key(number)).thenApply(Optional.of(value(number))::equals));
+                    sequenceNumber ->
+                            reader.kv().get(key(sequenceNumber)).thenApply(Optional.of(value(sequenceNumber))::equals));
             lost += (int) matches.stream().filter(each -> !each).count();
         }
         return lost;
     }
 
-    private CompletionStage<Boolean> set(int number) {
-        return writer.kv().set(key(number), value(number)).thenApply(_ -> true);
+    private CompletionStage<Boolean> set(int sequenceNumber) {
+        return writer.kv().set(key(sequenceNumber), value(sequenceNumber)).thenApply(_ -> true);
     }
 
     /** Pipelines one request for each number, and waits for all. */
@@ -190,43 +201,48 @@ final class CheckedGrowthLoad implements AutoCloseable {
         return sent.stream().map(CompletableFuture::join).toList();
     }
 
-    private static String key(int number) {
-        return "key:" + number;
+    private static String key(int sequenceNumber) {
+        return "key:" + sequenceNumber;
     }
 
-    private static String value(int number) {
-        return number + PADDING;
+    private static String value(int sequenceNumber) {
+        return sequenceNumber + PADDING;
     }
 
-    private static String room(int number) {
-        return "room-" + number % ROOMS;
+    private static String roomName(int sequenceNumber) {
+        return "room-" + sequenceNumber % ROOMS;
     }
 
     @Override
     public void close() {
         stopped = true;
         clients.forEach(SynapClient::close);
-        thread.close();
+        writerThread.close();
     }
 
     /** The numbers that one subscriber has received. Thread-safe. */
-    private static final class Received {
+    private static final class ReceivedSequences {
         private final BitSet numbers = new BitSet();
+
+        /** The lowest sequence number that this subscriber must receive. */
         private int first;
+
         private int disordered;
 
-        synchronized void expectFrom(int number) {
-            first = number;
+        synchronized void expectFrom(int sequenceNumber) {
+            first = sequenceNumber;
         }
 
         synchronized void add(String text) {
-            int number = Integer.parseInt(text);
-            disordered += number < numbers.length() ? 1 : 0;
-            numbers.set(number);
+            int sequenceNumber = Integer.parseInt(text);
+            // BitSet.length() is the highest number so far plus one, so a smaller number is a duplicate or out of
+            // order.
+            disordered += sequenceNumber < numbers.length() ? 1 : 0;
+            numbers.set(sequenceNumber);
         }
 
-        synchronized boolean has(int number) {
-            return numbers.get(number);
+        synchronized boolean has(int sequenceNumber) {
+            return numbers.get(sequenceNumber);
         }
 
         synchronized int disordered() {
@@ -239,7 +255,7 @@ final class CheckedGrowthLoad implements AutoCloseable {
 
         synchronized int missing(BitSet published) {
             return (int) published.stream()
-                    .filter(number -> number >= first && !numbers.get(number))
+                    .filter(sequenceNumber -> sequenceNumber >= first && !numbers.get(sequenceNumber))
                     .count();
         }
     }

@@ -38,7 +38,12 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
     private static final int TOO_MANY_REQUESTS = 429;
     private static final int TIMEOUT_MILLIS = 30_000;
     private static final Duration WARM_UP = Duration.ofSeconds(10);
+
+    /**
+     * The unmeasured load before each combination of protocol and distribution. The first one uses {@link #WARM_UP}.
+     */
     private static final Duration LEAD_IN = Duration.ofSeconds(2);
+
     private static final Duration WINDOW = Duration.ofSeconds(2);
 
     /** Sends one read; false if the rate limit has refused it. */
@@ -59,10 +64,11 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
     }
 
     /** A distribution of load over the members. @param perSecond the request rate offered to each member */
-    private record Spread(String name, List<Integer> perSecond) {}
+    private record LoadDistribution(String name, List<Integer> perSecond) {}
 
-    private static final List<Spread> SPREADS =
-            List.of(new Spread("even", List.of(1_000, 1_000, 1_000)), new Spread("skewed", List.of(2_400, 500, 100)));
+    private static final List<LoadDistribution> DISTRIBUTIONS = List.of(
+            new LoadDistribution("even", List.of(1_000, 1_000, 1_000)),
+            new LoadDistribution("skewed", List.of(2_400, 500, 100)));
 
     private final LongAdder offered = new LongAdder();
     private final LongAdder admitted = new LongAdder();
@@ -79,8 +85,8 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
             List<RestartableSynapNode> members = cluster.addGroup();
             Duration leadIn = WARM_UP;
             for (Protocol protocol : Protocol.values()) {
-                for (Spread spread : SPREADS) {
-                    run(env, members, protocol, spread, leadIn);
+                for (LoadDistribution distribution : DISTRIBUTIONS) {
+                    run(env, members, protocol, distribution, leadIn);
                     leadIn = LEAD_IN;
                 }
             }
@@ -91,7 +97,7 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
             BenchmarkEnvironment env,
             List<RestartableSynapNode> members,
             Protocol protocol,
-            Spread spread,
+            LoadDistribution distribution,
             Duration leadIn)
             throws InterruptedException {
         List<Future<Boolean>> senders = new ArrayList<>();
@@ -100,13 +106,13 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
             try {
                 for (int i = 0; i < members.size() * CONNECTIONS_PER_MEMBER; i++) {
                     RestartableSynapNode member = members.get(i % members.size());
-                    long pauseNanos = TimeUnit.SECONDS.toNanos(CONNECTIONS_PER_MEMBER)
-                            / spread.perSecond().get(i % members.size());
-                    senders.add(threads.submit(() -> connectAndSend(protocol, member, pauseNanos), true));
+                    long intervalNanos = TimeUnit.SECONDS.toNanos(CONNECTIONS_PER_MEMBER)
+                            / distribution.perSecond().get(i % members.size());
+                    senders.add(threads.submit(() -> connectAndSend(protocol, member, intervalNanos), true));
                 }
                 Thread.sleep(leadIn);
                 for (int round = 0; round < env.rounds(); round++) {
-                    sample(env, protocol, spread);
+                    sample(env, protocol, distribution);
                 }
             } finally {
                 running = false;
@@ -119,7 +125,8 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
         }
     }
 
-    private void sample(BenchmarkEnvironment env, Protocol protocol, Spread spread) throws InterruptedException {
+    private void sample(BenchmarkEnvironment env, Protocol protocol, LoadDistribution distribution)
+            throws InterruptedException {
         long beginNanos = System.nanoTime();
         long offeredBefore = offered.sum();
         long admittedBefore = admitted.sum();
@@ -127,8 +134,8 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
         double seconds = (System.nanoTime() - beginNanos) / 1e9;
         double offeredRate = (offered.sum() - offeredBefore) / seconds;
         double admittedRate = (admitted.sum() - admittedBefore) / seconds;
-        String id = "cluster.quota." + protocol.name().toLowerCase(Locale.ROOT) + "." + spread.name();
-        String title = protocol.title + ", " + spread.name() + " load";
+        String id = "cluster.quota." + protocol.name().toLowerCase(Locale.ROOT) + "." + distribution.name();
+        String title = protocol.title + ", " + distribution.name() + " load";
         env.synapMetric(id + ".offered", title + ", offered", "op/s")
                 .unguarded()
                 .add(offeredRate);
@@ -138,18 +145,18 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
         env.printProgress("%s: %,.0f of %,.0f/s", title, admittedRate, offeredRate);
     }
 
-    private void connectAndSend(Protocol protocol, RestartableSynapNode member, long pauseNanos) {
+    private void connectAndSend(Protocol protocol, RestartableSynapNode member, long intervalNanos) {
         try {
             switch (protocol) {
-                case HTTP -> send(() -> readOverHttp(member.httpPort()), pauseNanos);
+                case HTTP -> send(() -> readOverHttp(member.httpPort()), intervalNanos);
                 case WEBSOCKET -> {
                     try (SynapClient client = SynapClient.connect("127.0.0.1:" + member.httpPort())) {
-                        send(() -> readOverWebSocket(client), pauseNanos);
+                        send(() -> readOverWebSocket(client), intervalNanos);
                     }
                 }
                 case RESP -> {
                     try (BenchRespClient client = new BenchRespClient(member.port())) {
-                        send(() -> readOverResp(client), pauseNanos);
+                        send(() -> readOverResp(client), intervalNanos);
                     }
                 }
             }
@@ -158,8 +165,8 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
         }
     }
 
-    private void send(Read read, long pauseNanos) throws IOException, InterruptedException {
-        for (long dueNanos = System.nanoTime(); running; dueNanos += pauseNanos) {
+    private void send(Read read, long intervalNanos) throws IOException, InterruptedException {
+        for (long dueNanos = System.nanoTime(); running; dueNanos += intervalNanos) {
             LockSupport.parkNanos(dueNanos - System.nanoTime());
             admitted.add(read.isAdmitted() ? 1 : 0);
             offered.increment();

@@ -30,9 +30,9 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
         implements BenchmarkScenario {
     private static final String WRK = "wrk";
     private static final String REDIS_BENCHMARK = "redis-benchmark";
-    private static final String PLAIN = "plain Synap";
+    private static final String BASELINE_LABEL = "plain Synap";
     private static final int PIPELINE = 16;
-    private static final long COUNT = 1_500_000;
+    private static final long REQUESTS_PER_RUN = 1_500_000;
     private static final int WARM_ROUNDS = 2;
 
     /** Only every hundredth request is traced, so the JIT needs this long to compile the code that traces. */
@@ -122,14 +122,16 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
             CustomSynapLauncher synapLauncher =
                     new CustomSynapLauncher(env.children(), (SynapLauncher) env.synap(), settings, environment);
             List<BenchServer> servers = env.start(List.of(synapLauncher, env.synap()), BenchPersistenceMode.NONE);
-            int first = env.settings().quick() ? -1 : -WARM_ROUNDS;
-            for (int round = first; round < env.rounds(); round++) {
+            // Rounds with negative numbers are unrecorded warm-ups.
+            int firstRound = env.settings().quick() ? -1 : -WARM_ROUNDS;
+            for (int round = firstRound; round < env.rounds(); round++) {
                 for (BenchServer server : env.inRoundOrder(round, servers)) {
                     boolean featureEnabled = server.equals(servers.getFirst());
-                    double cpu = cpuMicros(env, server, featureEnabled ? clientOptions : List.of(), round == first);
+                    double cpu =
+                            cpuMicros(env, server, featureEnabled ? clientOptions : List.of(), round == firstRound);
                     env.printProgress("%s %s: %.3f µs CPU", featureEnabled ? "with" : "without", title, cpu);
                     if (round >= 0) {
-                        metric.add(featureEnabled ? SynapLauncher.NAME : PLAIN, cpu);
+                        metric.add(featureEnabled ? SynapLauncher.NAME : BASELINE_LABEL, cpu);
                     }
                 }
             }
@@ -138,6 +140,10 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
         });
     }
 
+    /**
+     * Runs the GET load once, and returns the server's CPU microseconds per request. The first run also loads the keys
+     * (RESP) or is extended for warm-up (HTTP).
+     */
     private double cpuMicros(
             BenchmarkEnvironment env, BenchServer server, List<String> clientOptions, boolean isFirstRun)
             throws IOException, InterruptedException {
@@ -151,7 +157,7 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
             return (double) (server.cpuMicros() - before) / requests;
         }
         RedisBenchmarkRunner driver = new RedisBenchmarkRunner(env.children(), clients, clientOptions);
-        long count = env.settings().count(COUNT);
+        long count = env.settings().count(REQUESTS_PER_RUN);
         if (isFirstRun) {
             var _ = driver.run(server.port(), "SET", PIPELINE, count);
         }

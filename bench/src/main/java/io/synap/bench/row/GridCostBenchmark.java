@@ -24,18 +24,21 @@ import java.util.stream.Stream;
  * server. Confined to the measuring thread.
  */
 public final class GridCostBenchmark implements BenchmarkScenario {
-    private static final String ID = "cluster.grid.";
+    private static final String METRIC_ID_PREFIX = "cluster.grid.";
     private static final int GROUPS = 3;
     private static final int PROJECTED_GROUPS = 33;
     private static final Duration SETTLE = Duration.ofSeconds(15);
 
-    /** A multiple of the periods of the polls and of the grid's heartbeats. */
+    /**
+     * The measurement duration. It is a multiple of the nodes' polling and heartbeat intervals, so it covers whole
+     * periods.
+     */
     private static final Duration WINDOW = Duration.ofSeconds(30);
 
-    private static final Duration QUICK = Duration.ofSeconds(10);
+    private static final Duration QUICK_RUN_DURATION = Duration.ofSeconds(10);
 
     /** The costs per node with three nodes (one shard group) and with nine ({@link #GROUPS} groups). */
-    private record Costs(IdleNodeCost three, IdleNodeCost nine) {}
+    private record Costs(IdleNodeCost threeNodes, IdleNodeCost nineNodes) {}
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
@@ -44,18 +47,19 @@ public final class GridCostBenchmark implements BenchmarkScenario {
         singleServer(env);
         Costs withoutGrid;
         try (var cluster = GrowingSynapCluster.withoutGrid(env.synap(), env.newFolder(env.synap()))) {
-            withoutGrid = grow(env, cluster, "without");
+            withoutGrid = growAndMeasure(env, cluster, "without");
         }
         Costs withGrid;
         try (var cluster = GrowingSynapCluster.withGrid(env.synap(), env.newFolder(env.synap()))) {
-            withGrid = grow(env, cluster, "with");
+            withGrid = growAndMeasure(env, cluster, "with");
         }
-        add(
+        recordMetric(
                 env,
                 "between.ratio",
                 "idle traffic between groups, 9 nodes, with the grid to without",
                 "×",
-                withGrid.nine().groupKilobytesPerSecond() / withoutGrid.nine().groupKilobytesPerSecond());
+                withGrid.nineNodes().groupKilobytesPerSecond()
+                        / withoutGrid.nineNodes().groupKilobytesPerSecond());
         env.note("the figures for 99 nodes are projected, on the line through those of 3 and 9 nodes");
     }
 
@@ -72,8 +76,8 @@ public final class GridCostBenchmark implements BenchmarkScenario {
         try (RestartableSynapNode node =
                 SynapLauncher.of(env.synap()).createNodes(options, "single", 1).getFirst()) {
             RestartableSynapNode.start(List.of(node));
-            add(env, "single.threads", "threads, single server", "threads", (double) node.threads());
-            add(
+            recordMetric(env, "single.threads", "threads, single server", "threads", (double) node.threads());
+            recordMetric(
                     env,
                     "single.resident",
                     "resident, single server",
@@ -83,7 +87,7 @@ public final class GridCostBenchmark implements BenchmarkScenario {
         if (countLoadedClasses(log, "io.synap.") == 0) {
             throw new MeasurementException("the JVM has not logged the classes that it loaded");
         }
-        add(
+        recordMetric(
                 env,
                 "single.classes",
                 "Hazelcast classes, single server",
@@ -97,26 +101,31 @@ public final class GridCostBenchmark implements BenchmarkScenario {
         }
     }
 
-    private static Costs grow(BenchmarkEnvironment env, GrowingSynapCluster cluster, String grid)
+    private static Costs growAndMeasure(BenchmarkEnvironment env, GrowingSynapCluster cluster, String withOrWithout)
             throws IOException, InterruptedException {
         long beginNanos = System.nanoTime();
         var _ = cluster.addGroup();
         double seconds = (System.nanoTime() - beginNanos) / 1e9;
-        add(env, "start." + grid, "start of 3 nodes until a leader, " + grid + " the grid", "s", seconds);
-        IdleNodeCost three = observe(env, cluster);
+        recordMetric(
+                env,
+                "start." + withOrWithout,
+                "start of 3 nodes until a leader, " + withOrWithout + " the grid",
+                "s",
+                seconds);
+        IdleNodeCost threeNodes = observe(env, cluster);
         for (int group = 2; group <= GROUPS; group++) {
             var _ = cluster.addGroup();
             // Moves shard N to group N. One shard is enough to make the other groups communicate with this one.
-            cluster.move(group, group);
+            cluster.moveShard(group, group);
         }
-        Costs costs = new Costs(three, observe(env, cluster));
-        report(env, costs, grid, "resident", "resident", "MiB", IdleNodeCost::residentMib);
-        report(env, costs, grid, "threads", "threads", "threads", IdleNodeCost::threads);
-        report(env, costs, grid, "cpu", "idle CPU", "% of a core", IdleNodeCost::cpuPercent);
+        Costs costs = new Costs(threeNodes, observe(env, cluster));
+        report(env, costs, withOrWithout, "resident", "resident", "MiB", IdleNodeCost::residentMib);
+        report(env, costs, withOrWithout, "threads", "threads", "threads", IdleNodeCost::threads);
+        report(env, costs, withOrWithout, "cpu", "idle CPU", "% of a core", IdleNodeCost::cpuPercent);
         report(
                 env,
                 costs,
-                grid,
+                withOrWithout,
                 "between",
                 "idle traffic to other groups",
                 "kB/s sent",
@@ -127,29 +136,33 @@ public final class GridCostBenchmark implements BenchmarkScenario {
     private static IdleNodeCost observe(BenchmarkEnvironment env, GrowingSynapCluster cluster)
             throws IOException, InterruptedException {
         boolean quick = env.settings().quick();
-        return IdleNodeCost.measure(env.children(), cluster.groups(), quick ? QUICK : SETTLE, quick ? QUICK : WINDOW);
+        return IdleNodeCost.measure(
+                env.children(),
+                cluster.groups(),
+                quick ? QUICK_RUN_DURATION : SETTLE,
+                quick ? QUICK_RUN_DURATION : WINDOW);
     }
 
     private static void report(
             BenchmarkEnvironment env,
             Costs costs,
-            String grid,
+            String withOrWithout,
             String id,
             String title,
             String unit,
             ToDoubleFunction<IdleNodeCost> cost) {
-        double three = cost.applyAsDouble(costs.three());
-        double nine = cost.applyAsDouble(costs.nine());
+        double threeNodes = cost.applyAsDouble(costs.threeNodes());
+        double nineNodes = cost.applyAsDouble(costs.nineNodes());
         // Extrapolates linearly in the number of groups.
-        double projected = three + Math.max(0, nine - three) / (GROUPS - 1) * (PROJECTED_GROUPS - 1);
-        String variant = ", " + grid + " the grid";
-        add(env, id + ".3." + grid, title + ", 3 nodes" + variant, unit, three);
-        add(env, id + ".9." + grid, title + ", 9 nodes" + variant, unit, nine);
-        add(env, id + ".99." + grid, title + ", 99 nodes, projected" + variant, unit, projected);
+        double projected = threeNodes + Math.max(0, nineNodes - threeNodes) / (GROUPS - 1) * (PROJECTED_GROUPS - 1);
+        String variant = ", " + withOrWithout + " the grid";
+        recordMetric(env, id + ".3." + withOrWithout, title + ", 3 nodes" + variant, unit, threeNodes);
+        recordMetric(env, id + ".9." + withOrWithout, title + ", 9 nodes" + variant, unit, nineNodes);
+        recordMetric(env, id + ".99." + withOrWithout, title + ", 99 nodes, projected" + variant, unit, projected);
     }
 
-    private static void add(BenchmarkEnvironment env, String id, String title, String unit, double value) {
-        env.synapMetric(ID + id, title, unit).unguarded().add(value);
+    private static void recordMetric(BenchmarkEnvironment env, String id, String title, String unit, double value) {
+        env.synapMetric(METRIC_ID_PREFIX + id, title, unit).unguarded().add(value);
         env.printProgress("%s: %,.2f %s", title, value, unit);
     }
 }

@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
  * the measuring thread.
  */
 public final class IdleClusterBenchmark implements BenchmarkScenario {
-    private static final int MEMBERS = 3;
+    private static final int MEMBERS_PER_GROUP = 3;
     private static final int GROUPS = 3;
 
     /** The number of groups that the results are extrapolated to (99 nodes). */
@@ -42,7 +42,7 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
 
     private static final int MESSAGES = 1_000;
     private static final String MESSAGE = "x".repeat(100);
-    private static final Duration FORWARDING = Duration.ofSeconds(1);
+    private static final Duration FORWARDING_WAIT = Duration.ofSeconds(1);
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(1);
 
     /** The measured costs. All but {@code PUBLISH} are means per node. */
@@ -68,7 +68,7 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
     }
 
     private final List<RestartableSynapNode> nodes = new ArrayList<>();
-    private final Map<Integer, Map<Cost, Double>> byNodes = new TreeMap<>();
+    private final Map<Integer, Map<Cost, Double>> costsByNodeCount = new TreeMap<>();
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
@@ -81,23 +81,33 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
             measureCurrentCluster(env);
             nodes.removeFirst().close();
             for (int group = 1; group <= GROUPS; group++) {
-                List<RestartableSynapNode> members = start(env, folder, "g" + group + "n", MEMBERS);
+                List<RestartableSynapNode> members = start(env, folder, "g" + group + "n", MEMBERS_PER_GROUP);
                 if (group > 1) {
-                    join(members, group);
+                    addShardGroup(members, group);
                 }
                 measureCurrentCluster(env);
             }
         } finally {
             nodes.forEach(RestartableSynapNode::close);
         }
-        int measured = GROUPS * MEMBERS;
-        int projectedNodes = PROJECTED_GROUPS * MEMBERS;
+        int measuredNodes = GROUPS * MEMBERS_PER_GROUP;
+        int projectedNodes = PROJECTED_GROUPS * MEMBERS_PER_GROUP;
         for (Cost cost : Cost.values()) {
-            for (int count : byNodes.keySet()) {
-                add(env, cost, "" + count, count == 1 ? "single server" : count + " nodes", measuredCost(cost, count));
+            for (int count : costsByNodeCount.keySet()) {
+                recordMetric(
+                        env,
+                        cost,
+                        "" + count,
+                        count == 1 ? "single server" : count + " nodes",
+                        measuredCost(cost, count));
             }
-            add(env, cost, measured + ".predicted", measured + " nodes, predicted", extrapolate(cost, 2, GROUPS));
-            add(
+            recordMetric(
+                    env,
+                    cost,
+                    measuredNodes + ".predicted",
+                    measuredNodes + " nodes, predicted",
+                    extrapolate(cost, 2, GROUPS));
+            recordMetric(
                     env,
                     cost,
                     projectedNodes + ".predicted",
@@ -111,7 +121,7 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
                 projectedNodes);
     }
 
-    private static void add(BenchmarkEnvironment env, Cost cost, String id, String title, double value) {
+    private static void recordMetric(BenchmarkEnvironment env, Cost cost, String id, String title, double value) {
         env.synapMetric(cost.id() + "." + id, cost.title + ", " + title, cost.unit)
                 .unguarded()
                 .add(value);
@@ -128,7 +138,7 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
     }
 
     /** Adds a shard group and moves one shard to it, which is enough to make the other groups depend on it. */
-    private void join(List<RestartableSynapNode> members, int group) {
+    private void addShardGroup(List<RestartableSynapNode> members, int group) {
         String list = members.stream().map(RestartableSynapNode::member).collect(Collectors.joining(","));
         try (SynapClient client =
                 SynapClient.connect("127.0.0.1:" + nodes.getFirst().httpPort())) {
@@ -166,7 +176,7 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
         // milliseconds gives bytes.
         double idleBytes = idle.kilobytesPerSecond() * nodes.size() * (System.nanoTime() - beginNanos) / 1e6;
         costs.put(Cost.PUBLISH, Math.max(0, sent - idleBytes) / MESSAGES);
-        byNodes.put(nodes.size(), costs);
+        costsByNodeCount.put(nodes.size(), costs);
         env.printProgress("%d measured", nodes.size());
     }
 
@@ -176,14 +186,14 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
      */
     private void publish() throws IOException, InterruptedException {
         try (BenchRespClient client = RestartableSynapNode.awaitLeader(
-                        nodes.subList(0, Math.min(MEMBERS, nodes.size())))
+                        nodes.subList(0, Math.min(MEMBERS_PER_GROUP, nodes.size())))
                 .server()
                 .connect()) {
             for (int i = 0; i < MESSAGES; i++) {
                 client.text("PUBLISH", "news", MESSAGE);
             }
         }
-        Thread.sleep(FORWARDING);
+        Thread.sleep(FORWARDING_WAIT);
     }
 
     /**
@@ -191,19 +201,20 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
      * {@code measuredGroups}.
      */
     private double extrapolate(Cost cost, int measuredGroups, int groups) {
-        double singleGroupCost = measuredCost(cost, MEMBERS);
+        double singleGroupCost = measuredCost(cost, MEMBERS_PER_GROUP);
         return singleGroupCost
-                + (measuredCost(cost, measuredGroups * MEMBERS) - singleGroupCost)
+                + (measuredCost(cost, measuredGroups * MEMBERS_PER_GROUP) - singleGroupCost)
                         / (measuredGroups - 1)
                         * (groups - 1);
     }
 
     private double measuredCost(Cost cost, int count) {
-        return Objects.requireNonNull(Objects.requireNonNull(byNodes.get(count)).get(cost));
+        return Objects.requireNonNull(
+                Objects.requireNonNull(costsByNodeCount.get(count)).get(cost));
     }
 
     private LineChartData curve(Cost cost) {
-        List<LineChartData.Point> points = byNodes.keySet().stream()
+        List<LineChartData.Point> points = costsByNodeCount.keySet().stream()
                 .map(count -> new LineChartData.Point(count, measuredCost(cost, count)))
                 .toList();
         return new LineChartData(

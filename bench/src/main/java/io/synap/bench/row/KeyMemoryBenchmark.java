@@ -34,7 +34,7 @@ public final class KeyMemoryBenchmark implements BenchmarkScenario {
         loadAll(env, servers);
         int linesBefore = lines(log).size();
         runMixedLoad(env, synap);
-        List<String> during = lines(log);
+        List<String> linesAfterLoad = lines(log);
         for (BenchServer server : env.inRoundOrder(0, servers.subList(1, servers.size()))) {
             runMixedLoad(env, server);
         }
@@ -42,7 +42,7 @@ public final class KeyMemoryBenchmark implements BenchmarkScenario {
         synap.close();
         if (Files.exists(log)) {
             recordHeap(env, GcLog.parse(lines(log)));
-            recordPauses(env, GcLog.parse(during.subList(linesBefore, during.size())));
+            recordPauses(env, GcLog.parse(linesAfterLoad.subList(linesBefore, linesAfterLoad.size())));
         } else {
             env.note("no GC log: the server was not started by this benchmark, or ignores SYNAP_JAVA_OPTS");
         }
@@ -90,12 +90,12 @@ public final class KeyMemoryBenchmark implements BenchmarkScenario {
     private static void runMixedLoad(BenchmarkEnvironment env, BenchServer server)
             throws IOException, InterruptedException {
         long start = System.nanoTime();
-        long done = ClosedLoopGenerator.runMixed(
+        long operations = ClosedLoopGenerator.runMixed(
                 server.port(),
                 env.settings().keys(),
                 MIXED_CONNECTIONS,
                 env.settings().mixedLoad());
-        double rate = done / ((System.nanoTime() - start) / 1e9);
+        double rate = operations / ((System.nanoTime() - start) / 1e9);
         BenchmarkSanityChecks.requireLoaded(server, env.settings().keys());
         env.versusRedis("memory.resident.after", "resident after the mixed load", "MiB")
                 .add(server.name(), server.residentKib() / 1024.0);
@@ -103,14 +103,14 @@ public final class KeyMemoryBenchmark implements BenchmarkScenario {
         env.printProgress("%-5s mixed load: %,.0f op/s", server.name(), rate);
     }
 
-    private static void recordPauses(BenchmarkEnvironment env, GcLog during) {
-        recordPauseQuantile(env, "memory.pause.p99", "GC pause p99", during.pauses(), 0.99);
-        recordPauseQuantile(env, "memory.pause.p999", "GC pause p99.9", during.pauses(), 0.999);
-        recordPauseQuantile(env, "memory.pause.max", "GC pause max", during.pauses(), 1);
-        recordPauseQuantile(env, "memory.safepoint.max", "safepoint max", during.safepoints(), 1);
+    private static void recordPauses(BenchmarkEnvironment env, GcLog mixedLoadLog) {
+        recordPauseQuantile(env, "memory.pause.p99", "GC pause p99", mixedLoadLog.pauses(), 0.99);
+        recordPauseQuantile(env, "memory.pause.p999", "GC pause p99.9", mixedLoadLog.pauses(), 0.999);
+        recordPauseQuantile(env, "memory.pause.max", "GC pause max", mixedLoadLog.pauses(), 1);
+        recordPauseQuantile(env, "memory.safepoint.max", "safepoint max", mixedLoadLog.safepoints(), 1);
         env.note(
                 "%d GC pauses and %d safepoints in the mixed load",
-                during.pauses().size(), during.safepoints().size());
+                mixedLoadLog.pauses().size(), mixedLoadLog.safepoints().size());
     }
 
     /** Records a quantile of the pause times, or 0 if there were no pauses. */

@@ -44,7 +44,7 @@ public final class KvStoresBenchmark implements BenchmarkScenario {
 
     private final SplittableRandom seeds = new SplittableRandom(1);
     private final List<BenchmarkTarget<Store>> targets;
-    private final GeneratorCosts generator = new GeneratorCosts();
+    private final GeneratorCosts generatorCosts = new GeneratorCosts();
 
     /** Creates the benchmark. @param targets the first must be Synap */
     public KvStoresBenchmark(List<BenchmarkTarget<Store>> targets) {
@@ -54,7 +54,7 @@ public final class KvStoresBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         long keys = Math.min(env.settings().keys(), KEYS_MAX);
-        Duration slice = env.settings().steady().dividedBy(3);
+        Duration measurementDuration = env.settings().steady().dividedBy(3);
         Map<String, Double> bytesPerKeyByServer = new LinkedHashMap<>();
         env.startTargets(targets, BenchPersistenceMode.NONE);
         for (BenchmarkTarget<Store> target : env.targetsInRoundOrder(0, targets)) {
@@ -67,7 +67,8 @@ public final class KvStoresBenchmark implements BenchmarkScenario {
         for (int round = 0; round < env.rounds(); round++) {
             for (Operation operation : Operation.values()) {
                 for (BenchmarkTarget<Store> target : env.targetsInRoundOrder(round, targets)) {
-                    recordCost(env, target.name(), operation, runLoad(env, target, operation, keys, slice));
+                    recordCost(
+                            env, target.name(), operation, runLoad(env, target, operation, keys, measurementDuration));
                 }
             }
         }
@@ -78,7 +79,7 @@ public final class KvStoresBenchmark implements BenchmarkScenario {
         bytesPerKeyByServer.forEach(env.versusPeers("stores.memory.each", title, "B each")::add);
         env.note(
                 "%d connections; µs of the generator's CPU/op: %s",
-                CONNECTIONS, generator.describe("%s %.2f", generator::median));
+                CONNECTIONS, generatorCosts.describe("%s %.2f", generatorCosts::median));
     }
 
     private static KvBenchConnection connect(BenchmarkEnvironment env, BenchmarkTarget<Store> target)
@@ -123,6 +124,10 @@ public final class KvStoresBenchmark implements BenchmarkScenario {
         }
     }
 
+    /**
+     * Measures one operation. It reuses the broker load generator: each "publisher" sends batches of SET or GET, and
+     * there are no consumers.
+     */
     private OperationCost runLoad(
             BenchmarkEnvironment env, BenchmarkTarget<Store> target, Operation operation, long keys, Duration measured)
             throws IOException, InterruptedException {
@@ -156,7 +161,7 @@ public final class KvStoresBenchmark implements BenchmarkScenario {
         String title = operation + ", batches of " + BATCH;
         env.versusPeers(id + ".throughput", title, "op/s").add(name, cost.perSecond());
         env.versusPeers(id + ".cpu", title, "µs CPU/op").add(name, cost.serverMicros());
-        generator.add(name, cost.generatorMicros());
+        generatorCosts.add(name, cost.generatorMicros());
         env.printProgress("%-10s %s: %,.0f/s, %.2f µs CPU", name, operation, cost.perSecond(), cost.serverMicros());
     }
 }

@@ -32,7 +32,8 @@ public final class LargeUploadBenchmark {
         run.env().assumeInstalled("gzip");
         Path log = run.env().newFolder(run.env().synap()).resolve("shop.log");
         long now = System.currentTimeMillis();
-        long entries = new LogLineGenerator(1).writeFile(log, run.count(FILE_BYTES), now - LOG_SPAN.toMillis(), now);
+        long entries =
+                new LogLineGenerator(1).writeFile(log, run.scaledCount(FILE_BYTES), now - LOG_SPAN.toMillis(), now);
         double fileBytes = (double) Files.size(log);
         long gzipBytes = gzipBytes(run, log);
         BenchHttpClient api = run.api();
@@ -42,18 +43,19 @@ public final class LargeUploadBenchmark {
         long start = System.nanoTime();
         String file =
                 api.upload(project + "/files?name=shop.log", log).path("id").asText();
-        run.await(
+        run.awaitCounter(
                 "committed entries",
                 entries,
                 () -> api.get(project + "/streaming/stats").path("entries").asLong());
-        run.add(
+        run.recordSample(
                 "logs.upload.mined",
                 "upload and mining of %,.0f MB".formatted(fileBytes / 1e6),
                 "s",
                 secondsSince(start));
-        run.await("indexed records", entries, () -> (long) run.server().metric("synap_logs_indexed_records_total"));
-        run.add("logs.upload.indexed", "until it is indexed", "s", secondsSince(start));
-        run.add(
+        run.awaitCounter(
+                "indexed records", entries, () -> (long) run.server().metric("synap_logs_indexed_records_total"));
+        run.recordSample("logs.upload.indexed", "until it is indexed", "s", secondsSince(start));
+        run.recordSample(
                 "logs.upload.cpu",
                 "upload, mining and indexing",
                 "µs CPU/record",
@@ -61,16 +63,16 @@ public final class LargeUploadBenchmark {
 
         start = System.nanoTime();
         long analysed = analyse(run, project, file);
-        run.add("logs.upload.analysis", "analysis of the file", "s", secondsSince(start));
-        run.add("logs.upload.whole", "records in the analysis", "%", 100.0 * analysed / entries);
+        run.recordSample("logs.upload.analysis", "analysis of the file", "s", secondsSince(start));
+        run.recordSample("logs.upload.whole", "records in the analysis", "%", 100.0 * analysed / entries);
         require(analysed == entries, "the analysis has " + analysed + " of " + entries + " records");
 
         double records =
                 api.get(project + "/streaming/stats").at("/records/bytes").asDouble();
         double index = run.server().metric("synap_logs_index_bytes");
-        run.add("logs.upload.records", "records / gzip -1", "×", records / gzipBytes);
-        run.add("logs.upload.disk", "records and index / file", "×", (records + index) / fileBytes);
-        run.add(
+        run.recordSample("logs.upload.records", "records / gzip -1", "×", records / gzipBytes);
+        run.recordSample("logs.upload.disk", "records and index / file", "×", (records + index) / fileBytes);
+        run.recordSample(
                 "logs.upload.resident",
                 "peak resident memory",
                 "MiB",

@@ -28,6 +28,7 @@ import org.HdrHistogram.Histogram;
  */
 public record LatencyBenchmark(String id, String title, LoadProtocol loadProtocol, double firstRate)
         implements BenchmarkScenario {
+    private static final int WARM_UP_RATE_FACTOR = 4;
     private static final int CONNECTIONS = 16;
     private static final int KEY_COUNT = 100_000;
     private static final int STREAM_COUNT = 8;
@@ -52,14 +53,15 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
             new Percentile("p50", "p50", 50), new Percentile("p99", "p99", 99), new Percentile("p999", "p99.9", 99.9));
 
     /** All rounds of one server at one rate. */
-    private record Step(Histogram nanos, List<Double> answeredPerSecond) {
+    private record RateSamples(Histogram nanos, List<Double> answeredPerSecond) {
         double medianThroughput() {
             return new BenchSamples(answeredPerSecond).median().orElseThrow();
         }
     }
 
     /** A server and its results: the latencies by offered rate, and one search for the maximum rate per round. */
-    private record Side(BenchServer server, Map<Double, Step> steps, List<MaxRateSearch> rateSearches) {
+    private record ServerResults(
+            BenchServer server, Map<Double, RateSamples> samplesByRate, List<MaxRateSearch> rateSearches) {
         String name() {
             return server.name();
         }
@@ -70,72 +72,83 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
         List<BenchServerProvider> sources = loadProtocol == LoadProtocol.HTTP ? List.of(env.synap()) : env.providers();
         BenchPersistenceMode persistence =
                 loadProtocol == LoadProtocol.STREAMS ? BenchPersistenceMode.EVERYSEC : BenchPersistenceMode.NONE;
-        List<Side> sides = env.start(sources, persistence).stream()
-                .map(server -> new Side(server, new TreeMap<>(), new ArrayList<>()))
+        List<ServerResults> allResults = env.start(sources, persistence).stream()
+                .map(server -> new ServerResults(server, new TreeMap<>(), new ArrayList<>()))
                 .toList();
-        for (Side side : env.inRoundOrder(0, sides, Side::name)) {
+        for (ServerResults serverResults : env.inRoundOrder(0, allResults, ServerResults::name)) {
             if (loadProtocol != LoadProtocol.STREAMS) {
-                ClosedLoopGenerator.load(side.server().port(), 0, KEY_COUNT, 1);
+                ClosedLoopGenerator.load(serverResults.server().port(), 0, KEY_COUNT, 1);
             }
-            Duration warmUp = env.warmUp(sources.get(sides.indexOf(side)));
-            var _ = run(side.server(), firstRate * 4, warmUp);
+            Duration warmUp = env.warmUp(sources.get(allResults.indexOf(serverResults)));
+            var _ = run(serverResults.server(), firstRate * WARM_UP_RATE_FACTOR, warmUp);
         }
         for (int round = 0; round < env.rounds(); round++) {
-            searchMaxRates(env, sides);
+            searchMaxRates(env, allResults);
         }
-        sides.forEach(side -> env.note("%s: %s", side.name(), describeBottleneck(side.rateSearches())));
-        PERCENTILES.forEach(each -> env.addChart(curve(each, sides)));
+        allResults.forEach(serverResults ->
+                env.note("%s: %s", serverResults.name(), describeBottleneck(serverResults.rateSearches())));
+        PERCENTILES.forEach(each -> env.addChart(curve(each, allResults)));
     }
 
-    private void searchMaxRates(BenchmarkEnvironment env, List<Side> sides) throws IOException {
-        sides.forEach(side -> side.rateSearches().add(new MaxRateSearch(firstRate)));
-        List<Side> unfinished = sides;
+    private void searchMaxRates(BenchmarkEnvironment env, List<ServerResults> allResults) throws IOException {
+        allResults.forEach(serverResults -> serverResults.rateSearches().add(new MaxRateSearch(firstRate)));
+        List<ServerResults> unfinished = allResults;
         for (int turn = 0; !unfinished.isEmpty(); turn++) {
-            for (Side side : env.inRoundOrder(turn, unfinished, Side::name)) {
-                measureNextRate(env, side);
+            for (ServerResults serverResults : env.inRoundOrder(turn, unfinished, ServerResults::name)) {
+                measureNextRate(env, serverResults);
             }
-            unfinished = sides.stream()
-                    .filter(side -> !side.rateSearches().getLast().isDone())
+            unfinished = allResults.stream()
+                    .filter(serverResults ->
+                            !serverResults.rateSearches().getLast().isDone())
                     .toList();
         }
-        for (Side side : sides) {
+        for (ServerResults serverResults : allResults) {
             env.versusRedis(id + ".sustained", title + ", highest sustained rate", "op/s")
                     .unguarded()
-                    .add(side.name(), side.rateSearches().getLast().sustained());
+                    .add(
+                            serverResults.name(),
+                            serverResults.rateSearches().getLast().sustained());
         }
     }
 
-    private void measureNextRate(BenchmarkEnvironment env, Side side) throws IOException {
-        MaxRateSearch rateSearch = side.rateSearches().getLast();
+    private void measureNextRate(BenchmarkEnvironment env, ServerResults serverResults) throws IOException {
+        MaxRateSearch rateSearch = serverResults.rateSearches().getLast();
         double rate = rateSearch.rate();
-        OpenLoopGenerator.Outcome outcome = run(side.server(), rate, slice(rate));
+        OpenLoopGenerator.Outcome outcome = run(serverResults.server(), rate, sliceDuration(rate));
         Histogram nanos = outcome.latencyNanos();
+        // The search first doubles the rate and then narrows in on the limit. Only the doubled rates recur in every
+        // round, so only they are charted.
         if (rateSearch.isDoubling()) {
-            Step step = side.steps().computeIfAbsent(rate, _ -> new Step(new Histogram(3), new ArrayList<>()));
-            step.nanos().add(nanos);
-            step.answeredPerSecond().add(outcome.answeredPerSecond());
+            RateSamples rateSamples = serverResults
+                    .samplesByRate()
+                    .computeIfAbsent(rate, _ -> new RateSamples(new Histogram(3), new ArrayList<>()));
+            rateSamples.nanos().add(nanos);
+            rateSamples.answeredPerSecond().add(outcome.answeredPerSecond());
         }
         if (rate == firstRate) {
             for (Percentile each : PERCENTILES) {
                 String label = String.format(Locale.ROOT, "%s at %,.0f/s, %s", title, firstRate, each.title());
-                env.versusRedis(id + "." + each.id(), label, "ms").unguarded().add(side.name(), each.millis(nanos));
+                env.versusRedis(id + "." + each.id(), label, "ms")
+                        .unguarded()
+                        .add(serverResults.name(), each.millis(nanos));
             }
         }
         rateSearch.record(outcome);
         env.printProgress(
                 "%-6s %,9.0f/s: p50 %.2f ms, p99 %.2f ms; the generator is %.2f ms late",
-                side.name(),
+                serverResults.name(),
                 rate,
                 nanos.getValueAtPercentile(50) / 1e6,
                 nanos.getValueAtPercentile(99) / 1e6,
                 outcome.latenessNanos().getValueAtPercentile(50) / 1e6);
     }
 
-    private static Duration slice(double rate) {
+    private static Duration sliceDuration(double rate) {
         return Duration.ofNanos(Math.min(SLICE.toNanos(), (long) (SLICE_REQUESTS_MAX * 1e9 / rate)));
     }
 
     private OpenLoopGenerator.Outcome run(BenchServer server, double rate, Duration duration) throws IOException {
+        // The generator warms up for a quarter of a slice.
         OpenLoopGenerator.Plan plan = new OpenLoopGenerator.Plan(
                 loadProtocol == LoadProtocol.HTTP ? server.httpPort() : server.port(),
                 rate,
@@ -143,7 +156,7 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
                 loadProtocol == LoadProtocol.STREAMS ? STREAM_COUNT : KEY_COUNT,
                 WRITE_PERCENT,
                 loadProtocol,
-                slice(rate).dividedBy(4));
+                sliceDuration(rate).dividedBy(4));
         OpenLoopGenerator.Outcome outcome = new OpenLoopGenerator(plan).run(MeasurementWindow.of(duration));
         if (loadProtocol == LoadProtocol.STREAMS) {
             // Deletes the streams, because a faster server would otherwise hold more events.
@@ -169,13 +182,13 @@ public record LatencyBenchmark(String id, String title, LoadProtocol loadProtoco
                         .formatted(generatorLimitedRounds, rateSearches.size());
     }
 
-    private LineChartData curve(Percentile percentile, List<Side> sides) {
-        List<LineChartData.Line> lines = sides.stream()
-                .map(side -> new LineChartData.Line(
-                        side.name(),
-                        side.steps().values().stream()
-                                .map(step -> new LineChartData.Point(
-                                        step.medianThroughput(), percentile.millis(step.nanos())))
+    private LineChartData curve(Percentile percentile, List<ServerResults> allResults) {
+        List<LineChartData.Line> lines = allResults.stream()
+                .map(serverResults -> new LineChartData.Line(
+                        serverResults.name(),
+                        serverResults.samplesByRate().values().stream()
+                                .map(rateSamples -> new LineChartData.Point(
+                                        rateSamples.medianThroughput(), percentile.millis(rateSamples.nanos())))
                                 .toList()))
                 .toList();
         return new LineChartData(

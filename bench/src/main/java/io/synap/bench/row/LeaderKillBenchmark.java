@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /** Counts disconnects and lost events of subscribers on followers during failovers. Confined to the measuring thread. */
 public final class LeaderKillBenchmark implements BenchmarkScenario {
-    private static final String ID = "cluster.kills.";
+    private static final String METRIC_ID_PREFIX = "cluster.kills.";
     private static final String ROOM = "bench";
     private static final int SUBSCRIBERS = 1_000;
     private static final int KILLS_PER_ROUND = 10;
@@ -31,14 +31,17 @@ public final class LeaderKillBenchmark implements BenchmarkScenario {
         long groupSize = env.settings().count(SUBSCRIBERS) / 2;
         BenchServer cluster = env.startSynap(BenchPersistenceMode.EVERYSEC);
         try (FailoverAppender appender = new FailoverAppender(cluster.members(), ROOM);
-                Group first = new Group(env, groupSize);
-                Group second = new Group(env, groupSize)) {
+                SubscriberGroup first = new SubscriberGroup(env, groupSize);
+                SubscriberGroup second = new SubscriberGroup(env, groupSize)) {
+            // The appender keeps writing numbered events to the stream ("room"). awaitNext() waits for the next
+            // acknowledged event and returns its number.
             var _ = appender.awaitNext();
             BenchServer leader = moveToFollowers(cluster, first, second, appender);
             for (int kill = 1; kill <= kills; kill++) {
                 leader.process().kill();
                 awaitDelivery(appender.awaitNext(), first, second);
                 leader.restart(env.children(), FailoverClient.TIMEOUT);
+                // Waits until the restarted member serves writes again.
                 var _ = KvFailoverClient.SYNAP.awaitWrite(List.of(leader));
                 leader = moveToFollowers(cluster, first, second, appender);
                 env.printProgress("kill %d of %d", kill, kills);
@@ -56,7 +59,7 @@ public final class LeaderKillBenchmark implements BenchmarkScenario {
      * keeps its connections.
      */
     private static BenchServer moveToFollowers(
-            BenchServer cluster, Group first, Group second, FailoverAppender appender)
+            BenchServer cluster, SubscriberGroup first, SubscriberGroup second, FailoverAppender appender)
             throws IOException, InterruptedException {
         for (int attempt = 0; attempt < ELECTIONS_MAX; attempt++) {
             BenchServer leader = KvFailoverClient.SYNAP.awaitLeader(cluster.members());
@@ -75,12 +78,14 @@ public final class LeaderKillBenchmark implements BenchmarkScenario {
         throw new MeasurementException("the leader keeps changing without a kill");
     }
 
-    private static void awaitDelivery(int event, Group... groups) throws IOException, InterruptedException {
-        for (Group group : groups) {
+    private static void awaitDelivery(int eventNumber, SubscriberGroup... groups)
+            throws IOException, InterruptedException {
+        for (SubscriberGroup group : groups) {
             BooleanSupplier delivered = () -> group.subscribers.stream()
-                    .allMatch(each -> each.hasReached(event) || each.failure().isPresent());
+                    .allMatch(each ->
+                            each.hasReached(eventNumber) || each.failure().isPresent());
             if (!group.loop.orElseThrow().await(delivered, FailoverClient.TIMEOUT)) {
-                throw new MeasurementException("a connected subscriber has not received event " + event);
+                throw new MeasurementException("a connected subscriber has not received event " + eventNumber);
             }
         }
     }
@@ -89,26 +94,27 @@ public final class LeaderKillBenchmark implements BenchmarkScenario {
         if (totals.lost() + totals.repeated() + totals.reordered() > 0) {
             throw new MeasurementException("events did not arrive once and in order: " + totals);
         }
-        env.synapMetric(ID + "disconnected", "disconnected", "connections")
+        env.synapMetric(METRIC_ID_PREFIX + "disconnected", "disconnected", "connections")
                 .unguarded()
                 .add((double) totals.disconnected());
-        env.synapMetric(ID + "deliveries", "checked", "deliveries")
+        env.synapMetric(METRIC_ID_PREFIX + "deliveries", "checked", "deliveries")
                 .higherIsBetter()
                 .unguarded()
                 .add((double) totals.deliveries());
-        env.synapMetric(ID + "lost", "lost", "deliveries").add((double) totals.lost());
-        env.synapMetric(ID + "repeated", "repeated", "deliveries").add((double) totals.repeated());
-        env.synapMetric(ID + "reordered", "reordered", "deliveries").add((double) totals.reordered());
+        env.synapMetric(METRIC_ID_PREFIX + "lost", "lost", "deliveries").add((double) totals.lost());
+        env.synapMetric(METRIC_ID_PREFIX + "repeated", "repeated", "deliveries").add((double) totals.repeated());
+        env.synapMetric(METRIC_ID_PREFIX + "reordered", "reordered", "deliveries")
+                .add((double) totals.reordered());
     }
 
     /** The subscribers of one member. */
-    private static final class Group implements AutoCloseable {
+    private static final class SubscriberGroup implements AutoCloseable {
         private final BenchmarkEnvironment env;
         private final List<CheckedSubscriber> subscribers;
         private Optional<WebSocketEventLoop> loop = Optional.empty();
         private int port;
 
-        Group(BenchmarkEnvironment env, long count) {
+        SubscriberGroup(BenchmarkEnvironment env, long count) {
             this.env = env;
             subscribers = Stream.generate(CheckedSubscriber::new).limit(count).toList();
         }

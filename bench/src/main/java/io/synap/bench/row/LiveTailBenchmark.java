@@ -26,11 +26,11 @@ public final class LiveTailBenchmark {
 
     public static void measure(ApiBenchmarkContext run) throws IOException, InterruptedException {
         String project = run.createProject("shop");
-        int batches = run.count(BATCHES);
+        int batches = run.scaledCount(BATCHES);
         try (BufferedReader events = new BufferedReader(
                 new InputStreamReader(run.api().open(project + "/logs/stream"), StandardCharsets.UTF_8))) {
             skipTo("event: connected", events);
-            run.add(
+            run.recordSample(
                     "logs.tail.first",
                     "line to tail just after the start, p99",
                     "ms",
@@ -39,8 +39,8 @@ public final class LiveTailBenchmark {
             for (int round = -2; round < run.rounds(); round++) {
                 Histogram nanos = round(run, project, events, batches);
                 if (round >= 0) {
-                    run.add("logs.tail.p50", "line to tail at 10,000 lines/s, p50", "ms", millis(nanos, 50));
-                    run.add("logs.tail.p99", "line to tail at 10,000 lines/s, p99", "ms", millis(nanos, 99));
+                    run.recordSample("logs.tail.p50", "line to tail at 10,000 lines/s, p50", "ms", millis(nanos, 50));
+                    run.recordSample("logs.tail.p99", "line to tail at 10,000 lines/s, p99", "ms", millis(nanos, 99));
                 }
             }
         }

@@ -39,86 +39,93 @@ public final class LogVolumeBenchmark {
             new TimedQuery("values", "top values of pattern_id", "/values?field=pattern_id", "/values/0"));
 
     private static final String ALL_STREAMS_SELECTOR = "{service_name=~\".+\"}";
-    private static final String RESULT = "/data/result/0";
+    private static final String FIRST_RESULT_POINTER = "/data/result/0";
 
-    private static final List<TimedQuery> QUERIES = List.of(
-            new TimedQuery("filter", "LogQL, line filter", ALL_STREAMS_SELECTOR + " |= `connection refused`", RESULT),
+    private static final List<TimedQuery> LOGQL_QUERIES = List.of(
+            new TimedQuery(
+                    "filter",
+                    "LogQL, line filter",
+                    ALL_STREAMS_SELECTOR + " |= `connection refused`",
+                    FIRST_RESULT_POINTER),
             new TimedQuery(
                     "count",
                     "LogQL, count by level",
                     "sum by (detected_level) (count_over_time(" + ALL_STREAMS_SELECTOR + "[5m]))",
-                    RESULT),
+                    FIRST_RESULT_POINTER),
             new TimedQuery(
                     "quantile",
                     "LogQL, quantile of a parsed value",
                     "quantile_over_time(0.99, " + ALL_STREAMS_SELECTOR
                             + " |= `slow query` | pattern `<_> took <took> ms<_>`"
                             + " | unwrap took [5m]) by (service_name)",
-                    RESULT));
+                    FIRST_RESULT_POINTER));
 
-    private final ApiBenchmarkContext run;
-    private final String project;
+    private final ApiBenchmarkContext context;
+    private final String projectPath;
     private final long endMillis = System.currentTimeMillis();
     private long lines;
     private long textBytes;
 
-    private LogVolumeBenchmark(ApiBenchmarkContext run) throws IOException {
-        this.run = run;
-        project = run.createProject("shop");
+    private LogVolumeBenchmark(ApiBenchmarkContext context) throws IOException {
+        this.context = context;
+        projectPath = context.createProject("shop");
     }
 
-    public static void measure(ApiBenchmarkContext run) throws IOException, InterruptedException {
-        LogVolumeBenchmark row = new LogVolumeBenchmark(run);
+    public static void measure(ApiBenchmarkContext context) throws IOException, InterruptedException {
+        LogVolumeBenchmark row = new LogVolumeBenchmark(context);
         row.ingest();
-        run.await("searchable records", row.lines, row::searchableRecords);
+        context.awaitCounter("searchable records", row.lines, row::searchableRecords);
         row.measureStorage();
-        row.search();
-        row.query();
-        row.export("csv", "CSV", "csv?from=0");
-        row.export("json", "JSON lines", "jsonl?from=0");
-        row.export("redacted", "CSV, redacted", "csv?redact=true&from=" + (row.endMillis - HOUR_MILLIS));
+        row.measureSearches();
+        row.measureLogQlQueries();
+        row.measureExport("csv", "CSV", "csv?from=0");
+        row.measureExport("json", "JSON lines", "jsonl?from=0");
+        row.measureExport("redacted", "CSV, redacted", "csv?redact=true&from=" + (row.endMillis - HOUR_MILLIS));
         row.exportHeap();
     }
 
     /** Ingests the lines in equal parts: one for JIT warm-up, and one per round. */
     private void ingest() throws IOException, InterruptedException {
-        int parts = run.rounds() + 1;
-        int requests = (int) Math.max(1, run.env().settings().keys() / parts / REQUEST_LINES);
-        long requestMillis = DAY_MILLIS / parts / requests;
-        long count = (long) requests * REQUEST_LINES;
+        int parts = context.rounds() + 1;
+        int requests = (int) Math.max(1, context.env().settings().keys() / parts / REQUEST_LINES);
+        long logMillisPerRequest = DAY_MILLIS / parts / requests;
+        long linesPerPart = (long) requests * REQUEST_LINES;
         for (int part = 0; part < parts; part++) {
             List<String> bodies = IntStream.range(part * requests, (part + 1) * requests)
                     .mapToObj(number -> {
-                        long from = endMillis - DAY_MILLIS + number * requestMillis;
-                        return new LogLineGenerator(number).text(REQUEST_LINES, from, from + requestMillis);
+                        long from = endMillis - DAY_MILLIS + number * logMillisPerRequest;
+                        return new LogLineGenerator(number).text(REQUEST_LINES, from, from + logMillisPerRequest);
                     })
                     .toList();
-            lines += count;
+            lines += linesPerPart;
             textBytes += bodies.stream().mapToLong(String::length).sum();
-            CpuStopwatch watch = run.stopwatch();
-            run.inParallel(requests, number -> run.api().post(project + "/logs", bodies.get(number)));
-            run.await("committed lines", lines, () -> stat("/lines"));
-            double rate = watch.costPerOperation(count).perSecond();
-            run.await("indexed records", lines, () -> (long) run.server().metric("synap_logs_indexed_records_total"));
-            double cpu = watch.costPerOperation(count).serverMicros();
+            CpuStopwatch watch = context.stopwatch();
+            context.inParallel(requests, number -> context.api().post(projectPath + "/logs", bodies.get(number)));
+            context.awaitCounter("committed lines", lines, () -> readProjectStat("/lines"));
+            double rate = watch.costPerOperation(linesPerPart).perSecond();
+            // The rate covers the time until the commit. The CPU time also covers the indexing that follows.
+            context.awaitCounter(
+                    "indexed records", lines, () -> (long) context.server().metric("synap_logs_indexed_records_total"));
+            double cpu = watch.costPerOperation(linesPerPart).serverMicros();
             if (part == 0) {
-                run.add("logs.ingest.first", "ingest until committed, just after the start", "lines/s", rate);
+                context.recordSample(
+                        "logs.ingest.first", "ingest until committed, just after the start", "lines/s", rate);
             } else {
-                run.add("logs.ingest.throughput", "ingest until committed", "lines/s", rate);
-                run.add("logs.ingest.cpu", "ingest, mining and indexing", "µs CPU/line", cpu);
+                context.recordSample("logs.ingest.throughput", "ingest until committed", "lines/s", rate);
+                context.recordSample("logs.ingest.cpu", "ingest, mining and indexing", "µs CPU/line", cpu);
             }
         }
     }
 
     private long searchableRecords() throws IOException {
-        return run.api()
-                .get(project + "/search?count=true")
+        return context.api()
+                .get(projectPath + "/search?count=true")
                 .at("/metadata/total")
                 .asLong();
     }
 
-    private long stat(String pointer) throws IOException {
-        return run.api().get(project + "/streaming/stats").at(pointer).asLong();
+    private long readProjectStat(String pointer) throws IOException {
+        return context.api().get(projectPath + "/streaming/stats").at(pointer).asLong();
     }
 
     /**
@@ -126,17 +133,21 @@ public final class LogVolumeBenchmark {
      * log is excluded, because its segments have a fixed size.
      */
     private void measureStorage() throws IOException {
-        BenchRespClient.run(run.server().port(), "SAVE");
-        double index = run.server().metric("synap_logs_index_bytes");
-        double disk = index + newestSnapshotBytes() + stat("/records/sealed_bytes");
-        run.add("logs.size.text", "raw line size", "bytes", (double) textBytes / lines);
-        run.add("logs.size.records", "record size per line", "bytes", (double) stat("/records/bytes") / lines);
-        run.add("logs.size.index", "index size per line", "bytes", index / lines);
-        run.add("logs.size.disk", "on disk: snapshot, history and index", "bytes", disk / lines);
+        BenchRespClient.run(context.server().port(), "SAVE");
+        double index = context.server().metric("synap_logs_index_bytes");
+        double disk = index + newestSnapshotBytes() + readProjectStat("/records/sealed_bytes");
+        context.recordSample("logs.size.text", "raw line size", "bytes", (double) textBytes / lines);
+        context.recordSample(
+                "logs.size.records",
+                "record size per line",
+                "bytes",
+                (double) readProjectStat("/records/bytes") / lines);
+        context.recordSample("logs.size.index", "index size per line", "bytes", index / lines);
+        context.recordSample("logs.size.disk", "on disk: snapshot, history and index", "bytes", disk / lines);
     }
 
     private long newestSnapshotBytes() throws IOException {
-        try (Stream<Path> files = Files.list(run.env().dataFolder(run.server()))) {
+        try (Stream<Path> files = Files.list(context.env().dataFolder(context.server()))) {
             return files.filter(file -> file.toString().endsWith(".snapshot"))
                     .max(Path::compareTo)
                     .map(Path::toFile)
@@ -145,12 +156,12 @@ public final class LogVolumeBenchmark {
         }
     }
 
-    private void search() throws IOException, InterruptedException {
+    private void measureSearches() throws IOException, InterruptedException {
         for (TimedQuery search : SEARCHES) {
             String id = "logs.search." + search.id();
-            String path = project + "/search" + search.request();
-            run.timeGet(id + ".all", search.title() + lineCountSuffix(), path, search.pointer());
-            run.timeGet(
+            String path = projectPath + "/search" + search.request();
+            context.timeGet(id + ".all", search.title() + lineCountSuffix(), path, search.pointer());
+            context.timeGet(
                     id + ".hour",
                     search.title() + ", last hour",
                     path + "&from=" + (endMillis - HOUR_MILLIS),
@@ -162,11 +173,15 @@ public final class LogVolumeBenchmark {
         return String.format(Locale.ROOT, ", %,d lines", lines);
     }
 
-    private void query() throws IOException, InterruptedException {
-        for (TimedQuery query : QUERIES) {
+    private void measureLogQlQueries() throws IOException, InterruptedException {
+        for (TimedQuery query : LOGQL_QUERIES) {
             String path = "%s/loki/api/v1/query_range?step=300&start=%d000000&end=%d000000&query=%s"
-                    .formatted(project, endMillis - HOUR_MILLIS, endMillis, BenchHttpClient.urlEncode(query.request()));
-            run.timeGet("logs.logql." + query.id(), query.title() + ", last hour", path, query.pointer());
+                    .formatted(
+                            projectPath,
+                            endMillis - HOUR_MILLIS,
+                            endMillis,
+                            BenchHttpClient.urlEncode(query.request()));
+            context.timeGet("logs.logql." + query.id(), query.title() + ", last hour", path, query.pointer());
         }
     }
 
@@ -176,22 +191,24 @@ public final class LogVolumeBenchmark {
      */
     private void exportHeap() throws IOException, InterruptedException {
         double before = liveBytes();
-        try (InputStream body = run.api().open(project + "/export/csv?from=0")) {
+        try (InputStream body = context.api().open(projectPath + "/export/csv?from=0")) {
             body.skipNBytes(textBytes / 2);
-            run.add("logs.export.heap", "live heap during an export / before it", "×", liveBytes() / before);
+            context.recordSample(
+                    "logs.export.heap", "live heap during an export / before it", "×", liveBytes() / before);
         }
     }
 
     private long liveBytes() throws IOException, InterruptedException {
-        return LiveHeapHistogram.of(run.env().children(), run.server().pid()).bytes();
+        return LiveHeapHistogram.of(context.env().children(), context.server().pid())
+                .bytes();
     }
 
-    private void export(String id, String title, String request) throws IOException {
-        for (int round = 0; round < run.rounds(); round++) {
-            CpuStopwatch watch = run.stopwatch();
+    private void measureExport(String id, String title, String request) throws IOException {
+        for (int round = 0; round < context.rounds(); round++) {
+            CpuStopwatch watch = context.stopwatch();
             long rows = 0;
             long bytes = 0;
-            try (InputStream body = run.api().open(project + "/export/" + request)) {
+            try (InputStream body = context.api().open(projectPath + "/export/" + request)) {
                 byte[] buffer = new byte[1 << 16];
                 for (int read = body.read(buffer); read >= 0; read = body.read(buffer)) {
                     bytes += read;
@@ -206,8 +223,8 @@ public final class LogVolumeBenchmark {
             // required.
             ApiBenchmarkContext.require(
                     rows >= (request.endsWith("from=0") ? lines : lines / 25), request + " has " + rows + " rows");
-            run.add("logs.export." + id + ".throughput", "export as " + title, "MB/s", megabytesPerSecond);
-            run.add("logs.export." + id + ".cpu", "export as " + title, "µs CPU/row", cost.serverMicros());
+            context.recordSample("logs.export." + id + ".throughput", "export as " + title, "MB/s", megabytesPerSecond);
+            context.recordSample("logs.export." + id + ".cpu", "export as " + title, "µs CPU/row", cost.serverMicros());
         }
     }
 }

@@ -48,9 +48,9 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
 
     private record ResourceKind(String id, String title, int sampleCount, Adder adder) {}
 
-    /** The live heap and the data memory, in bytes. */
+    /** The live JVM heap and the off-heap memory of the stored data, in bytes. */
     private record Memory(double heap, double data) {
-        Memory plus(Memory other, double factor) {
+        Memory plusScaled(Memory other, double factor) {
             return new Memory(heap + other.heap * factor, data + other.data * factor);
         }
     }
@@ -64,8 +64,8 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         int factor = scaleFactor(env);
-        int files = CONNECTION_KINDS * SAMPLE_COUNT * factor + RESERVED_DESCRIPTORS;
-        env.assume(ProcFsReader.openFilesMax() >= files, "it needs ulimit -n " + files);
+        int requiredDescriptors = CONNECTION_KINDS * SAMPLE_COUNT * factor + RESERVED_DESCRIPTORS;
+        env.assume(ProcFsReader.openFilesMax() >= requiredDescriptors, "it needs ulimit -n " + requiredDescriptors);
         ServerLaunchOptions options = ServerLaunchOptions.of(BenchPersistenceMode.NONE, env.newFolder(env.synap()))
                 .withSettings(
                         "http.connections_max=" + CONNECTION_KINDS * SAMPLE_COUNT * SCALE_FACTOR,
@@ -76,7 +76,7 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
                 WebSocketEventLoop webSockets = new WebSocketEventLoop(node.httpPort())) {
             RestartableSynapNode.start(List.of(node));
             try (BenchRespClient client = node.server().connect()) {
-                predict(env, node, resourceKinds(node, client, webSockets), webSockets);
+                predictAndMeasure(env, node, resourceKinds(node, client, webSockets), webSockets);
             }
         } finally {
             for (Socket socket : sockets) {
@@ -92,7 +92,7 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
      * Creates each kind of resource in three stages: half a sample as warm-up, one sample whose memory growth is
      * measured, and the rest of the full population, whose memory is compared with the prediction.
      */
-    private void predict(
+    private void predictAndMeasure(
             BenchmarkEnvironment env,
             RestartableSynapNode server,
             List<ResourceKind> kinds,
@@ -107,13 +107,20 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
         for (ResourceKind kind : kinds) {
             kind.adder().add(kind.sampleCount() / 2, kind.sampleCount() * 3 / 2);
             Memory after = memory(env, server);
-            Memory growth = after.plus(before, -1);
-            add(env, kind.id() + ".heap", kind.title() + ", heap", "B each", growth.heap() / kind.sampleCount());
+            Memory growth = after.plusScaled(before, -1);
+            recordMetric(
+                    env, kind.id() + ".heap", kind.title() + ", heap", "B each", growth.heap() / kind.sampleCount());
             if (growth.data() > 0) {
-                add(env, kind.id() + ".data", kind.title() + ", data", "B each", growth.data() / kind.sampleCount());
+                recordMetric(
+                        env,
+                        kind.id() + ".data",
+                        kind.title() + ", data",
+                        "B each",
+                        growth.data() / kind.sampleCount());
             }
             // The starting value already includes the half sample of the warm-up.
-            predicted = predicted.plus(growth, scaleFactor(env) - 0.5);
+            predicted = predicted.plusScaled(growth, scaleFactor(env) - 0.5);
+            // The next kind is measured from here. The WebSockets are then polled once, to answer the server's pings.
             before = after;
             webSockets.runFor(Duration.ZERO);
         }
@@ -122,11 +129,12 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
             webSockets.runFor(Duration.ZERO);
         }
         Memory measured = memory(env, server);
-        add(env, "heap.predicted", "heap, predicted", "MiB", predicted.heap() / MIB);
-        add(env, "heap.measured", "heap, measured", "MiB", measured.heap() / MIB);
-        add(env, "data.predicted", "data, predicted", "MiB", predicted.data() / MIB);
-        add(env, "data.measured", "data, measured", "MiB", measured.data() / MIB);
-        add(env, "resident", "resident, measured", "MiB", server.server().residentKib() * 1024 / MIB);
+        recordMetric(env, "heap.predicted", "heap, predicted", "MiB", predicted.heap() / MIB);
+        recordMetric(env, "heap.measured", "heap, measured", "MiB", measured.heap() / MIB);
+        recordMetric(env, "data.predicted", "data, predicted", "MiB", predicted.data() / MIB);
+        recordMetric(env, "data.measured", "data, measured", "MiB", measured.data() / MIB);
+        recordMetric(
+                env, "resident", "resident, measured", "MiB", server.server().residentKib() * 1024 / MIB);
         if (server.openFiles() < 3L * SAMPLE_COUNT * scaleFactor(env)) {
             throw new MeasurementException("the server has closed connections");
         }
@@ -156,16 +164,16 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
                         "resp",
                         "RESP connection",
                         SAMPLE_COUNT,
-                        (from, to) -> open(server.port(), to - from, "PING\r\n", "+PONG")),
+                        (from, to) -> openConnections(server.port(), to - from, "PING\r\n", "+PONG")),
                 new ResourceKind(
                         "http",
                         "HTTP connection",
                         SAMPLE_COUNT,
-                        (from, to) -> open(server.httpPort(), to - from, get, "HTTP/1.1 200")),
+                        (from, to) -> openConnections(server.httpPort(), to - from, get, "HTTP/1.1 200")),
                 new ResourceKind("ws", "WebSocket", SAMPLE_COUNT, (from, to) -> webSockets.openIdle(to - from, "/ws")));
     }
 
-    private void open(int port, int count, String request, String expected) throws IOException {
+    private void openConnections(int port, int count, String request, String expected) throws IOException {
         for (int i = 0; i < count; i++) {
             Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
             sockets.add(socket);
@@ -185,7 +193,7 @@ public final class MemorySizingBenchmark implements BenchmarkScenario {
                 (double) server.dataBytes());
     }
 
-    private static void add(BenchmarkEnvironment env, String id, String title, String unit, double value) {
+    private static void recordMetric(BenchmarkEnvironment env, String id, String title, String unit, double value) {
         env.synapMetric("scaling.server." + id, title, unit).unguarded().add(value);
     }
 }

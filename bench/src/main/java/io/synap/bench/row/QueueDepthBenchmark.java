@@ -25,8 +25,8 @@ import java.util.function.ToDoubleFunction;
  * the measuring thread.
  */
 public final class QueueDepthBenchmark implements BenchmarkScenario {
-    private static final String DEEP = "deep";
-    private static final String SHALLOW = "shallow";
+    private static final String DEEP_QUEUE = "deep";
+    private static final String SHALLOW_QUEUE = "shallow";
     private static final long SHALLOW_MESSAGES = 5_000;
     private static final int CONNECTIONS = 4;
     private static final int BATCH = 32;
@@ -47,18 +47,22 @@ public final class QueueDepthBenchmark implements BenchmarkScenario {
         long messages = env.settings().keys();
         Path folder = env.newFolder(env.synap());
         // The restarts of a growing queue: with half of the messages, then with all.
-        double shallowMillis = measureRecovery(env, folder, SHALLOW, 0, SHALLOW_MESSAGES);
-        double halfDepthMillis = measureRecovery(env, folder, DEEP, 0, messages / 2);
-        double fullDepthMillis = measureRecovery(env, folder, DEEP, messages / 2, messages);
+        double shallowMillis = measureRecovery(env, folder, SHALLOW_QUEUE, 0, SHALLOW_MESSAGES);
+        double halfDepthMillis = measureRecovery(env, folder, DEEP_QUEUE, 0, messages / 2);
+        double fullDepthMillis = measureRecovery(env, folder, DEEP_QUEUE, messages / 2, messages);
         measureRates(env, folder);
 
-        String deep = String.format(Locale.ROOT, ", %,d deep", messages);
-        compare(env, "publish", "publish" + deep, "msg/s", Rates::publish).higherIsBetter();
-        compare(env, "take", "receive, ack" + deep, "msg/s", Rates::take).higherIsBetter();
-        compare(env, "cpu", "publish, receive, ack" + deep, "µs CPU/msg", Rates::cpuMicros);
+        String titleSuffix = String.format(Locale.ROOT, ", %,d deep", messages);
+        recordDeepVersusShallow(env, "publish", "publish" + titleSuffix, "msg/s", Rates::publish)
+                .higherIsBetter();
+        recordDeepVersusShallow(env, "take", "receive, ack" + titleSuffix, "msg/s", Rates::take)
+                .higherIsBetter();
+        recordDeepVersusShallow(env, "cpu", "publish, receive, ack" + titleSuffix, "µs CPU/msg", Rates::cpuMicros);
         env.synapMetric("queue.depth.restart.shallow", "restart, shallow", "ms").add(shallowMillis);
-        env.synapMetric("queue.depth.restart.deep", "restart" + deep, "ms").add(fullDepthMillis);
-        env.synapMetric("queue.depth.restart.each", "restart" + deep, "µs/msg").add(fullDepthMillis * 1e3 / messages);
+        env.synapMetric("queue.depth.restart.deep", "restart" + titleSuffix, "ms")
+                .add(fullDepthMillis);
+        env.synapMetric("queue.depth.restart.each", "restart" + titleSuffix, "µs/msg")
+                .add(fullDepthMillis * 1e3 / messages);
         if (halfDepthMillis - shallowMillis >= GROWTH_MILLIS_MIN) {
             env.synapMetric("queue.depth.restart.growth", "restart, second half of the messages / first half", "×")
                     .unguarded()
@@ -70,13 +74,13 @@ public final class QueueDepthBenchmark implements BenchmarkScenario {
     }
 
     /** Adds the metric of the deep queue and its ratio to the shallow one; returns the ratio. */
-    private BenchSampleCollector compare(
+    private BenchSampleCollector recordDeepVersusShallow(
             BenchmarkEnvironment env, String id, String title, String unit, ToDoubleFunction<Rates> value) {
         BenchSampleCollector metric = env.synapMetric("queue.depth." + id + ".deep", title, unit);
         deepRounds.forEach(each -> metric.add(value.applyAsDouble(each)));
-        shallowRounds.forEach(each -> metric.add(SHALLOW, value.applyAsDouble(each)));
+        shallowRounds.forEach(each -> metric.add(SHALLOW_QUEUE, value.applyAsDouble(each)));
         BenchSampleCollector ratio = env.synapMetric("queue.depth." + id + ".ratio", title + " / shallow", "×");
-        ratio.add(metric.median(SynapLauncher.NAME) / metric.median(SHALLOW));
+        ratio.add(metric.median(SynapLauncher.NAME) / metric.median(SHALLOW_QUEUE));
         return ratio;
     }
 
@@ -85,23 +89,24 @@ public final class QueueDepthBenchmark implements BenchmarkScenario {
     }
 
     /** Adds messages, stops the server, and returns the milliseconds of the next start, as the median of the rounds. */
-    private double measureRecovery(BenchmarkEnvironment env, Path folder, String queue, long from, long to)
+    private double measureRecovery(
+            BenchmarkEnvironment env, Path folder, String queue, long initialDepth, long targetDepth)
             throws IOException, InterruptedException {
         try (BenchServer server = launch(env, folder)) {
             server.awaitReady(BenchmarkEnvironment.READY_TIMEOUT);
             BrokerDestination destination = queue(server, queue);
-            if (from == 0) {
+            if (initialDepth == 0) {
                 destination.create();
             }
             // Nine tenths of the added messages go into the snapshot. The rest is replayed from the write-ahead log.
-            long beforeSnapshot = from + (to - from) / 10 * 9;
-            destination.fill(beforeSnapshot - from, BrokerDestination.FILL_BATCH);
+            long beforeSnapshot = initialDepth + (targetDepth - initialDepth) / 10 * 9;
+            destination.fill(beforeSnapshot - initialDepth, BrokerDestination.FILL_BATCH);
             BenchmarkSnapshotTrigger.take(server);
-            destination.fill(to - beforeSnapshot, BrokerDestination.FILL_BATCH);
-            destination.awaitMessageCount(to);
+            destination.fill(targetDepth - beforeSnapshot, BrokerDestination.FILL_BATCH);
+            destination.awaitMessageCount(targetDepth);
             server.stopCleanly();
         }
-        StartupTimeProbe.Probe probe = new StartupTimeProbe.Probe(List.of("QLEN", queue), Long.toString(to));
+        StartupTimeProbe.Probe probe = new StartupTimeProbe.Probe(List.of("QLEN", queue), Long.toString(targetDepth));
         List<Double> restarts = new ArrayList<>();
         for (int round = 0; round < env.rounds(); round++) {
             try (BenchServer server = launch(env, folder)) {
@@ -111,7 +116,7 @@ public final class QueueDepthBenchmark implements BenchmarkScenario {
             }
         }
         double millis = new BenchSamples(restarts).median().orElseThrow();
-        env.printProgress("restarted with %,d messages in %,.0f ms", to, millis);
+        env.printProgress("restarted with %,d messages in %,.0f ms", targetDepth, millis);
         return millis;
     }
 
@@ -123,21 +128,25 @@ public final class QueueDepthBenchmark implements BenchmarkScenario {
     private void measureRates(BenchmarkEnvironment env, Path folder) throws IOException, InterruptedException {
         try (BenchServer server = launch(env, folder)) {
             server.awaitReady(BenchmarkEnvironment.READY_TIMEOUT);
-            try (ConnectionPool deep = queue(server, DEEP).connect(CONNECTIONS, CONNECTIONS, BATCH);
-                    ConnectionPool shallow = queue(server, SHALLOW).connect(CONNECTIONS, CONNECTIONS, BATCH)) {
+            try (ConnectionPool deep = queue(server, DEEP_QUEUE).connect(CONNECTIONS, CONNECTIONS, BATCH);
+                    ConnectionPool shallow = queue(server, SHALLOW_QUEUE).connect(CONNECTIONS, CONNECTIONS, BATCH)) {
                 runCycles(env, server, shallow, "warm");
                 runCycles(env, server, deep, "warm");
                 for (int round = 0; round < env.rounds(); round++) {
-                    shallowRounds.add(runCycles(env, server, shallow, SHALLOW));
-                    deepRounds.add(runCycles(env, server, deep, DEEP));
+                    shallowRounds.add(runCycles(env, server, shallow, SHALLOW_QUEUE));
+                    deepRounds.add(runCycles(env, server, deep, DEEP_QUEUE));
                 }
             }
-            queue(server, DEEP).awaitMessageCount(env.settings().keys());
-            queue(server, SHALLOW).awaitMessageCount(SHALLOW_MESSAGES);
+            queue(server, DEEP_QUEUE).awaitMessageCount(env.settings().keys());
+            queue(server, SHALLOW_QUEUE).awaitMessageCount(SHALLOW_MESSAGES);
             server.stopCleanly();
         }
     }
 
+    /**
+     * Alternately publishes and consumes {@link #CYCLE_MESSAGES} messages for one measurement window, so each cycle
+     * restores the queue's depth.
+     */
     private Rates runCycles(BenchmarkEnvironment env, BenchServer server, ConnectionPool connectionPool, String label)
             throws IOException, InterruptedException {
         long publishNanos = 0;

@@ -48,7 +48,7 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
         }
         for (int round = 0; round < env.rounds(); round++) {
             for (BenchServer server : env.inRoundOrder(round, servers)) {
-                round(env, server);
+                measureRound(env, server);
             }
         }
         for (BenchServer server : env.inRoundOrder(0, servers)) {
@@ -73,18 +73,19 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
                 env.settings().keys());
     }
 
-    private static void round(BenchmarkEnvironment env, BenchServer server) throws IOException {
+    private static void measureRound(BenchmarkEnvironment env, BenchServer server) throws IOException {
         OpenLoopGenerator.Plan plan = plan(env, server);
         OpenLoopGenerator.Outcome steady = new OpenLoopGenerator(plan)
                 .run(MeasurementWindow.of(env.settings().steady()));
         BackgroundTaskTimer<Double> taskTimer =
                 new BackgroundTaskTimer<>("taking a snapshot", () -> BenchmarkSnapshotTrigger.take(server));
         BenchmarkSnapshotTrigger.awaitNextSecond(server);
+        // The timer is the measurement window: it starts the snapshot, and closes when the snapshot ends.
         OpenLoopGenerator.Outcome during = new OpenLoopGenerator(plan).run(taskTimer);
         String rate = String.format(Locale.ROOT, "%,.0f/s", plan.requestsPerSecond());
         for (String percentile : REPORTED_PERCENTILES) {
-            double steadyMillis = millis(steady.latencyNanos(), percentile);
-            double snapshotMillis = millis(during.latencyNanos(), percentile);
+            double steadyMillis = percentileMillis(steady.latencyNanos(), percentile);
+            double snapshotMillis = percentileMillis(during.latencyNanos(), percentile);
             metric(env, "steady", percentile, rate + " steady", "ms").add(server.name(), steadyMillis);
             metric(env, "during", percentile, rate + " in snapshot", "ms").add(server.name(), snapshotMillis);
             metric(env, "stretch", percentile, "in snapshot / steady", "×")
@@ -98,13 +99,13 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
         env.printProgress(
                 "%-5s p99.9 %.2f ms steady, %.2f ms during a snapshot of %.1f s; generator %.2f cores",
                 server.name(),
-                millis(steady.latencyNanos(), "p999"),
-                millis(during.latencyNanos(), "p999"),
+                percentileMillis(steady.latencyNanos(), "p999"),
+                percentileMillis(during.latencyNanos(), "p999"),
                 taskTimer.result(),
                 during.generatorCores());
     }
 
-    private static double millis(Histogram latency, String percentile) {
+    private static double percentileMillis(Histogram latency, String percentile) {
         return latency.getValueAtPercentile(PERCENTILES.getOrDefault(percentile, 100.0)) / NANOS_PER_MILLI;
     }
 
@@ -114,7 +115,7 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
         if (samples < SAMPLES_MIN) {
             env.note("%s: a window had only %d requests", server.name(), samples);
         }
-        if (millis(outcome.latenessNanos(), "p999") > millis(outcome.latencyNanos(), "p999") / 2) {
+        if (percentileMillis(outcome.latenessNanos(), "p999") > percentileMillis(outcome.latencyNanos(), "p999") / 2) {
             env.note("%s: the generator's delays are more than half of a p99.9", server.name());
         }
     }

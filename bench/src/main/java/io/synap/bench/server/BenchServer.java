@@ -49,6 +49,7 @@ public final class BenchServer implements AutoCloseable {
         this.pid = pid;
     }
 
+    /** Wraps a RESP server that the benchmark has started. Its process id is read from INFO on first use. */
     static BenchServer started(String name, int port, int httpPort, ChildProcess child) {
         return new BenchServer(name, port, httpPort, Optional.of(child), Optional.empty(), OptionalLong.empty());
     }
@@ -84,6 +85,7 @@ public final class BenchServer implements AutoCloseable {
         return server;
     }
 
+    /** Wraps an external server, which the benchmark neither starts nor stops. */
     static BenchServer attached(String name, int port, int httpPort, OptionalLong pid) {
         return new BenchServer(name, port, httpPort, Optional.empty(), Optional.empty(), pid);
     }
@@ -139,7 +141,7 @@ public final class BenchServer implements AutoCloseable {
         return new BenchRespClient(port);
     }
 
-    /** A section of INFO, see {@link BenchRespClient#info}. */
+    /** Returns the fields of one section of INFO, by name. */
     public Map<String, String> info(String section) throws IOException {
         try (BenchRespClient client = connect()) {
             return client.info(section);
@@ -192,7 +194,8 @@ public final class BenchServer implements AutoCloseable {
                 .isPresent();
     }
 
-    private boolean stop(ChildProcess process, Duration timeout) {
+    /** Records the peak RSS while the process still exists, and stops it. Returns false if it had to be killed. */
+    private boolean recordPeakRssAndStop(ChildProcess process, Duration timeout) {
         if (process.isAlive()) {
             try {
                 residentKibMax = ProcFsReader.residentKibMax(pid.orElse(process.pid()));
@@ -234,7 +237,7 @@ public final class BenchServer implements AutoCloseable {
 
     /** Sends SIGTERM and waits for a graceful shutdown. Fails the row if the server has to be killed. */
     public void stopCleanly() {
-        if (child.isPresent() && !stop(child.get(), STOP_TIMEOUT)) {
+        if (child.isPresent() && !recordPeakRssAndStop(child.get(), STOP_TIMEOUT)) {
             throw new MeasurementException(name + " did not stop within " + STOP_TIMEOUT.toSeconds() + " s");
         }
     }
@@ -247,7 +250,7 @@ public final class BenchServer implements AutoCloseable {
     }
 
     private void close(Duration timeout) {
-        child.ifPresent(process -> stop(process, timeout));
+        child.ifPresent(process -> recordPeakRssAndStop(process, timeout));
         companions.forEach(other -> other.close(timeout));
         Runnable action = onClose;
         onClose = () -> {};

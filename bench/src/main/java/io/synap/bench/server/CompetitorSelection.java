@@ -9,10 +9,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** The peers that {@code --peers} has chosen from the catalogue, which is in {@code CompetitorServer}. Immutable. */
+/**
+ * The peers (competing servers, such as Redis) that {@code --peers} has selected from the catalogue in
+ * {@code CompetitorServer}. Immutable.
+ */
 public final class CompetitorSelection {
     public static final CompetitorSelection NONE = new CompetitorSelection(Map.of());
-    private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,31}");
+    private static final Pattern PEER_NAME_PATTERN = Pattern.compile("[a-z][a-z0-9-]{0,31}");
 
     /** A selected peer. @param location empty if the peer is not installed */
     private record Choice(CompetitorServer peer, Optional<Path> location) {}
@@ -71,7 +74,7 @@ public final class CompetitorSelection {
     }
 
     private static Choice resolveByPath(String name, String path) {
-        if (!NAME.matcher(name).matches() || name.equals(SynapLauncher.NAME)) {
+        if (!PEER_NAME_PATTERN.matcher(name).matches() || name.equals(SynapLauncher.NAME)) {
             throw new IllegalArgumentException(
                     "the name of a peer has up to 32 lower-case letters, digits and hyphens, and is not synap: "
                             + name);
@@ -119,7 +122,11 @@ public final class CompetitorSelection {
                 .toList();
     }
 
-    /** Returns a peer's server provider; empty if the peer is not selected or not installed. */
+    /**
+     * Returns a peer's server provider; empty if the peer is not selected or not installed.
+     *
+     * @param members the cluster size; 1 for a standalone server
+     */
     public Optional<BenchServerProvider> provider(String name, ChildProcessRegistry children, int members) {
         return Optional.ofNullable(chosen.get(name))
                 .flatMap(choice ->

@@ -28,9 +28,9 @@ public final class GrowingSynapCluster implements AutoCloseable {
     /** Disables C2, which would saturate the cores for minutes with nine JVMs. */
     public static final String JAVA_OPTIONS = "-Xmx256m -XX:TieredStopAtLevel=1";
 
-    private static final String GROUPS = "/api/v1/cluster/groups";
+    private static final String GROUPS_PATH = "/api/v1/cluster/groups";
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration POLL = Duration.ofMillis(250);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     private final SynapLauncher launcher;
     private final ServerLaunchOptions options;
@@ -61,26 +61,30 @@ public final class GrowingSynapCluster implements AutoCloseable {
 
     /** Starts three nodes, and waits until they have a leader and are a group of the cluster. */
     public List<RestartableSynapNode> addGroup() throws IOException, InterruptedException {
-        int number = groups.size() + 1;
-        String prefix = "g" + number + "n";
+        int groupNumber = groups.size() + 1;
+        String prefix = "g" + groupNumber + "n";
         List<RestartableSynapNode> members =
-                grid ? gridNodes(number, prefix) : launcher.createNodes(options, prefix, MEMBERS);
+                grid ? gridNodes(groupNumber, prefix) : launcher.createNodes(options, prefix, MEMBERS);
         groups.add(members);
         RestartableSynapNode.start(members);
         var _ = RestartableSynapNode.awaitLeader(members);
-        if (number > 1) {
+        if (groupNumber > 1) {
             if (!grid) {
                 var _ = api().post("/api/v1/cluster/add-group", "{\"nodes\":\"" + memberList(members) + "\"}");
             }
             var _ = await(
-                    GROUPS,
-                    "group " + number + " was not added",
-                    topology -> topology.path("groups").size() == number);
+                    GROUPS_PATH,
+                    "group " + groupNumber + " was not added",
+                    topology -> topology.path("groups").size() == groupNumber);
         }
         return members;
     }
 
-    private List<RestartableSynapNode> gridNodes(int number, String prefix) throws IOException {
+    /**
+     * Creates the nodes of a group without starting them. The first group is bootstrapped from a static member list,
+     * and its grid addresses become the {@link #seeds} of all groups.
+     */
+    private List<RestartableSynapNode> gridNodes(int groupNumber, String prefix) throws IOException {
         Iterator<Integer> ports = FreePort.find(PORTS_PER_NODE * MEMBERS).iterator();
         List<String> members = new ArrayList<>();
         List<Integer> gridPorts = new ArrayList<>();
@@ -88,7 +92,7 @@ public final class GrowingSynapCluster implements AutoCloseable {
             members.add(prefix + i + "@127.0.0.1:" + ports.next());
             gridPorts.add(ports.next());
         }
-        if (number == 1) {
+        if (groupNumber == 1) {
             gridPorts.forEach(port -> seeds.add("127.0.0.1:" + port));
         }
         List<RestartableSynapNode> nodes = new ArrayList<>();
@@ -102,10 +106,10 @@ public final class GrowingSynapCluster implements AutoCloseable {
                     "grid.port=" + gridPorts.get(i),
                     "grid.bus_port=0",
                     "grid.seeds=[" + String.join(",", seeds) + "]"));
-            if (number == 1) {
+            if (groupNumber == 1) {
                 nodeSettings.add("cluster.nodes=[" + String.join(",", members) + "]");
             } else {
-                nodeSettings.add("grid.group=g" + number);
+                nodeSettings.add("grid.group=g" + groupNumber);
                 nodeSettings.add("grid.raft_address=" + member.substring(member.indexOf('@') + 1));
             }
             Path folder = Files.createDirectories(options.dataFolder().resolve(prefix + i));
@@ -123,14 +127,14 @@ public final class GrowingSynapCluster implements AutoCloseable {
         return members.stream().map(RestartableSynapNode::member).collect(Collectors.joining(","));
     }
 
-    public void move(int shard, int group) throws IOException {
+    public void moveShard(int shard, int group) throws IOException {
         var _ = api().post("/api/v1/cluster/move", "{\"shard\":" + shard + ",\"group\":" + group + "}");
     }
 
     /** Waits for the end of a rebalance that gives shards to the last group. Returns the bytes of each group. */
     public List<Long> awaitRebalance() throws IOException, InterruptedException {
         var _ = await(
-                GROUPS,
+                GROUPS_PATH,
                 "the last group has no shard",
                 topology -> !topology.path("groups")
                         .path(groups.size() - 1)
@@ -141,7 +145,7 @@ public final class GrowingSynapCluster implements AutoCloseable {
                 "the rebalance has not ended",
                 progress -> progress.path("state").asText().equals("done"));
         List<JsonNode> bytes = await(
-                        GROUPS,
+                        GROUPS_PATH,
                         "a group does not report its bytes",
                         topology -> topology.findValues("used_bytes").size() == groups.size())
                 .findValues("used_bytes");
@@ -161,7 +165,7 @@ public final class GrowingSynapCluster implements AutoCloseable {
             if (System.nanoTime() - deadline > 0) {
                 throw new MeasurementException(failure + ": " + response + "\n" + String.join("\n", logLines("WARN")));
             }
-            Thread.sleep(POLL);
+            Thread.sleep(POLL_INTERVAL);
         }
     }
 

@@ -29,7 +29,7 @@ record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
 
     /** The ports of one node: AMQP, Erlang distribution, and its name server. */
-    record Ports(int amqp, int distribution, int names) {}
+    record Ports(int amqp, int distribution, int epmd) {}
 
     @Override
     public String name() {
@@ -118,7 +118,7 @@ record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members
     static Map<String, String> environment(Ports ports, Path home, Path folder) {
         Map<String, String> environment = new HashMap<>();
         environment.put("HOME", home.toString());
-        environment.put("ERL_EPMD_PORT", Integer.toString(ports.names()));
+        environment.put("ERL_EPMD_PORT", Integer.toString(ports.epmd()));
         environment.put("ERL_EPMD_ADDRESS", "127.0.0.1");
         environment.put("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", "-kernel inet_dist_use_interface {127,0,0,1}");
         environment.put("RABBITMQ_NODENAME", nodeName(ports));

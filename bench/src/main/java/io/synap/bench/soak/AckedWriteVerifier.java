@@ -30,15 +30,15 @@ final class AckedWriteVerifier {
         void send(long number, String value) throws IOException, InterruptedException;
     }
 
-    private record Entry(long sentNanos, long acknowledgedNanos) {}
+    private record WriteTimes(long sentNanos, long acknowledgedNanos) {}
 
     private final String name;
     private final long seed;
-    private final String writer;
+    private final String writerName;
     private final int paddingMax;
     private final LossExemption exemption;
     private final SoakFindings findings;
-    private final NavigableMap<Long, Entry> unverified = new TreeMap<>();
+    private final NavigableMap<Long, WriteTimes> unverified = new TreeMap<>();
 
     private long writeCount;
     private long highestVerified = -1;
@@ -53,29 +53,29 @@ final class AckedWriteVerifier {
     }
 
     private AckedWriteVerifier(
-            String name, long seed, String writer, int paddingMax, LossExemption exemption, SoakFindings findings) {
+            String name, long seed, String writerName, int paddingMax, LossExemption exemption, SoakFindings findings) {
         this.name = name;
         this.seed = seed;
-        this.writer = writer;
+        this.writerName = writerName;
         this.paddingMax = paddingMax;
         this.exemption = exemption;
         this.findings = findings;
     }
 
     /** Creates an empty verifier that expects the values generated for the given writer. */
-    AckedWriteVerifier withValues(String writer, int paddingMax) {
-        return new AckedWriteVerifier(name, seed, writer, paddingMax, exemption, findings);
+    AckedWriteVerifier withValues(String writerName, int paddingMax) {
+        return new AckedWriteVerifier(name, seed, writerName, paddingMax, exemption, findings);
     }
 
     /** Generates the value of a write: its number, followed by letters derived from the number and the seed. */
-    String value(long number) {
-        SplittableRandom random = new SplittableRandom(seed * 31 + ((long) writer.hashCode() << 32) + number);
+    String generateValue(long number) {
+        SplittableRandom random = new SplittableRandom(seed * 31 + ((long) writerName.hashCode() << 32) + number);
         StringBuilder text = new StringBuilder().append(number).append(' ');
         random.ints(1 + random.nextInt(paddingMax), 'a', 'z' + 1).forEach(text::appendCodePoint);
         return text.toString();
     }
 
-    static long number(String value) {
+    static long parseNumber(String value) {
         return Long.parseLong(value, 0, value.indexOf(' '), 10);
     }
 
@@ -84,6 +84,10 @@ final class AckedWriteVerifier {
         return writeCount;
     }
 
+    /**
+     * Sends the next numbered write, and tracks it once it is acknowledged. If sending throws, the write is not
+     * tracked.
+     */
     void write(Write write) throws IOException, InterruptedException {
         long number;
         synchronized (this) {
@@ -91,12 +95,12 @@ final class AckedWriteVerifier {
             latestSeen = false;
         }
         long sentNanos = System.nanoTime();
-        write.send(number, value(number));
+        write.send(number, generateValue(number));
         synchronized (this) {
             if (latestSeen) {
                 findings.add(Kind.VERIFIED);
             } else {
-                unverified.put(number, new Entry(sentNanos, System.nanoTime()));
+                unverified.put(number, new WriteTimes(sentNanos, System.nanoTime()));
             }
         }
     }
@@ -104,13 +108,13 @@ final class AckedWriteVerifier {
     /** Starts tracking a write that was acknowledged through another verifier. */
     synchronized void expect(long number) {
         long now = System.nanoTime();
-        unverified.put(number, new Entry(now, now));
+        unverified.put(number, new WriteTimes(now, now));
     }
 
     /** Records a delivery, which may be a duplicate. */
     void onDelivery(String value) {
-        if (value.matches("\\d{1,18} [a-z]+") && value.equals(value(number(value)))) {
-            markVerified(number(value));
+        if (value.matches("\\d{1,18} [a-z]+") && value.equals(generateValue(parseNumber(value)))) {
+            markVerified(parseNumber(value));
         } else {
             String excerpt = value.substring(0, Math.min(value.length(), PADDING_MAX));
             findings.fault(Kind.ERROR, name + ": received a value that was never written: " + excerpt);
@@ -125,8 +129,12 @@ final class AckedWriteVerifier {
         }
     }
 
+    /**
+     * Stops tracking a write that was not found. It counts as excused if the exemption covers it, and as lost
+     * otherwise.
+     */
     synchronized void markMissing(long number) {
-        Entry entry = unverified.remove(number);
+        WriteTimes entry = unverified.remove(number);
         if (entry != null && exemption.covers(entry.sentNanos(), entry.acknowledgedNanos())) {
             findings.add(Kind.EXCUSED);
         } else if (entry != null) {
@@ -139,21 +147,21 @@ final class AckedWriteVerifier {
      * the consumer was notified of the gap.
      */
     synchronized void excuseGap(long after, long before) {
-        Map<Long, Entry> skipped = unverified.subMap(after, false, Math.max(after, before), false);
+        Map<Long, WriteTimes> skipped = unverified.subMap(after, false, Math.max(after, before), false);
         skipped.forEach((_, _) -> findings.add(Kind.EXCUSED));
         skipped.clear();
     }
 
     /**
-     * Marks a write as missing if it was acknowledged before this time, and a write whose number is at least
-     * {@code leadMin} higher has been verified. Age alone does not prove a loss, because the consumer may be
+     * Marks a write as missing if it was acknowledged before the given time, and a write whose number is at least
+     * {@code sequenceLeadMin} higher has been verified. Age alone does not prove a loss, because the consumer may be
      * disconnected or lagging.
      */
-    synchronized void markMissingBefore(long nanos, int leadMin) {
-        for (Map.Entry<Long, Entry> first = unverified.firstEntry();
+    synchronized void markMissingBefore(long ackedBeforeNanos, int sequenceLeadMin) {
+        for (Map.Entry<Long, WriteTimes> first = unverified.firstEntry();
                 first != null
-                        && first.getKey() <= highestVerified - leadMin
-                        && first.getValue().acknowledgedNanos() - nanos <= 0;
+                        && first.getKey() <= highestVerified - sequenceLeadMin
+                        && first.getValue().acknowledgedNanos() - ackedBeforeNanos <= 0;
                 first = unverified.firstEntry()) {
             markMissing(first.getKey());
         }
@@ -165,7 +173,8 @@ final class AckedWriteVerifier {
      */
     synchronized void end() {
         markMissingBefore(System.nanoTime(), 1);
-        long undelivered = unverified.keySet().stream().filter(this::expects).count();
+        long undelivered =
+                unverified.keySet().stream().filter(this::isStillExpected).count();
         if (undelivered > 0) {
             findings.fault(Kind.ERROR, name + ": the consumer has not received the last writes: " + undelivered);
         }
@@ -177,8 +186,8 @@ final class AckedWriteVerifier {
     }
 
     /** Whether this write is unverified and not exempt from the loss check. */
-    synchronized boolean expects(long number) {
-        Entry entry = unverified.get(number);
+    synchronized boolean isStillExpected(long number) {
+        WriteTimes entry = unverified.get(number);
         return entry != null && !exemption.covers(entry.sentNanos(), entry.acknowledgedNanos());
     }
 }

@@ -39,7 +39,7 @@ record DeliveryCheckedLoad(AckedWriteVerifier writeVerifier, AckedWriteVerifier.
         writeVerifier.write(write);
         await(() -> {
             onPoll.run();
-            return writeVerifier.unverified().stream().noneMatch(writeVerifier::expects);
+            return writeVerifier.unverified().stream().noneMatch(writeVerifier::isStillExpected);
         });
         writeVerifier.end();
     }

@@ -25,7 +25,7 @@ record FanOutVerifier(List<AckedWriteVerifier> subscribers) {
     /** Waits until each subscriber has received the last writes. */
     void end() throws InterruptedException {
         DeliveryCheckedLoad.await(() ->
-                subscribers.stream().allMatch(each -> each.unverified().stream().noneMatch(each::expects)));
+                subscribers.stream().allMatch(each -> each.unverified().stream().noneMatch(each::isStillExpected)));
         subscribers.forEach(AckedWriteVerifier::end);
     }
 

@@ -48,27 +48,31 @@ final class HistoryLoad {
 
     private static final String CACHE_MISSES = "synap_history_cache_reads_total{result=\"miss\"}";
 
-    private final SoakContext run;
+    private final SoakContext context;
     private final BlockingRooms<String> rooms;
+
+    /** Numbers the writes, generates their values, and reports acknowledged writes that are lost. */
     private final AckedWriteVerifier verifier;
 
     /** The offsets of the newest acknowledged writes, by their numbers. Guarded by this. */
     private final NavigableMap<Long, Long> offsets = new TreeMap<>();
 
-    HistoryLoad(SoakContext run, SynapClient client) {
-        this.run = run;
+    HistoryLoad(SoakContext context, SynapClient client) {
+        this.context = context;
         rooms = client.rooms().blocking();
         rooms.create(ROOM, RoomSettings.unchanged().keepEvents(RETAINED_EVENTS), MEMORY_BYTES);
-        verifier = run.verifier(ROOM).withValues(ROOM, PADDING_MAX);
+        verifier = context.verifier(ROOM).withValues(ROOM, PADDING_MAX);
     }
 
     /** Each step reads a sealed event by its offset, and publishes one, which each subscriber must receive. */
     SoakLoad writes(FanOutVerifier subscribers) {
+        // The first function checks an earlier write, and the second sends the next one. subscribers.write also
+        // registers that write with the verifier of each subscriber.
         SoakLoad readBack = new WriteReadBackLoad(
                 verifier,
                 READ_BACK,
                 (number, value) -> {
-                    Long offset = acknowledged().get(number);
+                    Long offset = copyOfAckedOffsets().get(number);
                     return offset != null && StorageSoakLoads.hasEvent(rooms, ROOM, offset, value);
                 },
                 (number, value) -> subscribers.write((_, _) -> publish(number, value)));
@@ -95,7 +99,7 @@ final class HistoryLoad {
         }
     }
 
-    private synchronized NavigableMap<Long, Long> acknowledged() {
+    private synchronized NavigableMap<Long, Long> copyOfAckedOffsets() {
         return new TreeMap<>(offsets);
     }
 
@@ -111,27 +115,31 @@ final class HistoryLoad {
 
             @Override
             public void finish() throws IOException, InterruptedException {
-                for (int node = 0; node < run.nodes().size(); node++) {
+                for (int node = 0; node < context.nodes().size(); node++) {
                     replay(node);
-                    requireDiskReads(run.node(node));
+                    requireDiskReads(context.node(node));
                 }
             }
         };
     }
 
+    /**
+     * Reads the recent acknowledged events through a subscription on one node, and reports those that do not arrive as
+     * lost.
+     */
     private void replay(long nodeIndex) throws IOException, InterruptedException {
-        NavigableMap<Long, Long> expected = acknowledged();
+        NavigableMap<Long, Long> expected = copyOfAckedOffsets();
         if (expected.isEmpty()) {
             return;
         }
-        String name = ROOM + " replayed on " + run.node(nodeIndex).name();
-        AckedWriteVerifier replayed = run.verifier(name).withValues(ROOM, PADDING_MAX);
-        expected.keySet().forEach(replayed::expect);
-        RoomSequenceCheck check = new RoomSequenceCheck(run, name, replayed);
+        String name = ROOM + " replayed on " + context.node(nodeIndex).name();
+        AckedWriteVerifier replayVerifier = context.verifier(name).withValues(ROOM, PADDING_MAX);
+        expected.keySet().forEach(replayVerifier::expect);
+        RoomSequenceCheck check = new RoomSequenceCheck(context, name, replayVerifier);
         Map.Entry<Long, Long> last = expected.lastEntry();
         From first = From.offset(expected.firstEntry().getValue());
         CompletableFuture<Void> done = new CompletableFuture<>();
-        try (SynapClient client = run.connectOnlyTo(nodeIndex);
+        try (SynapClient client = context.connectOnlyTo(nodeIndex);
                 Listening listening = Live.forEach(client.rooms().follow(ROOM, first), item -> {
                     check.accept(item);
                     if (item instanceof RoomItem.Event<String> event
@@ -144,13 +152,13 @@ final class HistoryLoad {
         } catch (ExecutionException | TimeoutException e) {
             throw new IOException(name + ": " + e, e);
         }
-        replayed.unverified().forEach(replayed::markMissing);
+        replayVerifier.unverified().forEach(replayVerifier::markMissing);
     }
 
     /** Checks that the node has read from a history file. Without this check, a run that seals nothing would pass. */
     private void requireDiskReads(RestartableSynapNode node) throws IOException {
         if (verifier.writeCount() >= READ_BACK && node.server().metric(CACHE_MISSES) == 0) {
-            run.findings().fault(Kind.ERROR, node.name() + " has read no event from a history file");
+            context.findings().fault(Kind.ERROR, node.name() + " has read no event from a history file");
         }
     }
 }

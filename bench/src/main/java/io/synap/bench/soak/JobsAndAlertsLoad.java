@@ -53,31 +53,31 @@ final class JobsAndAlertsLoad implements AutoCloseable {
     private static final int BURST_LINES = 500;
     private static final int BURST_REQUESTS = 3_000;
     private static final String PROJECT = "shop";
-    private static final String ALERTS = "/projects/" + PROJECT + "/alerts";
+    private static final String ALERTS_PATH = "/projects/" + PROJECT + "/alerts";
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final InstantSource CLOCK = InstantSource.system();
 
-    private final SoakContext run;
+    private final SoakContext context;
     private final SynapClient client;
     private final BenchHttpClient api;
     private final HttpServer webhook;
-    private final Map<String, IncidentInjectionLoad> incidents = new ConcurrentHashMap<>();
+    private final Map<String, IncidentInjectionLoad> incidentLoadsByRule = new ConcurrentHashMap<>();
 
     /** The notification ids seen so far. Confined to the webhook's thread. */
     private final Set<String> notifications = new HashSet<>();
 
-    JobsAndAlertsLoad(SoakContext run, SynapClient client) throws IOException {
-        this.run = run;
+    JobsAndAlertsLoad(SoakContext context, SynapClient client) throws IOException {
+        this.context = context;
         this.client = client;
-        api = new BenchHttpClient(run.node(0).httpPort());
+        api = new BenchHttpClient(context.node(0).httpPort());
         webhook = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::receive);
         webhook.start();
     }
 
     /** Creates the job types, the schedule and the alert rules, and returns the load runners. */
     List<FixedRateLoadRunner> createRunners(MessagingSoakLoads soakLoads, HttpClient http) throws IOException {
-        SoakLoad jobs = jobs(soakLoads);
-        SoakLoad ticks = ticks(soakLoads);
+        SoakLoad jobs = createJobLoad(soakLoads);
+        SoakLoad ticks = createCronLoad(soakLoads);
         for (Map.Entry<String, String> schedule : MAINTENANCE_SCHEDULES.entrySet()) {
             var _ = call(
                     "jobs.update_schedule",
@@ -85,27 +85,27 @@ final class JobsAndAlertsLoad implements AutoCloseable {
         }
         client.logs().blocking().createProject(PROJECT);
         int port = webhook.getAddress().getPort();
-        post(ALERTS + "/channels", "{'id':'ops','type':'webhook','url':'http://127.0.0.1:" + port + "/'}");
+        post(ALERTS_PATH + "/channels", "{'id':'ops','type':'webhook','url':'http://127.0.0.1:" + port + "/'}");
         for (Map.Entry<String, String> rule : RULES.entrySet()) {
             // A cooldown would hide an alert that fires twice.
             post(
-                    ALERTS + "/rules",
+                    ALERTS_PATH + "/rules",
                     "{'id':'%s',%s,'interval_ms':2000,'cooldown_ms':0,'channels':['ops']}"
                             .formatted(rule.getKey(), rule.getValue()));
         }
-        ApiMonitoringLoad monitoringLoad = requests(http);
+        ApiMonitoringLoad monitoringLoad = createMonitoringLoad(http);
         return List.of(
                 new FixedRateLoadRunner("jobs", JOBS_PER_SECOND, /* timed= */ true, jobs),
                 new FixedRateLoadRunner("schedule", 1, /* timed= */ false, ticks),
-                incidentRunner("errors", () -> log(LINES, 1), () -> log(BURST_LINES, BURST_LINES)),
+                incidentRunner("errors", () -> sendLogLines(LINES, 1), () -> sendLogLines(BURST_LINES, BURST_LINES)),
                 incidentRunner("failing", monitoringLoad, () -> monitoringLoad.send(BURST_REQUESTS, BURST_REQUESTS)));
     }
 
-    private SoakLoad jobs(MessagingSoakLoads soakLoads) throws IOException {
-        AckedWriteVerifier verifier = run.verifier("jobs");
+    private SoakLoad createJobLoad(MessagingSoakLoads soakLoads) throws IOException {
+        AckedWriteVerifier verifier = context.verifier("jobs");
         soakLoads.startWorker(
                 createJobType("work"),
-                delivery -> MessagingSoakLoads.handle(
+                delivery -> MessagingSoakLoads.handleDelivery(
                         verifier,
                         JSON.readTree(delivery.payload()).path("payload").asText(),
                         delivery.deliveryCount()));
@@ -114,14 +114,15 @@ final class JobsAndAlertsLoad implements AutoCloseable {
         });
     }
 
-    private SoakLoad ticks(MessagingSoakLoads soakLoads) throws IOException {
+    /** Schedules a job for every second (a "tick"), and returns the load that verifies the delivery of the ticks. */
+    private SoakLoad createCronLoad(MessagingSoakLoads soakLoads) throws IOException {
         String queue = createJobType("tick");
         JsonNode schedule = post(
                 "/jobs/schedules",
                 "{'id':'" + ScheduleTickVerifier.SCHEDULE
                         + "','type':'tick','cron':'* * * * * *','missed':'all','missed_max':1000}");
         ScheduleTickVerifier ticks = new ScheduleTickVerifier(
-                Instant.ofEpochMilli(schedule.path("next_ms").asLong()), CLOCK, run.findings());
+                Instant.ofEpochMilli(schedule.path("next_ms").asLong()), CLOCK, context.findings());
         soakLoads.startWorker(
                 queue,
                 delivery -> ticks.received(
@@ -136,12 +137,15 @@ final class JobsAndAlertsLoad implements AutoCloseable {
                 .asText();
     }
 
-    private ApiMonitoringLoad requests(HttpClient http) {
+    /**
+     * Creates the load that posts API request records to the nodes in turn, and checks the aggregated request counts.
+     */
+    private ApiMonitoringLoad createMonitoringLoad(HttpClient http) {
         AtomicLong nextNode = new AtomicLong();
         return new ApiMonitoringLoad(
                 records -> {
                     URI uri = URI.create("http://127.0.0.1:"
-                            + run.node(nextNode.getAndIncrement()).httpPort() + "/api/v1/projects/" + PROJECT
+                            + context.node(nextNode.getAndIncrement()).httpPort() + "/api/v1/projects/" + PROJECT
                             + "/requests");
                     StorageSoakLoads.send(
                             http,
@@ -160,10 +164,10 @@ final class JobsAndAlertsLoad implements AutoCloseable {
                         .get("trafficCount")
                         .integer(),
                 CLOCK,
-                run.findings());
+                context.findings());
     }
 
-    private void log(int count, int errors) {
+    private void sendLogLines(int count, int errors) {
         long order = CLOCK.millis();
         List<String> lines = IntStream.range(0, count)
                 .mapToObj(i -> i < errors
@@ -173,10 +177,14 @@ final class JobsAndAlertsLoad implements AutoCloseable {
         client.logs().blocking().send(PROJECT, "till", lines);
     }
 
+    /**
+     * Creates and registers the load for one alert rule: steady background traffic, with occasional bursts (the
+     * incidents) that must each fire one alert.
+     */
     private FixedRateLoadRunner incidentRunner(String rule, SoakLoad background, SoakLoad burst) {
-        IncidentInjectionLoad load =
-                new IncidentInjectionLoad(rule, background, burst, run.plan().length(), CLOCK, run.findings());
-        incidents.put(rule, load);
+        IncidentInjectionLoad load = new IncidentInjectionLoad(
+                rule, background, burst, context.plan().length(), CLOCK, context.findings());
+        incidentLoadsByRule.put(rule, load);
         return new FixedRateLoadRunner(rule, BATCHES_PER_SECOND, /* timed= */ false, load);
     }
 
@@ -186,9 +194,9 @@ final class JobsAndAlertsLoad implements AutoCloseable {
             JsonNode notification = JSON.readTree(exchange.getRequestBody());
             if (notifications.add(notification.path("id").asText())) {
                 IncidentInjectionLoad incidentLoad =
-                        incidents.get(notification.at("/data/rule").asText());
+                        incidentLoadsByRule.get(notification.at("/data/rule").asText());
                 if (incidentLoad == null) {
-                    run.findings().fault(Kind.ERROR, "an alert has come without an incident: " + notification);
+                    context.findings().fault(Kind.ERROR, "an alert has come without an incident: " + notification);
                 } else {
                     incidentLoad.onNotification(
                             notification.path("type").asText().equals("alert.firing"));

@@ -43,23 +43,23 @@ final class MessagingSoakLoads {
     /**
      * The delivery delay. It keeps undelivered messages in the queue at all times, so that every kill tests durability.
      */
-    private static final Duration DELAY = Duration.ofSeconds(2);
+    private static final Duration DELIVERY_DELAY = Duration.ofSeconds(2);
 
     private static final Duration BACKOFF = Duration.ofMillis(100);
     private static final Duration SLOW_HANDLER = Duration.ofMillis(500);
     private static final int DELIVERIES_MAX = 3;
     private static final int RETRIED_EVERY = 10;
-    private static final int DEAD_EVERY = 50;
+    private static final int DEAD_LETTER_EVERY = 50;
     private static final int SLOW_EVERY = 101;
     private static final int RETAINED_EVENTS = 2_000;
     private static final int DEAD_LETTERS_MAX = 100;
 
-    private final SoakContext run;
+    private final SoakContext context;
     private final SynapClient publisher;
     private final SynapClient consumer;
 
-    MessagingSoakLoads(SoakContext run, SynapClient publisher, SynapClient consumer) {
-        this.run = run;
+    MessagingSoakLoads(SoakContext context, SynapClient publisher, SynapClient consumer) {
+        this.context = context;
         this.publisher = publisher;
         this.consumer = consumer;
     }
@@ -67,21 +67,21 @@ final class MessagingSoakLoads {
     /** Creates the queue load. Some messages fail once and are retried; others always fail and become dead letters. */
     SoakLoad queue(String name) {
         BlockingQueues<String> queues = publisher.queues().blocking();
-        queues.create(name, QueueSettings.none().maxDeliveries(DELIVERIES_MAX).backoff(BACKOFF, DELAY));
-        AckedWriteVerifier verifier = run.verifier(name);
+        queues.create(name, QueueSettings.none().maxDeliveries(DELIVERIES_MAX).backoff(BACKOFF, DELIVERY_DELAY));
+        AckedWriteVerifier verifier = context.verifier(name);
         startWorker(name, delivery -> {
-            if (AckedWriteVerifier.number(delivery.payload()) % DEAD_EVERY == 0) {
+            if (AckedWriteVerifier.parseNumber(delivery.payload()) % DEAD_LETTER_EVERY == 0) {
                 throw new IllegalStateException("planned dead letter");
             }
-            handle(verifier, delivery.payload(), delivery.deliveryCount());
+            handleDelivery(verifier, delivery.payload(), delivery.deliveryCount());
         });
         DeliveryCheckedLoad messages = new DeliveryCheckedLoad(
                 verifier,
-                (_, value) -> queues.publish(name, value, PublishOptions.none().delay(DELAY)));
+                (_, value) -> queues.publish(name, value, PublishOptions.none().delay(DELIVERY_DELAY)));
         return new SoakLoad() {
             @Override
             public void step() throws IOException, InterruptedException {
-                if (verifier.writeCount() % DEAD_EVERY == 0) {
+                if (verifier.writeCount() % DEAD_LETTER_EVERY == 0) {
                     drainDeadLetters(queues.deadLetters(), name, verifier);
                 }
                 messages.step();
@@ -118,7 +118,10 @@ final class MessagingSoakLoads {
         }
     }
 
-    /** A room with retention and a shared group, which has the name of the room. */
+    /**
+     * Creates the consumer group load: a room with retention, and a group of the same name whose workers compete for
+     * the events.
+     */
     SoakLoad group(String name) {
         BlockingRooms<String> rooms = createRoom(name);
         publisher
@@ -130,8 +133,8 @@ final class MessagingSoakLoads {
                         SharedGroupSettings.unchanged()
                                 .lease(LEASE)
                                 .maxDeliveries(100)
-                                .backoff(BACKOFF, DELAY));
-        AckedWriteVerifier verifier = run.verifier(name);
+                                .backoff(BACKOFF, DELIVERY_DELAY));
+        AckedWriteVerifier verifier = context.verifier(name);
         failOnTermination(
                 name,
                 consumer.rooms()
@@ -139,14 +142,19 @@ final class MessagingSoakLoads {
                         .concurrency(4)
                         .lease(LEASE)
                         .listener(SILENT)
-                        .handle(delivery -> handle(verifier, delivery.value(), delivery.deliveryCount()))
+                        .handle(delivery -> handleDelivery(verifier, delivery.value(), delivery.deliveryCount()))
                         .ended());
         return new DeliveryCheckedLoad(verifier, (_, value) -> rooms.publish(name, value));
     }
 
-    static void handle(AckedWriteVerifier verifier, String value, int delivery) throws InterruptedException {
-        long number = AckedWriteVerifier.number(value);
-        if (number % RETRIED_EVERY == 0 && delivery == 1) {
+    /**
+     * Reports a delivery to the verifier. Depending on the write's number, it first fails once to force a retry, or
+     * sleeps to simulate a slow consumer.
+     */
+    static void handleDelivery(AckedWriteVerifier verifier, String value, int deliveryCount)
+            throws InterruptedException {
+        long number = AckedWriteVerifier.parseNumber(value);
+        if (number % RETRIED_EVERY == 0 && deliveryCount == 1) {
             throw new IllegalStateException("planned retry");
         }
         if (number % SLOW_EVERY == 0) {
@@ -155,36 +163,39 @@ final class MessagingSoakLoads {
         verifier.onDelivery(value);
     }
 
-    /** A subscriber of a room must receive each event once and in order. */
-    SoakLoad follow(String name) {
+    /** Creates a load whose subscriber must receive each event of a room once and in order. */
+    SoakLoad roomSubscription(String name) {
         BlockingRooms<String> rooms = createRoom(name);
-        AckedWriteVerifier verifier = run.verifier(name);
-        follow(name, name, verifier);
+        AckedWriteVerifier verifier = context.verifier(name);
+        startRoomSubscriber(name, name, verifier);
         return new DeliveryCheckedLoad(verifier, (_, value) -> rooms.publish(name, value));
     }
 
-    void follow(String room, String subscriber, AckedWriteVerifier verifier) {
-        RoomSequenceCheck check = new RoomSequenceCheck(run, subscriber, verifier);
+    void startRoomSubscriber(String room, String subscriber, AckedWriteVerifier verifier) {
+        RoomSequenceCheck check = new RoomSequenceCheck(context, subscriber, verifier);
         failOnTermination(
                 subscriber,
                 Live.forEach(consumer.rooms().follow(room, From.first()), check).ended());
     }
 
-    /** A subscriber of a channel must receive each message once and in order, except around a kill. */
+    /**
+     * Subscribes to a channel, and returns the verifier with which the publisher must register its writes. Each message
+     * must arrive once and in order, except around a kill.
+     */
     AckedWriteVerifier subscribe(String channel, String subscriber) {
-        AckedWriteVerifier verifier = run.verifier(subscriber, run.outages()::mayBeUndelivered)
+        AckedWriteVerifier verifier = context.verifier(subscriber, context.outages()::mayBeUndelivered)
                 .withValues(channel, AckedWriteVerifier.PADDING_MAX);
-        AtomicLong last = new AtomicLong(-1);
+        AtomicLong lastReceivedNumber = new AtomicLong(-1);
         AtomicBoolean hasReconnected = new AtomicBoolean();
         Listening listening = Live.forEach(consumer.pubsub().subscribe(channel), item -> {
             if (item instanceof PubSubItem.Message<String> message) {
-                long number = AckedWriteVerifier.number(message.payload());
+                long number = AckedWriteVerifier.parseNumber(message.payload());
                 if (hasReconnected.getAndSet(false)) {
-                    verifier.excuseGap(last.get(), number);
+                    verifier.excuseGap(lastReceivedNumber.get(), number);
                 }
-                checkOrder(subscriber, last.getAndSet(number), number);
+                checkOrder(subscriber, lastReceivedNumber.getAndSet(number), number);
                 verifier.onDelivery(message.payload());
-            } else if (item instanceof PubSubItem.Reconnected && run.plan().busyMachine()) {
+            } else if (item instanceof PubSubItem.Reconnected && context.plan().busyMachine()) {
                 // A leader that steps down disconnects its subscribers while it reloads its data, possibly long after
                 // the election. The messages missed until the reconnect do not count as lost.
                 hasReconnected.set(true);
@@ -201,13 +212,13 @@ final class MessagingSoakLoads {
         rooms.create(
                 name,
                 RoomSettings.unchanged()
-                        .keepEvents(Math.round(RETAINED_EVENTS * run.plan().loadScale())));
+                        .keepEvents(Math.round(RETAINED_EVENTS * context.plan().loadScale())));
         return rooms;
     }
 
     private void checkOrder(String name, long before, long next) {
         if (next <= before) {
-            run.findings().fault(Kind.ERROR, name + ": received " + next + " after " + before);
+            context.findings().fault(Kind.ERROR, name + ": received " + next + " after " + before);
         }
     }
 
@@ -216,7 +227,7 @@ final class MessagingSoakLoads {
         var _ = ended.exceptionally(reason -> {
             Throwable cause = reason instanceof CompletionException ? reason.getCause() : reason;
             if (!(cause instanceof SynapClientException failed && failed.is(ClientFault.CLIENT_CLOSED))) {
-                run.findings().fault(Kind.ERROR, name + ": the consumer has ended: " + reason);
+                context.findings().fault(Kind.ERROR, name + ": the consumer has ended: " + reason);
             }
             return null;
         });

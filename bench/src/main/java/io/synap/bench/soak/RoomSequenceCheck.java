@@ -36,7 +36,7 @@ final class RoomSequenceCheck implements Consumer<RoomItem<String>> {
     }
 
     void checkEvent(long offset, String value) {
-        long number = AckedWriteVerifier.number(value);
+        long number = AckedWriteVerifier.parseNumber(value);
         // A retried write can be stored twice, at two offsets. This is allowed only without fsync, because a killed
         // server can then lose the idempotency state that detects the retry.
         if (offset <= lastOffset || (number <= lastNumber && run.plan().syncsWrites())) {

@@ -14,14 +14,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and runs all clients of a soak test. A runner repeats the step of one workload (typically a write, and the
- * check of an earlier write) at a fixed rate on its own thread. Confined to the measuring thread.
+ * check of an earlier write) at a fixed rate on its own thread. Its boolean argument says whether the latency of its
+ * steps is recorded. A room is a stream. Confined to the measuring thread.
  */
 final class SoakClients implements AutoCloseable {
     /**
      * The maximum rate of one set of runners. A runner blocks on each response, which takes milliseconds with fsync, so
      * higher rates use more sets, each with its own connections and data.
      */
-    private static final int SET_STEPS_PER_SECOND_MAX = 400;
+    private static final int RUNNER_SET_RATE_MAX = 400;
 
     /**
      * The runners per storage load in a cluster. A step makes up to three sequential requests that each wait for a
@@ -32,54 +33,57 @@ final class SoakClients implements AutoCloseable {
     private static final Duration FINISH_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
-    private final SoakContext run;
+    private final SoakContext context;
     private final List<FixedRateLoadRunner> runners = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     private final List<SynapClient> connections = new ArrayList<>();
 
     /** For each node, the subscribers that use no other node. */
-    private final Map<String, MessagingSoakLoads> pinned = new LinkedHashMap<>();
+    private final Map<String, MessagingSoakLoads> pinnedLoadsByNode = new LinkedHashMap<>();
 
-    private final List<StorageSoakLoads.Resp> respConnections = new ArrayList<>();
+    private final List<StorageSoakLoads.FailoverRespClient> respConnections = new ArrayList<>();
     private final CountDownLatch stopSignal = new CountDownLatch(1);
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final SlowSubscriberLoad slowSubscribers;
     private @Nullable JobsAndAlertsLoad alertsLoad;
 
-    SoakClients(SoakContext run) {
-        this.run = run;
-        slowSubscribers = new SlowSubscriberLoad(run);
+    SoakClients(SoakContext context) {
+        this.context = context;
+        slowSubscribers = new SlowSubscriberLoad(context);
     }
 
     /** Creates queues, rooms and projects, and starts the load. */
     void start(ChildProcessRegistry children) throws IOException {
-        for (int node = 0; node < run.nodes().size(); node++) {
-            SynapClient client = run.connectOnlyTo(node);
+        for (int node = 0; node < context.nodes().size(); node++) {
+            SynapClient client = context.connectOnlyTo(node);
             connections.add(client);
-            pinned.put(run.node(node).name(), new MessagingSoakLoads(run, client, client));
+            pinnedLoadsByNode.put(context.node(node).name(), new MessagingSoakLoads(context, client, client));
         }
         addHistory();
-        if (run.plan().busyMachine() && run.nodes().size() > 1) {
-            SoakLoad monitor = new ElectionMonitor(run, connect(0));
+        // With --busy-machine, elections without a kill are tolerated, so they must be detected.
+        if (context.plan().busyMachine() && context.nodes().size() > 1) {
+            SoakLoad monitor = new ElectionMonitor(context, connect(0));
             runners.add(new FixedRateLoadRunner("elections", ElectionMonitor.STEPS_PER_SECOND, false, monitor));
         }
-        int sets = Math.ceilDiv(run.plan().stepsPerSecond(), SET_STEPS_PER_SECOND_MAX);
-        for (int set = 0; set < sets; set++) {
-            addSet(set, run.plan().stepsPerSecond() / 100.0 / sets);
+        int sets = Math.ceilDiv(context.plan().stepsPerSecond(), RUNNER_SET_RATE_MAX);
+        for (int setIndex = 0; setIndex < sets; setIndex++) {
+            addRunnerSet(setIndex, context.plan().stepsPerSecond() / 100.0 / sets);
         }
-        if (run.plan().night()) {
+        // The overnight run (--night) adds jobs and alerts.
+        if (context.plan().night()) {
             SynapClient writer = connect(2);
-            alertsLoad = new JobsAndAlertsLoad(run, writer);
-            runners.addAll(alertsLoad.createRunners(new MessagingSoakLoads(run, writer, connect(0)), http));
+            alertsLoad = new JobsAndAlertsLoad(context, writer);
+            runners.addAll(alertsLoad.createRunners(new MessagingSoakLoads(context, writer, connect(0)), http));
         }
-        double share = run.plan().loadScale();
+        // The load scale is 1 at the normal rate, and lower in runs with a low rate.
+        double loadScale = context.plan().loadScale();
         runners.add(new FixedRateLoadRunner(
-                "slow subscribers", SlowSubscriberLoad.STEPS_PER_SECOND * share, false, slowSubscribers));
-        SoakLoad killed = new KilledClient(run, children, "queue-0", "group-0");
-        runners.add(new FixedRateLoadRunner("killed client", KilledClient.STEPS_PER_SECOND * share, false, killed));
+                "slow subscribers", SlowSubscriberLoad.STEPS_PER_SECOND * loadScale, false, slowSubscribers));
+        SoakLoad killed = new KilledClient(context, children, "queue-0", "group-0");
+        runners.add(new FixedRateLoadRunner("killed client", KilledClient.STEPS_PER_SECOND * loadScale, false, killed));
         for (FixedRateLoadRunner loadRunner : runners) {
-            threads.add(Thread.ofVirtual().name(loadRunner.family()).start(() -> loadRunner.run(run, stopSignal)));
+            threads.add(Thread.ofVirtual().name(loadRunner.family()).start(() -> loadRunner.run(context, stopSignal)));
         }
     }
 
@@ -88,65 +92,71 @@ final class SoakClients implements AutoCloseable {
      *
      * @param onePercentRate one percent of this set's steps per second
      */
-    private void addSet(int set, double onePercentRate) {
-        SynapClient writer = connect(set);
-        MessagingSoakLoads soakLoads = new MessagingSoakLoads(run, writer, connect(set + 1));
-        int parts = run.nodes().size() > 1 && run.plan().loadScale() == 1 ? CLUSTER_STORE_RUNNERS : 1;
-        for (int part = 0; part < parts; part++) {
-            addStores(set * parts + part, onePercentRate / parts, writer);
+    private void addRunnerSet(int setIndex, double onePercentRate) {
+        SynapClient writer = connect(setIndex);
+        MessagingSoakLoads soakLoads = new MessagingSoakLoads(context, writer, connect(setIndex + 1));
+        int runnersPerStorageLoad =
+                context.nodes().size() > 1 && context.plan().loadScale() == 1 ? CLUSTER_STORE_RUNNERS : 1;
+        for (int part = 0; part < runnersPerStorageLoad; part++) {
+            addStorageRunners(setIndex * runnersPerStorageLoad + part, onePercentRate / runnersPerStorageLoad, writer);
         }
-        runners.add(new FixedRateLoadRunner("queue", 12 * onePercentRate, true, soakLoads.queue("queue-" + set)));
-        runners.add(new FixedRateLoadRunner("group", 8 * onePercentRate, true, soakLoads.group("group-" + set)));
-        runners.add(new FixedRateLoadRunner("follow", 8 * onePercentRate, true, soakLoads.follow("follow-" + set)));
+        runners.add(new FixedRateLoadRunner("queue", 12 * onePercentRate, true, soakLoads.queue("queue-" + setIndex)));
+        runners.add(new FixedRateLoadRunner("group", 8 * onePercentRate, true, soakLoads.group("group-" + setIndex)));
         runners.add(new FixedRateLoadRunner(
-                "pubsub", 10 * onePercentRate, true, channel("channel-" + set, writer, soakLoads)));
+                "follow", 8 * onePercentRate, true, soakLoads.roomSubscription("follow-" + setIndex)));
         runners.add(new FixedRateLoadRunner(
-                "logs", onePercentRate, false, StorageSoakLoads.logs(run, "logs-" + set, writer)));
-        runners.add(
-                new FixedRateLoadRunner("churn", onePercentRate, false, new ResourceChurnLoad(run, "churn-" + set)));
+                "pubsub", 10 * onePercentRate, true, channel("channel-" + setIndex, writer, soakLoads)));
+        runners.add(new FixedRateLoadRunner(
+                "logs", onePercentRate, false, StorageSoakLoads.logs(context, "logs-" + setIndex, writer)));
+        runners.add(new FixedRateLoadRunner(
+                "churn", onePercentRate, false, new ResourceChurnLoad(context, "churn-" + setIndex)));
     }
 
     /** Creates the pub/sub load, with one subscriber that fails over and one pinned to each node. */
     private SoakLoad channel(String name, SynapClient writer, MessagingSoakLoads soakLoads) {
         List<AckedWriteVerifier> subscribers = new ArrayList<>(List.of(soakLoads.subscribe(name, name)));
-        pinned.forEach((node, loads) -> subscribers.add(loads.subscribe(name, name + " on " + node)));
+        pinnedLoadsByNode.forEach((node, loads) -> subscribers.add(loads.subscribe(name, name + " on " + node)));
         return new FanOutVerifier(subscribers)
                 .load((_, value) -> writer.pubsub().blocking().publish(name, value));
     }
 
     private void addHistory() {
-        HistoryLoad history = new HistoryLoad(run, connect(1));
+        HistoryLoad history = new HistoryLoad(context, connect(1));
         List<AckedWriteVerifier> subscribers = new ArrayList<>();
-        pinned.forEach((node, loads) -> {
+        pinnedLoadsByNode.forEach((node, loads) -> {
             String name = HistoryLoad.ROOM + " on " + node;
-            subscribers.add(run.verifier(name).withValues(HistoryLoad.ROOM, HistoryLoad.PADDING_MAX));
-            loads.follow(HistoryLoad.ROOM, name, subscribers.getLast());
+            subscribers.add(context.verifier(name).withValues(HistoryLoad.ROOM, HistoryLoad.PADDING_MAX));
+            loads.startRoomSubscriber(HistoryLoad.ROOM, name, subscribers.getLast());
         });
         SoakLoad writes = history.writes(new FanOutVerifier(subscribers));
         runners.add(new FixedRateLoadRunner("history", HistoryLoad.STEPS_PER_SECOND, true, writes));
-        if (run.plan().syncsWrites()) {
+        if (context.plan().syncsWrites()) {
             runners.add(new FixedRateLoadRunner("replay", HistoryLoad.REPLAYS_PER_SECOND, false, history.replays()));
         }
     }
 
-    private void addStores(int number, double onePercentRate, SynapClient writer) {
-        StorageSoakLoads.Resp resp = new StorageSoakLoads.Resp(run, number + 2);
+    private void addStorageRunners(int number, double onePercentRate, SynapClient writer) {
+        StorageSoakLoads.FailoverRespClient resp = new StorageSoakLoads.FailoverRespClient(context, number + 2);
         respConnections.add(resp);
         runners.add(new FixedRateLoadRunner(
-                "keys", 20 * onePercentRate, true, StorageSoakLoads.keys(run, "keys-" + number, writer)));
+                "keys", 20 * onePercentRate, true, StorageSoakLoads.keys(context, "keys-" + number, writer)));
         runners.add(new FixedRateLoadRunner(
                 "collections",
                 20 * onePercentRate,
                 true,
-                StorageSoakLoads.collections(run, "collections-" + number, resp)));
+                StorageSoakLoads.collections(context, "collections-" + number, resp)));
         runners.add(new FixedRateLoadRunner(
-                "http", 10 * onePercentRate, true, StorageSoakLoads.http(run, "http-" + number, http)));
+                "http", 10 * onePercentRate, true, StorageSoakLoads.http(context, "http-" + number, http)));
         runners.add(new FixedRateLoadRunner(
-                "room", 10 * onePercentRate, true, StorageSoakLoads.room(run, "room-" + number, writer)));
+                "room", 10 * onePercentRate, true, StorageSoakLoads.room(context, "room-" + number, writer)));
     }
 
+    /**
+     * Opens a client that starts at the given node (modulo the node count) and can fail over. Callers use different
+     * indexes to spread the connections.
+     */
     private SynapClient connect(int nodeIndex) {
-        connections.add(run.connect(nodeIndex));
+        connections.add(context.connect(nodeIndex));
         return connections.getLast();
     }
 
@@ -156,7 +166,7 @@ final class SoakClients implements AutoCloseable {
         long deadline = System.nanoTime() + FINISH_TIMEOUT.toNanos();
         for (Thread thread : threads) {
             if (!thread.join(Duration.ofNanos(deadline - System.nanoTime()))) {
-                run.findings().fault(SoakFindings.Kind.ERROR, thread.getName() + ": the last step has not ended");
+                context.findings().fault(SoakFindings.Kind.ERROR, thread.getName() + ": the last step has not ended");
             }
         }
     }
@@ -178,7 +188,7 @@ final class SoakClients implements AutoCloseable {
         }
         http.shutdownNow();
         slowSubscribers.close();
-        for (StorageSoakLoads.Resp resp : respConnections) {
+        for (StorageSoakLoads.FailoverRespClient resp : respConnections) {
             resp.close();
         }
     }

@@ -14,7 +14,11 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.HdrHistogram.Histogram;
 
-/** Samples the leak gauges of all nodes, and the client latency. Confined to the measuring thread. */
+/**
+ * Samples the client latency and the leak gauges (memory, files, threads and so on) of all nodes during a soak test.
+ * The drift tracker looks for growth among the samples with the same period label, such as one process in one role; it
+ * does not evaluate samples whose label is empty. Confined to the measuring thread.
+ */
 final class SoakMetricsSampler {
     private static final double MIB = 1 << 20;
     private static final List<LeakGauge> PROGRESS_GAUGES = List.of(
@@ -30,14 +34,14 @@ final class SoakMetricsSampler {
     private record CpuReading(long pid, long nanos, long cpuMicros) {}
 
     private final Map<String, CpuReading> lastCpu = new HashMap<>();
-    private final SoakContext run;
+    private final SoakContext context;
     private final ChildProcessRegistry children;
     private final GaugeDriftTracker driftTracker;
     private final Map<String, LiveHeapHistogram> firstHeaps = new HashMap<>();
     private final Map<String, LiveHeapHistogram> lastHeaps = new HashMap<>();
 
-    SoakMetricsSampler(SoakContext run, ChildProcessRegistry children, GaugeDriftTracker driftTracker) {
-        this.run = run;
+    SoakMetricsSampler(SoakContext context, ChildProcessRegistry children, GaugeDriftTracker driftTracker) {
+        this.context = context;
         this.children = children;
         this.driftTracker = driftTracker;
     }
@@ -45,59 +49,59 @@ final class SoakMetricsSampler {
     /** Takes one sample, and returns a progress line with the maximum of the main gauges across nodes. */
     String sample(long elapsedNanos) throws InterruptedException {
         double minutes = elapsedNanos / 60e9;
-        Map<LeakGauge, Double> highest = new EnumMap<>(LeakGauge.class);
+        Map<LeakGauge, Double> maxAcrossNodes = new EnumMap<>(LeakGauge.class);
         // Latency recording pauses, because sampling the heap forces a full GC.
-        Histogram latency = run.latencies().pause();
-        boolean warm = elapsedNanos >= run.plan().warmUp().toNanos();
-        for (RestartableSynapNode node : run.nodes()) {
+        Histogram latency = context.latencies().pause();
+        boolean isAfterWarmUp = elapsedNanos >= context.plan().warmUp().toNanos();
+        for (RestartableSynapNode node : context.nodes()) {
             // Disk samples are compared across restarts of a node, so they also reveal files that killed processes
             // leave behind.
             Map<LeakGauge, Double> disk = DataFolderUsage.of(node.folder());
             driftTracker.add(new GaugeDriftTracker.Sample(
-                    minutes, node.name(), Optional.of(node.name()).filter(_ -> warm), disk));
-            disk.forEach((gauge, value) -> highest.merge(gauge, value, Math::max));
+                    minutes, node.name(), Optional.of(node.name()).filter(_ -> isAfterWarmUp), disk));
+            disk.forEach((gauge, value) -> maxAcrossNodes.merge(gauge, value, Math::max));
             try {
-                GaugeDriftTracker.Sample sample = sample(node, minutes);
+                GaugeDriftTracker.Sample sample = sampleNode(node, minutes);
                 driftTracker.add(sample);
-                sample.values().forEach((gauge, value) -> highest.merge(gauge, value, Math::max));
+                sample.values().forEach((gauge, value) -> maxAcrossNodes.merge(gauge, value, Math::max));
             } catch (IOException e) {
                 node.requireAlive();
                 String text = node.name() + " has not answered a sample: " + e;
-                if (run.plan().busyMachine()) {
-                    run.findings().note(SoakFindings.Kind.FAILED, text);
-                } else if (!run.outages().overlapsOutage(System.nanoTime(), System.nanoTime())) {
-                    run.findings().fault(SoakFindings.Kind.ERROR, text);
+                if (context.plan().busyMachine()) {
+                    context.findings().note(SoakFindings.Kind.FAILED, text);
+                } else if (!context.outages().overlapsOutage(System.nanoTime(), System.nanoTime())) {
+                    context.findings().fault(SoakFindings.Kind.ERROR, text);
                 }
             }
         }
-        run.latencies().resume(warm);
+        context.latencies().resume(isAfterWarmUp);
         if (latency.getTotalCount() > 0) {
             Map<LeakGauge, Double> values = Map.of(
                     LeakGauge.P50, latency.getValueAtPercentile(50) / 1e3,
                     LeakGauge.P99, latency.getValueAtPercentile(99) / 1e3);
             // A restarted server is slow, so latency after a kill is checked for drift only if kills recur throughout
             // the run.
-            boolean steady =
-                    run.plan().killEvery().isPresent() || run.findings().count(SoakFindings.Kind.SERVER_KILL) == 0;
+            boolean steady = context.plan().killEvery().isPresent()
+                    || context.findings().count(SoakFindings.Kind.SERVER_KILL) == 0;
             driftTracker.add(new GaugeDriftTracker.Sample(
-                    minutes, "clients", Optional.of("the clients").filter(_ -> warm && steady), values));
-            highest.putAll(values);
+                    minutes, "clients", Optional.of("the clients").filter(_ -> isAfterWarmUp && steady), values));
+            maxAcrossNodes.putAll(values);
         }
         return PROGRESS_GAUGES.stream()
-                .filter(highest::containsKey)
-                .map(gauge -> gauge.format(Objects.requireNonNull(highest.get(gauge))))
+                .filter(maxAcrossNodes::containsKey)
+                .map(gauge -> gauge.format(Objects.requireNonNull(maxAcrossNodes.get(gauge))))
                 .collect(Collectors.joining(", "));
     }
 
-    private GaugeDriftTracker.Sample sample(RestartableSynapNode node, double minutes)
+    private GaugeDriftTracker.Sample sampleNode(RestartableSynapNode node, double minutes)
             throws IOException, InterruptedException {
         node.requireAlive();
         BenchServer server = node.server();
         long pid = server.pid();
         long now = System.nanoTime();
-        boolean settled = now - server.startedNanos() >= run.plan().warmUp().toNanos()
-                && !run.outages().overlapsOutage(now, now);
-        String role = run.nodes().size() == 1 ? "" : node.isLeader() ? " as leader" : " as follower";
+        boolean settled = now - server.startedNanos() >= context.plan().warmUp().toNanos()
+                && !context.outages().overlapsOutage(now, now);
+        String role = context.nodes().size() == 1 ? "" : node.isLeader() ? " as leader" : " as follower";
         // Leak detection compares only samples of the same process in the same role (a "period"). An empty period
         // excludes the sample.
         Optional<String> period =

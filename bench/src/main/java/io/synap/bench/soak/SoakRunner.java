@@ -48,7 +48,7 @@ public final class SoakRunner {
         "websocket.stall_seconds=10"
     };
 
-    private final SoakContext run;
+    private final SoakContext context;
     private final ChildProcessRegistry children;
     private final Consumer<String> progress;
     private final SplittableRandom random;
@@ -56,12 +56,12 @@ public final class SoakRunner {
     private final SoakMetricsSampler sampler;
     private final Set<String> reportedErrors = new HashSet<>();
 
-    private SoakRunner(SoakContext run, ChildProcessRegistry children, Consumer<String> progress) {
-        this.run = run;
+    private SoakRunner(SoakContext context, ChildProcessRegistry children, Consumer<String> progress) {
+        this.context = context;
         this.children = children;
         this.progress = progress;
-        random = new SplittableRandom(run.plan().seed());
-        sampler = new SoakMetricsSampler(run, children, driftTracker);
+        random = new SplittableRandom(context.plan().seed());
+        sampler = new SoakMetricsSampler(context, children, driftTracker);
     }
 
     /** Runs the test, and returns the report rows. If a fault was detected, the last row is a failure. */
@@ -76,70 +76,71 @@ public final class SoakRunner {
                                 plan.night() ? JobsAndAlertsLoad.SETTINGS.stream() : Stream.empty())
                         .toArray(String[]::new));
         List<RestartableSynapNode> nodes = synapLauncher.createNodes(options, "n", plan.nodes());
-        SoakContext run = new SoakContext(
+        SoakContext context = new SoakContext(
                 plan,
                 nodes,
                 new SoakOutageWindows(plan.busyMachine()),
                 new SoakFindings(progress),
                 new SoakLatencyRecorder());
-        SoakRunner soak = new SoakRunner(run, children, progress);
+        SoakRunner soak = new SoakRunner(context, children, progress);
         try {
             RestartableSynapNode.start(nodes);
             soak.runLoad();
         } catch (MeasurementException | SynapClientException | CompletionException | IOException e) {
-            run.findings().fault(Kind.END, "the run has ended early: " + e);
+            context.findings().fault(Kind.END, "the run has ended early: " + e);
         } finally {
             nodes.forEach(RestartableSynapNode::close);
         }
-        if (!run.findings().faults().isEmpty()) {
+        if (!context.findings().faults().isEmpty()) {
             nodes.forEach(soak::showWarnings);
         }
-        return new SoakVerdict(run, soak.driftTracker, soak.sampler::grownClasses).rows();
+        return new SoakVerdict(context, soak.driftTracker, soak.sampler::grownClasses).rows();
     }
 
     private void runLoad() throws IOException, InterruptedException {
-        RestartableSynapNode firstLeader = RestartableSynapNode.awaitLeader(run.nodes());
+        RestartableSynapNode firstLeader = RestartableSynapNode.awaitLeader(context.nodes());
+        // If the plan asks for it, the first leader is never killed, so that leaks can accumulate in one process.
         Optional<RestartableSynapNode> spared =
-                Optional.of(firstLeader).filter(_ -> run.plan().sparesMember());
+                Optional.of(firstLeader).filter(_ -> context.plan().sparesMember());
         // The first sample loads classes in the servers, which is slow under load.
         report(0, sampler.sample(0));
-        try (SoakClients clients = new SoakClients(run)) {
+        try (SoakClients clients = new SoakClients(context)) {
             clients.start(children);
             sampleAndKill(spared);
             // The final checks are not retried, so the load continues until recovery from the last kill is over.
-            TimeUnit.NANOSECONDS.sleep(run.outages().remainingRecoveryNanos(System.nanoTime()));
+            TimeUnit.NANOSECONDS.sleep(context.outages().remainingRecoveryNanos(System.nanoTime()));
             progress.accept("checking the last writes");
             clients.finish();
         }
-        run.nodes().forEach(this::checkLog);
+        context.nodes().forEach(this::checkLog);
     }
 
     private void sampleAndKill(Optional<RestartableSynapNode> spared) throws IOException, InterruptedException {
-        long begin = System.nanoTime();
-        long length = run.plan().length().toNanos();
-        long intervalNanos = run.plan().sampleInterval().toNanos();
-        ArrayDeque<Duration> kills = new ArrayDeque<>(run.plan().killTimes());
-        for (long nextSampleNanos = intervalNanos; System.nanoTime() - begin < length; ) {
+        long startNanos = System.nanoTime();
+        long durationNanos = context.plan().length().toNanos();
+        long intervalNanos = context.plan().sampleInterval().toNanos();
+        ArrayDeque<Duration> kills = new ArrayDeque<>(context.plan().killTimes());
+        for (long nextSampleNanos = intervalNanos; System.nanoTime() - startNanos < durationNanos; ) {
             long nextKillNanos =
                     kills.isEmpty() ? Long.MAX_VALUE : kills.getFirst().toNanos();
-            TimeUnit.NANOSECONDS.sleep(
-                    Math.min(Math.min(nextSampleNanos, nextKillNanos), length) - (System.nanoTime() - begin));
+            TimeUnit.NANOSECONDS.sleep(Math.min(Math.min(nextSampleNanos, nextKillNanos), durationNanos)
+                    - (System.nanoTime() - startNanos));
             if (nextKillNanos < nextSampleNanos) {
                 kills.removeFirst();
-                kill(spared);
+                killAndRestartNode(spared);
             } else {
-                long elapsed = System.nanoTime() - begin;
+                long elapsed = System.nanoTime() - startNanos;
                 report(elapsed, sampler.sample(elapsed));
-                run.nodes().forEach(this::checkLog);
+                context.nodes().forEach(this::checkLog);
                 // Leaves at least half an interval between samples, even after a slow sample or restart.
                 nextSampleNanos =
-                        Math.max(nextSampleNanos + intervalNanos, System.nanoTime() - begin + intervalNanos / 2);
+                        Math.max(nextSampleNanos + intervalNanos, System.nanoTime() - startNanos + intervalNanos / 2);
             }
         }
     }
 
     private void report(long elapsedNanos, String gauges) {
-        SoakFindings findings = run.findings();
+        SoakFindings findings = context.findings();
         long seconds = TimeUnit.NANOSECONDS.toSeconds(elapsedNanos);
         progress.accept(String.format(
                 Locale.ROOT,
@@ -152,27 +153,28 @@ public final class SoakRunner {
                 gauges));
     }
 
-    private void kill(Optional<RestartableSynapNode> spared) throws IOException, InterruptedException {
-        for (RestartableSynapNode node : run.nodes()) {
+    private void killAndRestartNode(Optional<RestartableSynapNode> spared) throws IOException, InterruptedException {
+        for (RestartableSynapNode node : context.nodes()) {
             node.requireAlive();
         }
-        run.outages().begin(System.nanoTime());
+        // Opens an outage window, in which failed requests are expected and are not faults.
+        context.outages().begin(System.nanoTime());
         RestartableSynapNode victim = chooseVictim(spared);
-        progress.accept(
-                "killing " + victim.name() + (run.nodes().size() > 1 && nextKillTargetsLeader() ? ", the leader" : ""));
+        progress.accept("killing " + victim.name()
+                + (context.nodes().size() > 1 && nextKillTargetsLeader() ? ", the leader" : ""));
         victim.kill();
-        run.findings().add(Kind.SERVER_KILL);
+        context.findings().add(Kind.SERVER_KILL);
         checkLog(victim);
-        if (run.nodes().size() > 1) {
+        if (context.nodes().size() > 1) {
             Thread.sleep(MEMBER_DOWNTIME);
         }
         RestartableSynapNode.start(List.of(victim));
-        var _ = RestartableSynapNode.awaitLeader(run.nodes());
-        run.outages().end(System.nanoTime());
+        var _ = RestartableSynapNode.awaitLeader(context.nodes());
+        context.outages().end(System.nanoTime());
     }
 
     private boolean nextKillTargetsLeader() {
-        return run.plan().killsLeader((int) run.findings().count(Kind.SERVER_KILL));
+        return context.plan().killsLeader((int) context.findings().count(Kind.SERVER_KILL));
     }
 
     /**
@@ -180,11 +182,11 @@ public final class SoakRunner {
      * leader is to be killed, leadership is transferred first.
      */
     private RestartableSynapNode chooseVictim(Optional<RestartableSynapNode> spared) throws IOException {
-        RestartableSynapNode leader = RestartableSynapNode.awaitLeader(run.nodes());
-        List<RestartableSynapNode> candidates = run.nodes().stream()
+        RestartableSynapNode leader = RestartableSynapNode.awaitLeader(context.nodes());
+        List<RestartableSynapNode> candidates = context.nodes().stream()
                 .filter(node -> !spared.equals(Optional.of(node)))
                 .toList();
-        if (run.nodes().size() > 1 && !nextKillTargetsLeader()) {
+        if (context.nodes().size() > 1 && !nextKillTargetsLeader()) {
             List<RestartableSynapNode> followers =
                     candidates.stream().filter(node -> !node.equals(leader)).toList();
             return followers.get(random.nextInt(followers.size()));
@@ -196,7 +198,7 @@ public final class SoakRunner {
     }
 
     private void transferLeadership(RestartableSynapNode leader) {
-        try (SynapClient client = run.connect(run.nodes().indexOf(leader))) {
+        try (SynapClient client = context.connect(context.nodes().indexOf(leader))) {
             client.command("cluster.drain", Arguments.none().text("node", leader.name()))
                     .toCompletableFuture()
                     .join();
@@ -221,6 +223,6 @@ public final class SoakRunner {
         node.logLines("ERROR").stream()
                 .filter(line -> !line.contains("ServerNotReadyException"))
                 .filter(reportedErrors::add)
-                .forEach(line -> run.findings().fault(Kind.ERROR, node.name() + " has logged " + line));
+                .forEach(line -> context.findings().fault(Kind.ERROR, node.name() + " has logged " + line));
     }
 }

@@ -30,6 +30,10 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
      */
     private static final double P99_MILLIS_MAX = 1_000;
 
+    /**
+     * Builds the report. Building the two rows can add faults to the findings; if there are any faults, a third, failed
+     * row lists them.
+     */
     List<BenchScenarioResult> rows() {
         List<BenchScenarioResult> rows = new ArrayList<>(List.of(loadRow(), driftRow()));
         List<String> faults = run.findings().faults();
@@ -39,33 +43,34 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
         return rows;
     }
 
+    /** Builds the counters and latencies, and records a fault if the servers did not keep up with the rate. */
     private BenchScenarioResult loadRow() {
         List<BenchmarkMetric> metrics = new ArrayList<>(List.of(
-                count(Kind.STEP, "steps", "steps", MetricDirection.HIGHER),
-                count(Kind.SKIPPED, "skipped, more than 2 s late", "steps", MetricDirection.LOWER),
-                count(Kind.INTERRUPTED, "failed around a kill", "steps", MetricDirection.LOWER),
-                count(Kind.ERROR, "errors", "errors", MetricDirection.LOWER),
-                count(Kind.VERIFIED, "acknowledged and found again", "writes", MetricDirection.HIGHER),
-                count(Kind.EXCUSED, "lost at a kill, as allowed", "writes", MetricDirection.LOWER),
-                count(Kind.LOST, "acknowledged and lost", "writes", MetricDirection.LOWER),
-                count(Kind.SERVER_KILL, "servers killed", "kills", MetricDirection.HIGHER),
-                count(Kind.CLIENT_KILL, "clients killed", "kills", MetricDirection.HIGHER)));
+                counterMetric(Kind.STEP, "steps", "steps", MetricDirection.HIGHER),
+                counterMetric(Kind.SKIPPED, "skipped, more than 2 s late", "steps", MetricDirection.LOWER),
+                counterMetric(Kind.INTERRUPTED, "failed around a kill", "steps", MetricDirection.LOWER),
+                counterMetric(Kind.ERROR, "errors", "errors", MetricDirection.LOWER),
+                counterMetric(Kind.VERIFIED, "acknowledged and found again", "writes", MetricDirection.HIGHER),
+                counterMetric(Kind.EXCUSED, "lost at a kill, as allowed", "writes", MetricDirection.LOWER),
+                counterMetric(Kind.LOST, "acknowledged and lost", "writes", MetricDirection.LOWER),
+                counterMetric(Kind.SERVER_KILL, "servers killed", "kills", MetricDirection.HIGHER),
+                counterMetric(Kind.CLIENT_KILL, "clients killed", "kills", MetricDirection.HIGHER)));
         if (run.plan().night()) {
-            metrics.add(count(Kind.TICK, "ticks that have run", "ticks", MetricDirection.HIGHER));
-            metrics.add(count(Kind.REQUEST, "requests that add up", "records", MetricDirection.HIGHER));
-            metrics.add(count(Kind.INCIDENT, "incidents with one alert", "incidents", MetricDirection.HIGHER));
+            metrics.add(counterMetric(Kind.TICK, "ticks that have run", "ticks", MetricDirection.HIGHER));
+            metrics.add(counterMetric(Kind.REQUEST, "requests that add up", "records", MetricDirection.HIGHER));
+            metrics.add(counterMetric(Kind.INCIDENT, "incidents with one alert", "incidents", MetricDirection.HIGHER));
         }
         if (run.plan().busyMachine()) {
-            metrics.add(count(Kind.FAILED, "failed without a kill", "steps", MetricDirection.LOWER));
-            metrics.add(count(Kind.ELECTION, "elections without a kill", "elections", MetricDirection.LOWER));
+            metrics.add(counterMetric(Kind.FAILED, "failed without a kill", "steps", MetricDirection.LOWER));
+            metrics.add(counterMetric(Kind.ELECTION, "elections without a kill", "elections", MetricDirection.LOWER));
             if (run.findings().count(Kind.SKIPPED) > run.findings().count(Kind.STEP)) {
                 run.findings().fault(Kind.LATE, "the servers do not keep up with the rate; most steps were skipped");
             }
         }
         run.latencies().byWorkload().entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
-                .forEach(workload -> metrics.add(
-                        latency(workload.getKey(), workload.getValue().getValueAtPercentile(99) / 1e3)));
+                .forEach(workload -> metrics.add(checkLatencyAndCreateMetric(
+                        workload.getKey(), workload.getValue().getValueAtPercentile(99) / 1e3)));
         if (run.findings().count(Kind.SERVER_KILL) > 0) {
             double millis = run.latencies().outageLatencyMicrosMax() / 1e3;
             metrics.add(metric("kill.wait", "longest step around a kill", "ms", millis));
@@ -77,7 +82,7 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
         return new BenchScenarioResult.Measured("load", metrics, List.of(plan.describe() + "; " + guarantee));
     }
 
-    private BenchmarkMetric latency(String workload, double p99Millis) {
+    private BenchmarkMetric checkLatencyAndCreateMetric(String workload, double p99Millis) {
         if (p99Millis > P99_MILLIS_MAX
                 && run.latencies().hasEnoughSamples()
                 && !run.plan().busyMachine()) {
@@ -87,6 +92,10 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
         return metric(workload + ".p99", "step of " + workload + ", p99", "ms", p99Millis);
     }
 
+    /**
+     * Reports the period with the largest growth for each gauge, and records a fault for each leak. {@code stretch()}
+     * is the name of a period.
+     */
     private BenchScenarioResult driftRow() {
         List<BenchmarkMetric> metrics = new ArrayList<>();
         Set<String> periods = new LinkedHashSet<>();
@@ -157,7 +166,7 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<Str
         run.findings().fault(Kind.DRIFT, text + classes);
     }
 
-    private BenchmarkMetric count(Kind kind, String title, String unit, MetricDirection metricDirection) {
+    private BenchmarkMetric counterMetric(Kind kind, String title, String unit, MetricDirection metricDirection) {
         PerformanceTarget target =
                 kind == Kind.LOST || kind == Kind.ERROR ? new PerformanceTarget.Own(0) : PerformanceTarget.none();
         String id = "soak." + kind.name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -20,10 +20,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the soak loads that verify writes by reading them back: keys, collections, a room and logs. Each load is
- * confined to its runner.
+ * Creates the soak test loads that verify writes by reading them back: keys, collections, a room (a stream) and logs. A
+ * {@link WriteReadBackLoad} takes two functions of a write's sequence number and value: the first checks that an
+ * earlier write exists, and the second sends a write. Each load is confined to the thread that runs it.
  */
 final class StorageSoakLoads {
+    /** The number of collection types that writes rotate over: hash, list, sorted set and set. */
+    private static final int COLLECTION_TYPES = 4;
+
     /** The number of writes that a load retains. Each write is read back this many steps later. */
     private static final int RETAINED_WRITES = 500;
 
@@ -36,10 +40,10 @@ final class StorageSoakLoads {
     private StorageSoakLoads() {}
 
     /** Writes keys over a WebSocket. Each step also writes a key that only its TTL removes. */
-    static SoakLoad keys(SoakContext run, String name, SynapClient client) {
+    static SoakLoad keys(SoakContext context, String name, SynapClient client) {
         BlockingKv<String> kv = client.kv().blocking();
         return new WriteReadBackLoad(
-                run.verifier(name),
+                context.verifier(name),
                 RETAINED_WRITES,
                 (number, value) ->
                         kv.get(slotKey(name, number)).filter(value::equals).isPresent(),
@@ -51,24 +55,24 @@ final class StorageSoakLoads {
     }
 
     /** Writes keys over HTTP, round-robin across the nodes. */
-    static SoakLoad http(SoakContext run, String name, HttpClient http) {
+    static SoakLoad http(SoakContext context, String name, HttpClient http) {
         return new WriteReadBackLoad(
-                run.verifier(name),
+                context.verifier(name),
                 RETAINED_WRITES,
                 (number, value) -> value.equals(
-                        send(http, request(run, name, number, "?raw=true").GET(), /* mayBeMissing= */ true)),
+                        send(http, request(context, name, number, "?raw=true").GET(), /* mayBeMissing= */ true)),
                 (number, value) -> send(
                         http,
-                        request(run, name, number, "").PUT(HttpRequest.BodyPublishers.ofString(value)),
+                        request(context, name, number, "").PUT(HttpRequest.BodyPublishers.ofString(value)),
                         /* mayBeMissing= */ false));
     }
 
-    private static HttpRequest.Builder request(SoakContext run, String name, long number, String query) {
+    private static HttpRequest.Builder request(SoakContext context, String name, long number, String query) {
         // Only reads have a query string. RETAINED_WRITES is not a multiple of three, so adding it sends the read to a
         // different node than the write.
         long nodeIndex = query.isEmpty() ? number : number + RETAINED_WRITES;
         return HttpRequest.newBuilder(URI.create("http://127.0.0.1:"
-                        + run.node(nodeIndex).httpPort() + "/api/v1/kv/" + slotKey(name, number) + query))
+                        + context.node(nodeIndex).httpPort() + "/api/v1/kv/" + slotKey(name, number) + query))
                 .timeout(SoakContext.DEADLINE);
     }
 
@@ -82,11 +86,11 @@ final class StorageSoakLoads {
     }
 
     /** Rotates writes over a hash, a list, a sorted set and a set, using RESP. */
-    static SoakLoad collections(SoakContext run, String name, Resp resp) {
+    static SoakLoad collections(SoakContext context, String name, FailoverRespClient resp) {
         return new WriteReadBackLoad(
-                run.verifier(name),
+                context.verifier(name),
                 RETAINED_WRITES,
-                (number, value) -> switch ((int) (number % 4)) {
+                (number, value) -> switch ((int) (number % COLLECTION_TYPES)) {
                     case 0 ->
                         resp.call("HGET", name + ":hash", "f" + number % RETAINED_WRITES)
                                 .text()
@@ -100,10 +104,11 @@ final class StorageSoakLoads {
                                 .equals("1");
                 },
                 (number, value) -> {
-                    switch ((int) (number % 4)) {
+                    switch ((int) (number % COLLECTION_TYPES)) {
                         case 0 -> resp.call("HSET", name + ":hash", "f" + number % RETAINED_WRITES, value);
                         case 1 -> {
-                            resp.call("LTRIM", name + ":list", "0", Integer.toString(RETAINED_WRITES / 4));
+                            resp.call(
+                                    "LTRIM", name + ":list", "0", Integer.toString(RETAINED_WRITES / COLLECTION_TYPES));
                             resp.call("LPUSH", name + ":list", value);
                         }
                         case 2 -> {
@@ -131,11 +136,11 @@ final class StorageSoakLoads {
     }
 
     /** A room with retention, whose events are read by their offsets. */
-    static SoakLoad room(SoakContext run, String name, SynapClient client) {
+    static SoakLoad room(SoakContext context, String name, SynapClient client) {
         BlockingRooms<String> rooms = client.rooms().blocking();
         rooms.create(name, RoomSettings.unchanged().keepEvents(2 * RETAINED_WRITES));
         long[] offsets = new long[RETAINED_WRITES];
-        AckedWriteVerifier verifier = run.verifier(name);
+        AckedWriteVerifier verifier = context.verifier(name);
         return new WriteReadBackLoad(
                 verifier,
                 RETAINED_WRITES,
@@ -156,10 +161,10 @@ final class StorageSoakLoads {
     }
 
     /** Ingests batches of log lines, and verifies that search finds each batch. */
-    static SoakLoad logs(SoakContext run, String name, SynapClient client) {
+    static SoakLoad logs(SoakContext context, String name, SynapClient client) {
         BlockingLogs logs = client.logs().blocking();
         logs.createProject(name);
-        AckedWriteVerifier verifier = run.verifier(name);
+        AckedWriteVerifier verifier = context.verifier(name);
         return new WriteReadBackLoad(
                 verifier,
                 LOG_BATCHES,
@@ -170,7 +175,7 @@ final class StorageSoakLoads {
                                     .records()
                                     .size()
                             < LOG_LINES) {
-                        if (!verifier.expects(number) || System.nanoTime() - deadline > 0) {
+                        if (!verifier.isStillExpected(number) || System.nanoTime() - deadline > 0) {
                             return false;
                         }
                         Thread.sleep(LOG_PAUSE);
@@ -180,36 +185,37 @@ final class StorageSoakLoads {
                 (number, value) -> logs.send(name, "soak", lines(number, value.length())));
     }
 
-    private static List<String> lines(long batch, int millis) {
+    private static List<String> lines(long batch, int fakeDurationMillis) {
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < LOG_LINES; i++) {
             lines.add(
                     i % 10 == 0
                             ? "ERROR payment " + (batch * LOG_LINES + i) + " failed in batch" + batch
-                            : "INFO order " + i + " of batch" + batch + " took " + (millis + i) + " ms");
+                            : "INFO order " + i + " of batch" + batch + " took " + (fakeDurationMillis + i) + " ms");
         }
         return lines;
     }
 
+    /** Returns the key of a write. Keys are reused after {@link #RETAINED_WRITES} writes, so the data does not grow. */
     private static String slotKey(String name, long number) {
         return name + ":" + number % RETAINED_WRITES;
     }
 
     /** A RESP connection that fails over to the next node after an error. */
-    static final class Resp implements AutoCloseable {
-        private final SoakContext run;
+    static final class FailoverRespClient implements AutoCloseable {
+        private final SoakContext context;
         private long nodeIndex;
         private @Nullable BenchRespClient client;
 
-        Resp(SoakContext run, long nodeIndex) {
-            this.run = run;
+        FailoverRespClient(SoakContext context, long nodeIndex) {
+            this.context = context;
             this.nodeIndex = nodeIndex;
         }
 
         BenchRespReply call(String... words) throws IOException {
             try {
                 if (client == null) {
-                    client = new BenchRespClient(run.node(nodeIndex++).port());
+                    client = new BenchRespClient(context.node(nodeIndex++).port());
                 }
                 BenchRespReply reply = client.call(words);
                 if (reply.isError()) {

@@ -30,7 +30,7 @@ record WriteReadBackLoad(AckedWriteVerifier writeVerifier, int size, Lookup look
     }
 
     private void check(long number) throws IOException, InterruptedException {
-        if (lookup.has(number, writeVerifier.value(number))) {
+        if (lookup.has(number, writeVerifier.generateValue(number))) {
             writeVerifier.markVerified(number);
         } else {
             writeVerifier.markMissing(number);

@@ -38,14 +38,15 @@ record StallStep(String title, Map<String, Integer> options, List<String> words)
     private static final Duration POLL_TIMEOUT = Duration.ofMinutes(1);
 
     static StallStep parse(String line) {
-        int bar = line.indexOf(" | ");
-        List<String> words = List.of(line.substring(bar < 0 ? 0 : bar + 3).split(" "));
+        int titleEnd = line.indexOf(" | ");
+        List<String> words =
+                List.of(line.substring(titleEnd < 0 ? 0 : titleEnd + 3).split(" "));
         Map<String, Integer> options = new HashMap<>();
         for (; words.getFirst().contains("="); words = words.subList(1, words.size())) {
             String[] option = words.getFirst().split("=", 2);
             options.put(option[0], Integer.valueOf(option[1]));
         }
-        return new StallStep(bar < 0 ? "" : line.substring(0, bar), options, words);
+        return new StallStep(titleEnd < 0 ? "" : line.substring(0, titleEnd), options, words);
     }
 
     boolean isResp() {
@@ -66,7 +67,7 @@ record StallStep(String title, Map<String, Integer> options, List<String> words)
         private final BenchHttpClient http;
         private final int httpPort;
         private final int items;
-        private String dump = "";
+        private String lastDumpReply = "";
 
         Executor(BenchServer server, BenchRespClient client, int items) {
             this.client = client;
@@ -84,7 +85,7 @@ record StallStep(String title, Map<String, Integer> options, List<String> words)
             } else if (step.options().containsKey("until")) {
                 poll(step.options().get("until"), words.toArray(String[]::new));
             } else if (words.getFirst().equals("DUMP")) {
-                dump = client.text(words.toArray(String[]::new));
+                lastDumpReply = client.text(words.toArray(String[]::new));
             } else {
                 int count = items / step.options().getOrDefault("share", 1);
                 send(words, count, step.options().getOrDefault("batch", count));
@@ -107,21 +108,23 @@ record StallStep(String title, Map<String, Integer> options, List<String> words)
             }
         }
 
-        private void poll(long expected, String[] words) throws IOException {
+        private void poll(long replyMax, String[] words) throws IOException {
             long start = System.nanoTime();
-            while (client.number(words) > expected) {
+            while (client.number(words) > replyMax) {
                 if (System.nanoTime() - start > POLL_TIMEOUT.toNanos()) {
-                    throw new MeasurementException(String.join(" ", words) + " stayed above " + expected);
+                    throw new MeasurementException(String.join(" ", words) + " stayed above " + replyMax);
                 }
                 LockSupport.parkNanos(POLL_PAUSE.toNanos());
             }
         }
 
-        private void send(List<String> words, int count, int batch) throws IOException {
-            for (int first = 0; first < count; ) {
+        private void send(List<String> words, int count, int itemsPerCommand) throws IOException {
+            for (int firstItem = 0; firstItem < count; ) {
                 int commands = 0;
-                for (int end = Math.min(count, first + PIPELINED_ITEMS); first < end; first += batch, commands++) {
-                    encode(words, first, batch);
+                for (int end = Math.min(count, firstItem + PIPELINED_ITEMS);
+                        firstItem < end;
+                        firstItem += itemsPerCommand, commands++) {
+                    encodeCommand(words, firstItem, itemsPerCommand);
                 }
                 client.send();
                 for (; commands > 0; commands--) {
@@ -130,26 +133,26 @@ record StallStep(String title, Map<String, Integer> options, List<String> words)
             }
         }
 
-        private void encode(List<String> words, int first, int batch) {
+        private void encodeCommand(List<String> words, int firstItem, int itemsPerCommand) {
             int open = words.indexOf("[");
             int close = words.indexOf("]");
             BenchRespRequest request = client.request();
             // The argument count excludes the two brackets, and includes the words between them once per item.
-            request.begin(open < 0 ? words.size() : words.size() - 2 + (close - open - 1) * (batch - 1));
-            encode(request, words.subList(0, Math.max(0, open)), first);
-            for (int item = first; open >= 0 && item < first + batch; item++) {
-                encode(request, words.subList(open + 1, close), item);
+            request.begin(open < 0 ? words.size() : words.size() - 2 + (close - open - 1) * (itemsPerCommand - 1));
+            encodeWords(request, words.subList(0, Math.max(0, open)), firstItem);
+            for (int item = firstItem; open >= 0 && item < firstItem + itemsPerCommand; item++) {
+                encodeWords(request, words.subList(open + 1, close), item);
             }
-            encode(request, words.subList(close + 1, words.size()), first);
+            encodeWords(request, words.subList(close + 1, words.size()), firstItem);
         }
 
-        private void encode(BenchRespRequest request, List<String> words, int item) {
+        private void encodeWords(BenchRespRequest request, List<String> words, int item) {
             for (String word : words) {
                 request.argument(
                         switch (word) {
                             case "$N" -> Integer.toString(items);
                             case "$HALF" -> Integer.toString(items / 2);
-                            case "$DUMP" -> dump;
+                            case "$DUMP" -> lastDumpReply;
                             default -> word.endsWith("#") ? word.substring(0, word.length() - 1) + item : word;
                         });
             }

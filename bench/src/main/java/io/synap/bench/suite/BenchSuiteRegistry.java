@@ -94,8 +94,11 @@ import java.util.stream.Stream;
 
 /**
  * The registry of all benchmark suites, for {@code --suite} and the subcommands. A suite consists of rows, each one
- * benchmark scenario; a peer is a server that Synap is compared with. To add a suite, add an entry here and its
- * methodology in {@link BenchmarkSuite}. Thread-safe, no state.
+ * benchmark scenario. A peer is a server that Synap is compared with, and a target is a server with the client that
+ * drives it; {@code plan.targets(client)} starts a list with Synap's target. Optional rows are borrowed from another
+ * suite.
+ *
+ * <p>To add a suite, add an entry here and its methodology in {@link BenchmarkSuite}. Thread-safe, no state.
  */
 public final class BenchSuiteRegistry {
     /**
@@ -103,7 +106,8 @@ public final class BenchSuiteRegistry {
      *
      * @param summary one sentence for the help
      * @param usual the default sizes
-     * @param quick those with {@code --quick}
+     * @param quick the sizes with {@code --quick}
+     * @param planner adds the suite's rows to a plan
      */
     public record Entry(BenchmarkSuite suite, String summary, Sizes usual, Sizes quick, Consumer<SuitePlan> planner) {
         public String name() {
@@ -139,29 +143,29 @@ public final class BenchSuiteRegistry {
     private static final int MEMBERS = 3;
 
     // Shared sizes, because the kv and replica subcommands also run rows of other suites.
-    private static final Sizes KEYS = new Sizes(5_000_000, 3);
-    private static final Sizes QUICK_KEYS = new Sizes(200_000, 2);
-    private static final Sizes REPLICAS = new Sizes(10_000_000, 4);
-    private static final Sizes QUICK_REPLICAS = new Sizes(1_000_000, 2);
+    private static final Sizes KEY_SUITE_SIZES = new Sizes(5_000_000, 3);
+    private static final Sizes QUICK_KEY_SUITE_SIZES = new Sizes(200_000, 2);
+    private static final Sizes REPLICA_SUITE_SIZES = new Sizes(10_000_000, 4);
+    private static final Sizes QUICK_REPLICA_SUITE_SIZES = new Sizes(1_000_000, 2);
 
     public static final List<Entry> ALL = List.of(
             new Entry(
                     BenchmarkSuite.KV,
                     "Keys, compared with Redis, Valkey, memcached, Hazelcast and Infinispan.",
-                    KEYS,
-                    QUICK_KEYS,
+                    KEY_SUITE_SIZES,
+                    QUICK_KEY_SUITE_SIZES,
                     BenchSuiteRegistry::keys),
             new Entry(
                     BenchmarkSuite.SIZE,
                     "Millions of keys, compared with Redis and Valkey: growth, restarts, snapshots.",
-                    KEYS,
-                    QUICK_KEYS,
+                    KEY_SUITE_SIZES,
+                    QUICK_KEY_SUITE_SIZES,
                     BenchSuiteRegistry::size),
             new Entry(
                     BenchmarkSuite.COLLECTIONS,
                     "Hashes, lists, sets, sorted sets and scripts, compared with Redis and Valkey.",
-                    KEYS,
-                    QUICK_KEYS,
+                    KEY_SUITE_SIZES,
+                    QUICK_KEY_SUITE_SIZES,
                     BenchSuiteRegistry::collections),
             new Entry(
                     BenchmarkSuite.QUEUE,
@@ -215,14 +219,14 @@ public final class BenchSuiteRegistry {
             new Entry(
                     BenchmarkSuite.REPLICA,
                     "Replicas, compared with Redis: lag and cost.",
-                    REPLICAS,
-                    QUICK_REPLICAS,
+                    REPLICA_SUITE_SIZES,
+                    QUICK_REPLICA_SUITE_SIZES,
                     BenchSuiteRegistry::replica),
             new Entry(
                     BenchmarkSuite.SYNC,
                     "Full sync and slow replicas, compared with Redis.",
-                    REPLICAS,
-                    QUICK_REPLICAS,
+                    REPLICA_SUITE_SIZES,
+                    QUICK_REPLICA_SUITE_SIZES,
                     BenchSuiteRegistry::sync),
             new Entry(
                     BenchmarkSuite.CLUSTER,
@@ -301,11 +305,13 @@ public final class BenchSuiteRegistry {
         }
         throughput(plan, "aof", BenchPersistenceMode.EVERYSEC, new Work("SET", 16), new Work("SET", 64));
         throughput(plan, "always", BenchPersistenceMode.ALWAYS, new Work("SET", 1));
-        List<BenchmarkTarget<Store>> stores = withRedis(plan, new Store(Protocol.RESP, /* onHeap= */ false));
+        List<BenchmarkTarget<Store>> stores = synapAndRedisTargets(plan, new Store(Protocol.RESP, /* onHeap= */ false));
         plan.peer("memcached")
-                .ifPresent(addTo(stores, "memcached", new Store(Protocol.MEMCACHED, /* onHeap= */ false)));
-        plan.peer("hazelcast").ifPresent(addTo(stores, "Hazelcast", new Store(Protocol.HAZELCAST, /* onHeap= */ true)));
-        plan.peer("infinispan").ifPresent(addTo(stores, "Infinispan", new Store(Protocol.RESP, /* onHeap= */ true)));
+                .ifPresent(targetAdder(stores, "memcached", new Store(Protocol.MEMCACHED, /* onHeap= */ false)));
+        plan.peer("hazelcast")
+                .ifPresent(targetAdder(stores, "Hazelcast", new Store(Protocol.HAZELCAST, /* onHeap= */ true)));
+        plan.peer("infinispan")
+                .ifPresent(targetAdder(stores, "Infinispan", new Store(Protocol.RESP, /* onHeap= */ true)));
         plan.compareWithRedis()
                 .add("memory", new KeyMemoryBenchmark())
                 .add("stores", new KvStoresBenchmark(stores))
@@ -338,13 +344,13 @@ public final class BenchSuiteRegistry {
             targets.add(new BenchmarkTarget<>(title(peer) + " list", peer, new RedisListBenchClient()));
         }
 
-        plan.peer("nats").ifPresent(addTo(targets, "NATS JetStream", JetStreamClient.QUEUE));
+        plan.peer("nats").ifPresent(targetAdder(targets, "NATS JetStream", JetStreamClient.QUEUE));
         // RabbitMQ has no fsync setting. A quorum queue always syncs, and a classic queue matches neither policy.
         Optional<BenchServerProvider> rabbit = plan.peer("rabbitmq");
         List<BenchmarkTarget<BrokerBenchClient>> synced = new ArrayList<>(targets);
-        rabbit.ifPresent(addTo(synced, "RabbitMQ quorum", new AmqpBenchClient(AmqpBenchClient.Type.QUORUM)));
+        rabbit.ifPresent(targetAdder(synced, "RabbitMQ quorum", new AmqpBenchClient(AmqpBenchClient.Type.QUORUM)));
         List<BenchmarkTarget<BrokerBenchClient>> all = new ArrayList<>(synced);
-        rabbit.ifPresent(addTo(all, "RabbitMQ classic", new AmqpBenchClient(AmqpBenchClient.Type.CLASSIC)));
+        rabbit.ifPresent(targetAdder(all, "RabbitMQ classic", new AmqpBenchClient(AmqpBenchClient.Type.CLASSIC)));
         plan.add("durable", new BrokerThroughputBenchmark("queue.durable", Spec.SYNCED_QUEUE, synced))
                 .add("everysec", new BrokerThroughputBenchmark("queue.everysec", Spec.QUEUE, targets))
                 .add("always", new BrokerThroughputBenchmark("queue.always", Spec.SYNCED_PUBLISH, synced))
@@ -353,13 +359,14 @@ public final class BenchSuiteRegistry {
     }
 
     private static void streams(SuitePlan plan) {
-        List<BenchmarkTarget<BrokerBenchClient>> targets = withRedis(plan, new RespStreamBenchClient());
-        plan.peer("nats").ifPresent(addTo(targets, "NATS JetStream", JetStreamClient.STREAM));
-        plan.peer("kafka").ifPresent(addTo(targets, "Kafka", new KafkaBenchClient()));
+        List<BenchmarkTarget<BrokerBenchClient>> targets = synapAndRedisTargets(plan, new RespStreamBenchClient());
+        plan.peer("nats").ifPresent(targetAdder(targets, "NATS JetStream", JetStreamClient.STREAM));
+        plan.peer("kafka").ifPresent(targetAdder(targets, "Kafka", new KafkaBenchClient()));
         List<BenchmarkTarget<BrokerBenchClient>> producers = plan.targets(new RespStreamBenchClient());
         plan.peer("kafka")
                 .ifPresent(kafka ->
                         producers.add(new BenchmarkTarget<>("KafkaProducer", kafka, new KafkaProducerClient(kafka))));
+        // Both lists start with Synap, so the duplicate is skipped.
         List<BenchmarkTarget<BrokerBenchClient>> appenders =
                 Stream.concat(targets.stream(), producers.stream().skip(1)).toList();
         plan.compareWithRedis()
@@ -371,14 +378,15 @@ public final class BenchSuiteRegistry {
     }
 
     private static void history(SuitePlan plan) {
+        // A sealed room (stream) moves old events to disk, whereas a trimmed room deletes them.
         BrokerBenchClient sealed = EventSequenceClients.sealedRoom(HistoryRooms.MEMORY_BYTES);
         List<BenchmarkTarget<BrokerBenchClient>> appenders = plan.targets(sealed);
         BrokerBenchClient trimmed = EventSequenceClients.trimmedRoom(HistoryRooms.MEMORY_BYTES);
         appenders.add(
                 new BenchmarkTarget<>("without history", appenders.getFirst().source(), trimmed));
-        plan.peer("kafka").ifPresent(addTo(appenders, "Kafka", EventSequenceClients.KAFKA));
+        plan.peer("kafka").ifPresent(targetAdder(appenders, "Kafka", EventSequenceClients.KAFKA));
         List<BenchmarkTarget<BrokerBenchClient>> readers = plan.targets(sealed);
-        plan.peer("nats").ifPresent(addTo(readers, "NATS JetStream", EventSequenceClients.JETSTREAM));
+        plan.peer("nats").ifPresent(targetAdder(readers, "NATS JetStream", EventSequenceClients.JETSTREAM));
         plan.add("capacity", new HistoryCapacityBenchmark())
                 .add("append", new HistoryAppendBenchmark(appenders))
                 .add("read", new HistoryReadBenchmark(readers))
@@ -399,8 +407,8 @@ public final class BenchSuiteRegistry {
 
     private static void fanout(
             SuitePlan plan, String name, String title, PubSubBenchTopology benchTopology, int subscribers) {
-        List<BenchmarkTarget<PubSubBenchProtocol>> targets = withRedis(plan, new RespPubSubProtocol());
-        plan.peer("nats").ifPresent(addTo(targets, "NATS", new NatsPubSubProtocol()));
+        List<BenchmarkTarget<PubSubBenchProtocol>> targets = synapAndRedisTargets(plan, new RespPubSubProtocol());
+        plan.peer("nats").ifPresent(targetAdder(targets, "NATS", new NatsPubSubProtocol()));
         plan.add(name, new FanoutBenchmark("pubsub." + name, title, benchTopology, subscribers, targets));
     }
 
@@ -446,16 +454,17 @@ public final class BenchSuiteRegistry {
         plan.asCluster(MEMBERS);
         List<BenchmarkTarget<BrokerBenchClient>> keys = plan.targets(new KeyWriteBenchClient(Protocol.RESP));
         List<BenchmarkTarget<BrokerBenchClient>> queues = plan.targets(new SynapQueueBenchClient());
-        plan.peer("etcd", MEMBERS).ifPresent(addTo(keys, "etcd", new KeyWriteBenchClient(Protocol.ETCD)));
+        plan.peer("etcd", MEMBERS).ifPresent(targetAdder(keys, "etcd", new KeyWriteBenchClient(Protocol.ETCD)));
         plan.peer("hazelcast", MEMBERS)
-                .ifPresent(addTo(keys, "Hazelcast in memory", new KeyWriteBenchClient(Protocol.HAZELCAST)));
+                .ifPresent(targetAdder(keys, "Hazelcast in memory", new KeyWriteBenchClient(Protocol.HAZELCAST)));
         plan.peer("rabbitmq", MEMBERS)
-                .ifPresent(addTo(queues, "RabbitMQ quorum", new AmqpBenchClient(AmqpBenchClient.Type.QUORUM)));
+                .ifPresent(targetAdder(queues, "RabbitMQ quorum", new AmqpBenchClient(AmqpBenchClient.Type.QUORUM)));
         plan.peer(BaselineClusterLauncher.NAME, MEMBERS)
-                .ifPresent(addTo(keys, BaselineClusterLauncher.NAME, new KeyWriteBenchClient(Protocol.RESP)));
+                .ifPresent(targetAdder(keys, BaselineClusterLauncher.NAME, new KeyWriteBenchClient(Protocol.RESP)));
         List<BenchmarkTarget<FailoverClient>> failoverTargets = plan.targets(KvFailoverClient.SYNAP);
-        plan.peer("etcd", MEMBERS).ifPresent(addTo(failoverTargets, "etcd", KvFailoverClient.ETCD));
-        plan.peer("nats", MEMBERS).ifPresent(addTo(failoverTargets, "NATS JetStream", new JetStreamFailoverClient()));
+        plan.peer("etcd", MEMBERS).ifPresent(targetAdder(failoverTargets, "etcd", KvFailoverClient.ETCD));
+        plan.peer("nats", MEMBERS)
+                .ifPresent(targetAdder(failoverTargets, "NATS JetStream", new JetStreamFailoverClient()));
         plan.add("set", new BrokerThroughputBenchmark("cluster.set", Spec.SET, keys))
                 .add("queue", new BrokerThroughputBenchmark("cluster.queue", Spec.QUEUE, queues))
                 .add("failover", new FailoverBenchmark(failoverTargets))
@@ -486,13 +495,14 @@ public final class BenchSuiteRegistry {
     }
 
     /** Returns targets for Synap and the Redis-compatible peers, all with the same client. */
-    private static <C> List<BenchmarkTarget<C>> withRedis(SuitePlan plan, C client) {
+    private static <C> List<BenchmarkTarget<C>> synapAndRedisTargets(SuitePlan plan, C client) {
         List<BenchmarkTarget<C>> targets = plan.targets(client);
         plan.redisCompatiblePeers().forEach(peer -> targets.add(new BenchmarkTarget<>(title(peer), peer, client)));
         return targets;
     }
 
-    private static <C> Consumer<BenchServerProvider> addTo(List<BenchmarkTarget<C>> targets, String name, C client) {
+    private static <C> Consumer<BenchServerProvider> targetAdder(
+            List<BenchmarkTarget<C>> targets, String name, C client) {
         return peer -> targets.add(new BenchmarkTarget<>(name, peer, client));
     }
 

@@ -15,13 +15,16 @@ import org.jspecify.annotations.Nullable;
 
 /** The client side of one WebSocket. Confined to its loop's thread after it is open. */
 public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
+    /** The first byte of a frame: the FIN bit and the opcode (RFC 6455, section 5.2). */
     private static final int FINAL_TEXT = 0x81;
+
     private static final int FINAL_PONG = 0x8A;
     private static final int MASKED = 0x80;
-    private static final int SHORT_MAX = 125;
-    private static final int LENGTH_16 = 126;
+    private static final int LENGTH_7_BIT_MAX = 125;
+    private static final int LENGTH_16_MARKER = 126;
     private static final int LENGTH_16_MAX = 0xffff;
     private static final int HEADER_BYTES_MAX = 14;
+
     /** If this much is unsent, the server reads too slowly to be measured. */
     private static final int UNSENT_BYTES_MAX = 4 << 20;
 
@@ -50,10 +53,10 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
     /** Counts the pings of all sockets in the loop; only the loop's thread writes it. */
     private final AtomicLong pings;
 
-    BenchWebSocket(SocketChannel channel, Listener listener, long number, AtomicLong pings) {
+    BenchWebSocket(SocketChannel channel, Listener listener, long maskSeed, AtomicLong pings) {
         this.channel = channel;
         this.listener = listener;
-        this.masks = new SplittableRandom(number);
+        this.masks = new SplittableRandom(maskSeed);
         this.pings = pings;
     }
 
@@ -109,10 +112,10 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
     private void sendFrame(int finAndOpcode, byte[] bytes, int from, int length) {
         ByteBuffer out = ensureCapacity(HEADER_BYTES_MAX + length);
         out.put((byte) finAndOpcode);
-        if (length <= SHORT_MAX) {
+        if (length <= LENGTH_7_BIT_MAX) {
             out.put((byte) (MASKED | length));
         } else if (length <= LENGTH_16_MAX) {
-            out.put((byte) (MASKED | LENGTH_16)).putShort((short) length);
+            out.put((byte) (MASKED | LENGTH_16_MARKER)).putShort((short) length);
         } else {
             throw new IllegalArgumentException("a frame of " + length + " bytes");
         }

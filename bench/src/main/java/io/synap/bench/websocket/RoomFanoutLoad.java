@@ -47,7 +47,7 @@ public final class RoomFanoutLoad implements AutoCloseable {
     public record Outcome(Histogram latencyNanos, long deliveries, long lost, OperationCost cost) {}
 
     private final WebSocketEventLoop loop;
-    private final List<Watcher> watchers = new ArrayList<>();
+    private final List<Subscriber> subscribers = new ArrayList<>();
     private final List<Integer> ports;
     private long appended;
 
@@ -67,8 +67,8 @@ public final class RoomFanoutLoad implements AutoCloseable {
     }
 
     /** Checks that one WebSocket receives all events once and in order. Confined to the loop's thread. */
-    private final class Watcher implements BenchWebSocket.Listener {
-        private long next;
+    private final class Subscriber implements BenchWebSocket.Listener {
+        private long nextEventNumber;
         /** The offset of the payload prefix in the previous frame. It is tried first, because it rarely changes. */
         private int prefixOffset;
 
@@ -87,13 +87,13 @@ public final class RoomFanoutLoad implements AutoCloseable {
             }
             int at = from + prefixOffset + PAYLOAD_PREFIX.length;
             long number = JsonByteScanner.parseNumber(bytes, at, at + NUMBER_DIGITS);
-            if (number < next) {
+            if (number < nextEventNumber) {
                 throw new MeasurementException("event " + number + " was received twice or out of order");
             }
-            next = number + 1;
+            nextEventNumber = number + 1;
             int nanosAt = at + NUMBER_DIGITS + 1;
-            long due = JsonByteScanner.parseNumber(bytes, nanosAt, Math.min(nanosAt + NANOS_DIGITS, to));
-            latencies.recordValue(Math.clamp(now - due, 0, LATENCY_NANOS_MAX));
+            long scheduledNanos = JsonByteScanner.parseNumber(bytes, nanosAt, Math.min(nanosAt + NANOS_DIGITS, to));
+            latencies.recordValue(Math.clamp(now - scheduledNanos, 0, LATENCY_NANOS_MAX));
             received.setRelease(received.getPlain() + 1);
         }
 
@@ -108,13 +108,13 @@ public final class RoomFanoutLoad implements AutoCloseable {
     /** Opens this many WebSockets; returns when the server has confirmed all of them. */
     public void connect(int count, String path) throws IOException, InterruptedException {
         for (int i = 0; i < count; i++) {
-            Watcher watcher = new Watcher();
-            watchers.add(watcher);
-            loop.open(ports.get(i % ports.size()), path, "", watcher);
+            Subscriber subscriber = new Subscriber();
+            subscribers.add(subscriber);
+            loop.open(ports.get(i % ports.size()), path, "", subscriber);
         }
-        if (!loop.await(() -> connected.getAcquire() == watchers.size(), CONNECTED_TIMEOUT)) {
+        if (!loop.await(() -> connected.getAcquire() == subscribers.size(), CONNECTED_TIMEOUT)) {
             throw new MeasurementException(
-                    "%d of %d subscribers were connected".formatted(connected.getAcquire(), watchers.size()));
+                    "%d of %d subscribers were connected".formatted(connected.getAcquire(), subscribers.size()));
         }
     }
 
@@ -127,7 +127,7 @@ public final class RoomFanoutLoad implements AutoCloseable {
         long count = duration.toMillis() * eventsPerSecond / TimeUnit.SECONDS.toMillis(1);
         CpuStopwatch watch = new CpuStopwatch(cpu);
         append(count, eventsPerSecond, appender);
-        long expectedDeliveries = count * watchers.size();
+        long expectedDeliveries = count * subscribers.size();
         var _ = loop.await(() -> received.getAcquire() - receivedBefore >= expectedDeliveries, DRAIN_TIMEOUT);
 
         long deliveries = received.getAcquire() - receivedBefore;
@@ -141,20 +141,20 @@ public final class RoomFanoutLoad implements AutoCloseable {
         long period = TimeUnit.SECONDS.toNanos(1) / eventsPerSecond;
         long start = System.nanoTime();
         for (long i = 0; i < count; i++) {
-            long due = start + i * period;
-            for (long remainingNanos = due - System.nanoTime();
+            long scheduledNanos = start + i * period;
+            for (long remainingNanos = scheduledNanos - System.nanoTime();
                     remainingNanos > 0;
-                    remainingNanos = due - System.nanoTime()) {
+                    remainingNanos = scheduledNanos - System.nanoTime()) {
                 LockSupport.parkNanos(remainingNanos);
             }
-            appender.append(data(appended, due));
+            appender.append(formatPayload(appended, scheduledNanos));
             appended++;
             // Rethrows a failure of the reader thread, if there was one.
             loop.runFor(Duration.ZERO);
         }
     }
 
-    static String data(long number, long nanos) {
+    static String formatPayload(long number, long nanos) {
         return String.format(Locale.ROOT, "@event %010d %019d %s", number, nanos, PADDING);
     }
 

@@ -42,7 +42,7 @@ public final class WebSocketQueueLoad {
     public OperationCost consume(long count, ServerCpuClock cpu) throws IOException, InterruptedException {
         try (WebSocketEventLoop loop = new WebSocketEventLoop(plan.port())) {
             CpuStopwatch watch = new CpuStopwatch(cpu);
-            var _ = loop.open(plan.path(), subscribe(), session);
+            var _ = loop.open(plan.path(), subscribeRequest(), session);
             while (acked.getAcquire() < count) {
                 // The cap keeps the wait satisfiable if the last ack arrives just after the loop condition was checked.
                 long seen = Math.min(acked.getAcquire(), count - 1);
@@ -58,7 +58,7 @@ public final class WebSocketQueueLoad {
         }
     }
 
-    private String subscribe() {
+    private String subscribeRequest() {
         return """
             {"command":"queue.subscribe","request_id":"subscribe","payload":{"queue":"%s","consumer":"bench",\
             "prefetch":%d,"batch":%d}}\
@@ -78,8 +78,8 @@ public final class WebSocketQueueLoad {
         private static final int TYPE_SCAN_BYTES = 200;
 
         private final byte[] ackBegin;
-        private final BitSet ids = new BitSet();
-        private byte[] ack = new byte[1 << 14];
+        private final BitSet receivedIds = new BitSet();
+        private byte[] ackFrame = new byte[1 << 14];
 
         Session(String queue) {
             ackBegin =
@@ -100,7 +100,7 @@ public final class WebSocketQueueLoad {
         private void acknowledgeBatch(BenchWebSocket socket, byte[] bytes, int from, int to) {
             reserve(ackBegin.length + (to - from) + ACK_END.length);
             int length = append(ackBegin, 0, ackBegin.length, 0);
-            int begin = length;
+            int receiptsStart = length;
             for (int at = JsonByteScanner.find(RECEIPT, bytes, from, to);
                     at >= 0;
                     at = JsonByteScanner.find(RECEIPT, bytes, at, to)) {
@@ -110,30 +110,34 @@ public final class WebSocketQueueLoad {
                     end++;
                 }
                 requireFirstDelivery(bytes, at, end);
-                if (length > begin) {
-                    ack[length++] = ',';
+                if (length > receiptsStart) {
+                    ackFrame[length++] = ',';
                 }
                 // Copies the receipt with its quotes.
                 length = append(bytes, at - 1, end + 1, length);
                 at = end;
             }
-            if (length == begin) {
+            if (length == receiptsStart) {
                 throw unexpected(bytes, from, to);
             }
             length = append(ACK_END, 0, ACK_END.length, length);
-            socket.send(ack, length);
+            socket.send(ackFrame, length);
         }
 
         /** A receipt is {@code <message id>-<delivery number>}; every message must arrive once. */
         private void requireFirstDelivery(byte[] bytes, int from, int to) {
             int id = Math.toIntExact(JsonByteScanner.parseNumber(bytes, from, to));
-            if (ids.get(id) || bytes[to - 2] != '-' || bytes[to - 1] != '1') {
+            if (receivedIds.get(id) || bytes[to - 2] != '-' || bytes[to - 1] != '1') {
                 throw new MeasurementException(
                         "a message was received twice: " + JsonByteScanner.excerpt(bytes, from, to - from));
             }
-            ids.set(id);
+            receivedIds.set(id);
         }
 
+        /**
+         * Handles the response to the subscription or to an ack. An ack response counts the accepted ("done") and the
+         * refused receipts.
+         */
         private void handleResponse(byte[] bytes, int from, int to) {
             int refused = JsonByteScanner.findLast(REFUSED, bytes, from, to);
             int done = JsonByteScanner.findLast(DONE, bytes, from, to);
@@ -153,13 +157,14 @@ public final class WebSocketQueueLoad {
         }
 
         private void reserve(int bytes) {
-            if (ack.length < bytes) {
-                ack = Arrays.copyOf(ack, 2 * bytes);
+            if (ackFrame.length < bytes) {
+                ackFrame = Arrays.copyOf(ackFrame, 2 * bytes);
             }
         }
 
+        /** Copies a byte range into the ack frame at {@code at}, and returns the position after it. */
         private int append(byte[] source, int from, int to, int at) {
-            System.arraycopy(source, from, ack, at, to - from);
+            System.arraycopy(source, from, ackFrame, at, to - from);
             return at + to - from;
         }
     }

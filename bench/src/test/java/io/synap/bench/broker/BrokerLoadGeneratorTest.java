@@ -74,7 +74,7 @@ class BrokerLoadGeneratorTest {
         BrokerLoadGenerator.Outcome outcome =
                 new BrokerLoadGenerator(plan, queue::publisher, queue::benchConsumer, queue::cpuAfterProgress).run();
 
-        assertThat(outcome.published()).isPositive().isEqualTo(outcome.taken());
+        assertThat(outcome.published()).isPositive().isEqualTo(outcome.consumed());
         assertThat(outcome.cost().perSecond()).isPositive();
         assertThat(outcome.confirmNanos().getTotalCount()).isPositive();
         assertThat(queue.held).hasValue(0);
@@ -91,7 +91,7 @@ class BrokerLoadGeneratorTest {
         BrokerLoadGenerator.Outcome outcome =
                 new BrokerLoadGenerator(plan, queue::publisher, queue::benchConsumer, queue::cpuAfterProgress).run();
 
-        assertThat(outcome.taken()).isZero();
+        assertThat(outcome.consumed()).isZero();
         assertThat(outcome.published()).isEqualTo(queue.held.get());
         assertThat(outcome.cost().perSecond()).isPositive();
     }

@@ -50,10 +50,10 @@ class BaselineBuildProviderTest {
     void baselineDefaultsToPreviousCommitAndItsBuildIsCached() throws Exception {
         commit(SOURCE, "two");
 
-        BaselineBuildProvider.Build build = builds.of(Optional.empty());
+        BaselineBuildProvider.Build build = builds.resolveBuild(Optional.empty());
 
         assertThat(build.name()).startsWith("HEAD~1 (");
-        assertThat(builds.of(Optional.of("HEAD~1"))).isEqualTo(build);
+        assertThat(builds.resolveBuild(Optional.of("HEAD~1"))).isEqualTo(build);
         assertThat(build.home().resolve("built")).hasContent("one");
     }
 
@@ -61,14 +61,14 @@ class BaselineBuildProviderTest {
     void dirtyWorkTreeUsesHeadAsBaseline() throws Exception {
         Files.writeString(home.resolve("server/src/main/untracked"), "");
 
-        assertThat(builds.of(Optional.empty()).name()).startsWith("HEAD (");
+        assertThat(builds.resolveBuild(Optional.empty()).name()).startsWith("HEAD (");
     }
 
     @Test
     void currentBuildIsReusedWhenBaselineCommitHasIdenticalSources() throws Exception {
         commit("README.md", "words");
 
-        assertThat(builds.of(Optional.empty()).home()).isEqualTo(home);
+        assertThat(builds.resolveBuild(Optional.empty()).home()).isEqualTo(home);
     }
 
     @Test
@@ -77,7 +77,7 @@ class BaselineBuildProviderTest {
         git("config", "core.autocrlf", "true");
         Files.setLastModifiedTime(home.resolve(SOURCE), FileTime.fromMillis(0));
 
-        assertThat(builds.of(Optional.of("HEAD")).home()).isEqualTo(home);
+        assertThat(builds.resolveBuild(Optional.of("HEAD")).home()).isEqualTo(home);
     }
 
     @Test
@@ -86,7 +86,7 @@ class BaselineBuildProviderTest {
         commit(SOURCE, "fixed");
 
         for (int i = 0; i < 2; i++) {
-            assertThatThrownBy(() -> builds.of(Optional.empty()))
+            assertThatThrownBy(() -> builds.resolveBuild(Optional.empty()))
                     .hasMessageContainingAll("the build of HEAD~1", "broken");
         }
     }
@@ -97,10 +97,11 @@ class BaselineBuildProviderTest {
         BaselineBuildProvider elsewhere =
                 new BaselineBuildProvider(other, children, new PrintWriter(new StringWriter()));
 
-        assertThatThrownBy(() -> elsewhere.of(Optional.empty())).hasMessageContaining("has no git history");
+        assertThatThrownBy(() -> elsewhere.resolveBuild(Optional.empty())).hasMessageContaining("has no git history");
         git("clone", "-q", "--depth=1", home.toUri().toString(), other.toString());
-        assertThatThrownBy(() -> elsewhere.of(Optional.empty())).hasMessageContaining("the clone is shallow");
-        assertThatThrownBy(() -> builds.of(Optional.of("--all"))).hasMessage("the history has no commit --all");
+        assertThatThrownBy(() -> elsewhere.resolveBuild(Optional.empty())).hasMessageContaining("the clone is shallow");
+        assertThatThrownBy(() -> builds.resolveBuild(Optional.of("--all")))
+                .hasMessage("the history has no commit --all");
     }
 
     private void commit(String file, String content) throws Exception {

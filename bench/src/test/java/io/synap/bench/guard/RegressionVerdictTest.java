@@ -99,7 +99,7 @@ class RegressionVerdictTest {
 
     @Test
     void tableMarkdownAndJsonReportsShowTheVerdict() throws IOException {
-        RegressionReport report = report(afterCpu(1.3).with(BROKEN).with(run(1.3, 1, 1)));
+        RegressionReport report = report(afterCpu(1.3).withRun(BROKEN).withRun(run(1.3, 1, 1)));
 
         assertThat(report.table()).contains("1.30 (1.25-1.35), 1.30 (1.25-1.35)", "short suite: FAILURE");
         assertThat(report.markdown())

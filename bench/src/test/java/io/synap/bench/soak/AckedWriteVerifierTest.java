@@ -67,7 +67,7 @@ class AckedWriteVerifierTest {
     @Test
     void deliveryBeforePublishAckAndRedeliveryAreAccepted() throws Exception {
         writeVerifier.write((_, value) -> writeVerifier.onDelivery(value));
-        writeVerifier.onDelivery(writeVerifier.value(0));
+        writeVerifier.onDelivery(writeVerifier.generateValue(0));
         writeVerifier.write((_, _) -> {});
         writeVerifier.write((_, value) -> writeVerifier.onDelivery(value));
         writeVerifier.end();
@@ -100,7 +100,7 @@ class AckedWriteVerifierTest {
 
     @Test
     void deliveredValueDifferingFromWrittenValueIsAnError() {
-        writeVerifier.onDelivery(writeVerifier.value(0) + "x");
+        writeVerifier.onDelivery(writeVerifier.generateValue(0) + "x");
 
         assertThat(findings.count(Kind.ERROR)).isEqualTo(1);
     }

@@ -41,8 +41,8 @@ class SoakSubscribersTest {
     @Test
     void ackedEventMissingFromStreamReplayIsReportedAsLost() {
         List.of(5L, 6L, 7L).forEach(verifier::expect);
-        check.checkEvent(5, verifier.value(5));
-        check.checkEvent(7, verifier.value(7));
+        check.checkEvent(5, verifier.generateValue(5));
+        check.checkEvent(7, verifier.generateValue(7));
         verifier.unverified().forEach(verifier::markMissing);
 
         assertThat(run.findings().faults()).containsExactly("n0: write 6 was acknowledged and is lost");
@@ -50,10 +50,10 @@ class SoakSubscribersTest {
 
     @Test
     void eventThatIsDeliveredOrStoredTwiceIsAFault() {
-        check.checkEvent(0, verifier.value(0));
-        check.checkEvent(0, verifier.value(0));
-        check.checkEvent(1, verifier.value(0));
-        check.checkEvent(9, verifier.value(2));
+        check.checkEvent(0, verifier.generateValue(0));
+        check.checkEvent(0, verifier.generateValue(0));
+        check.checkEvent(1, verifier.generateValue(0));
+        check.checkEvent(9, verifier.generateValue(2));
 
         assertThat(run.findings().faults())
                 .containsExactly(

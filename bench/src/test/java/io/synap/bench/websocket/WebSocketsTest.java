@@ -68,7 +68,9 @@ class WebSocketsTest {
 
     @Test
     void benchmarkEventPayloadIsPaddedTo100Bytes() {
-        assertThat(RoomFanoutLoad.data(12, 3_456)).hasSize(100).startsWith("@event 0000000012 0000000000000003456 ");
+        assertThat(RoomFanoutLoad.formatPayload(12, 3_456))
+                .hasSize(100)
+                .startsWith("@event 0000000012 0000000000000003456 ");
     }
 
     @Test

@@ -17,9 +17,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The CLI commands for users, API keys and roles. Stateless. */
+/**
+ * The CLI commands for users, API keys and roles. A parameter is declared with its synopsis, its request field (empty
+ * if it is not sent automatically) and its help text. Stateless.
+ */
 public final class AccountCliCommands {
-    private static final CliResultPrinter MESSAGE =
+    private static final CliResultPrinter MESSAGE_PRINTER =
             done(response -> response.get("message").text());
 
     private static final CliParameter<String> NAME = CliParameter.text("NAME", "username", "");
@@ -50,14 +53,15 @@ public final class AccountCliCommands {
                         NAME,
                         ROLES,
                         GRANTS)
-                .runs(run -> MESSAGE.print(
-                        run,
-                        run.call(
+                .runs(invocation -> MESSAGE_PRINTER.print(
+                        invocation,
+                        invocation.call(
                                 "user.create",
-                                requestWithGrants(run)
+                                requestWithGrants(invocation)
                                         .text(
                                                 "password",
-                                                PasswordPrompt.readNew(run.context(), "Password of the user")))));
+                                                PasswordPrompt.readNew(
+                                                        invocation.context(), "Password of the user")))));
         users.command("list", "List users.")
                 .calls(
                         "user.list",
@@ -67,7 +71,7 @@ public final class AccountCliCommands {
                                         .column("roles", "roles", AccountCliCommands::joinWithCommas)
                                         .column("permissions", "permissions", AccountCliCommands::formatPermissions)));
         users.command("show", "Show a user.", NAME).calls("user.get", result());
-        users.command("remove", "Remove a user with its API keys.", NAME).calls("user.remove", MESSAGE);
+        users.command("remove", "Remove a user with its API keys.", NAME).calls("user.remove", MESSAGE_PRINTER);
         users.command(
                         "password",
                         "Change a password. Prompts for it, or reads standard input; to change your own, put the"
@@ -75,13 +79,16 @@ public final class AccountCliCommands {
                         CliParameter.text("[NAME]", "username", "Default: your own."))
                 .runs(AccountCliCommands::changePassword);
         users.command("grant", "Replace a user's roles, permissions or both.", NAME, ROLES, GRANTS)
-                .runs(run -> MESSAGE.print(run, run.call("user.change", requestWithGrants(run))));
+                .runs(invocation -> MESSAGE_PRINTER.print(
+                        invocation, invocation.call("user.change", requestWithGrants(invocation))));
         users.command("enable", "Enable a user.", NAME)
-                .runs(run ->
-                        MESSAGE.print(run, run.call("user.change", run.request().flag("enabled", true))));
+                .runs(invocation -> MESSAGE_PRINTER.print(
+                        invocation,
+                        invocation.call("user.change", invocation.request().flag("enabled", true))));
         users.command("disable", "Disable a user. This also applies to open connections.", NAME)
-                .runs(run ->
-                        MESSAGE.print(run, run.call("user.change", run.request().flag("enabled", false))));
+                .runs(invocation -> MESSAGE_PRINTER.print(
+                        invocation,
+                        invocation.call("user.change", invocation.request().flag("enabled", false))));
         users.command("me", "Show your identity and permissions.").calls("auth.me", result());
         return users;
     }
@@ -96,11 +103,13 @@ public final class AccountCliCommands {
                         GRANTS,
                         NETWORKS,
                         EXPIRES)
-                .runs(run -> {
-                    CliRequestBuilder request = requestWithGrants(run);
-                    run.find(EXPIRES).ifPresent(time -> request.number("expires_in_seconds", time.toSeconds()));
-                    Value created = run.call("apikey.create", request);
-                    run.output().value(created, created.get("key").get("key").text());
+                .runs(invocation -> {
+                    CliRequestBuilder request = requestWithGrants(invocation);
+                    invocation.find(EXPIRES).ifPresent(time -> request.number("expires_in_seconds", time.toSeconds()));
+                    Value created = invocation.call("apikey.create", request);
+                    invocation
+                            .output()
+                            .value(created, created.get("key").get("key").text());
                     return ExitCodes.OK;
                 });
         keys.command("list", "List your API keys. Administrators see all keys.")
@@ -113,7 +122,7 @@ public final class AccountCliCommands {
                                         .column("expires", "expires_at")
                                         .column("from", "allowed_ips", AccountCliCommands::joinWithCommas)
                                         .column("permissions", "permissions", AccountCliCommands::formatPermissions)));
-        keys.command("remove", "Remove an API key.", ID).calls("apikey.remove", MESSAGE);
+        keys.command("remove", "Remove an API key.", ID).calls("apikey.remove", MESSAGE_PRINTER);
         return keys;
     }
 
@@ -128,9 +137,10 @@ public final class AccountCliCommands {
                                         .column("built in", "built_in")
                                         .column("permissions", "permissions", AccountCliCommands::formatPermissions)));
         roles.command("set", "Create or replace a role.", ROLE, GRANTS)
-                .runs(run -> MESSAGE.print(run, run.call("role.set", requestWithGrants(run))));
+                .runs(invocation ->
+                        MESSAGE_PRINTER.print(invocation, invocation.call("role.set", requestWithGrants(invocation))));
         roles.command("remove", "Remove a role that is not assigned to any user.", ROLE)
-                .calls("role.remove", MESSAGE);
+                .calls("role.remove", MESSAGE_PRINTER);
         return roles;
     }
 
@@ -147,9 +157,10 @@ public final class AccountCliCommands {
     }
 
     /** The request with the permissions of {@code --grant}. */
-    private static CliRequestBuilder requestWithGrants(CliInvocation run) {
-        CliRequestBuilder request = run.request();
-        run.find(GRANTS)
+    private static CliRequestBuilder requestWithGrants(CliInvocation invocation) {
+        CliRequestBuilder request = invocation.request();
+        invocation
+                .find(GRANTS)
                 .ifPresent(grants -> request.objects(
                         "permissions",
                         grants.stream().map(AccountCliCommands::parseGrant).toList()));
@@ -167,13 +178,14 @@ public final class AccountCliCommands {
                 .texts("actions", List.of(text.substring(equals + 1).split(",", -1)));
     }
 
-    private static int changePassword(CliInvocation run) {
-        CliRequestBuilder request = run.request();
-        Value currentUser = run.call("auth.me", new CliRequestBuilder()).get("username");
-        if (!request.has("username") || run.firstArgument().equals(currentUser.text())) {
-            request.text("old_password", PasswordPrompt.read(run.context(), "Current password"));
+    private static int changePassword(CliInvocation invocation) {
+        CliRequestBuilder request = invocation.request();
+        Value currentUser = invocation.call("auth.me", new CliRequestBuilder()).get("username");
+        // Changing one's own password requires the current one.
+        if (!request.has("username") || invocation.firstArgument().equals(currentUser.text())) {
+            request.text("old_password", PasswordPrompt.read(invocation.context(), "Current password"));
         }
-        request.text("new_password", PasswordPrompt.readNew(run.context(), "New password"));
-        return MESSAGE.print(run, run.call("auth.password", request));
+        request.text("new_password", PasswordPrompt.readNew(invocation.context(), "New password"));
+        return MESSAGE_PRINTER.print(invocation, invocation.call("auth.password", request));
     }
 }

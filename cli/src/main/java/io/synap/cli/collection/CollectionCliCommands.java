@@ -19,11 +19,12 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Generates a CLI command for each entry of {@link RespCommandMappings}. Required fields become positional arguments,
- * and the other fields become options. Stateless.
+ * Generates a CLI command for each entry of {@link RespCommandMappings}, the table that maps API commands with named
+ * fields to Redis commands. Required fields become positional arguments, and the other fields become options.
+ * Stateless.
  */
 public final class CollectionCliCommands {
-    private static final Set<RespArgumentType> REPEATED =
+    private static final Set<RespArgumentType> MULTI_VALUE_TYPES =
             EnumSet.of(RespArgumentType.KEYS, RespArgumentType.VALUES, RespArgumentType.OCTETS, RespArgumentType.PAIRS);
 
     /** Bitmap ranges default to bytes, as in Redis. The server's default is bits. */
@@ -45,10 +46,10 @@ public final class CollectionCliCommands {
         factories.put("script", CollectionCliCommands::scripts);
     }
 
-    private static CliCommandGroup withStats(String family, String description) {
-        CliCommandGroup group = group(family, description);
+    private static CliCommandGroup withStats(String dataType, String description) {
+        CliCommandGroup group = group(dataType, description);
         group.command("stats", "Print statistics about all keys of this type.")
-                .calls(family + ".stats", CliResultPrinter.result());
+                .calls(dataType + ".stats", CliResultPrinter.result());
         return group;
     }
 
@@ -71,13 +72,13 @@ public final class CollectionCliCommands {
         return group;
     }
 
-    private static CliCommandGroup group(String family, String description) {
-        CliCommandGroup group = new CliCommandGroup(family, description);
+    private static CliCommandGroup group(String dataType, String description) {
+        CliCommandGroup group = new CliCommandGroup(dataType, description);
         RespCommandMapping previous = null;
         CliCommand command = null;
         for (RespCommandMapping mapping : RespCommandMappings.ALL) {
-            if (mapping.name().startsWith(family + ".")) {
-                String verb = mapping.name().substring(family.length() + 1).replace('_', '-');
+            if (mapping.name().startsWith(dataType + ".")) {
+                String verb = mapping.name().substring(dataType.length() + 1).replace('_', '-');
                 if (command != null && previous != null && previous.steps().equals(mapping.steps())) {
                     // Consecutive mappings with identical definitions are names for the same command.
                     command.alias(verb);
@@ -98,12 +99,12 @@ public final class CollectionCliCommands {
             Argument field = fields.get(i);
             String label = field.name().toUpperCase(Locale.ROOT);
             // A repeated field can be a variadic positional argument only if no required or repeated field follows it.
-            boolean isLast = fields.subList(i + 1, fields.size()).stream()
-                    .noneMatch(later -> later.required() || REPEATED.contains(later.type()));
-            if (REPEATED.contains(field.type()) && isLast && !hasVariadicArgument) {
+            boolean canBeVariadic = fields.subList(i + 1, fields.size()).stream()
+                    .noneMatch(later -> later.required() || MULTI_VALUE_TYPES.contains(later.type()));
+            if (MULTI_VALUE_TYPES.contains(field.type()) && canBeVariadic && !hasVariadicArgument) {
                 command.with(parameter(field.required() ? label + "..." : "[" + label + "...]", field));
                 hasVariadicArgument = true;
-            } else if (field.required() && !REPEATED.contains(field.type())) {
+            } else if (field.required() && !MULTI_VALUE_TYPES.contains(field.type())) {
                 command.with(parameter(label, field));
             } else if (mapping.name().startsWith("bitmap.") && field.name().equals("unit")) {
                 command.with(BITMAP_UNIT);

@@ -23,15 +23,15 @@ public final class CliCommand implements CliCommandNode {
     /** The command's action; returns one of {@link ExitCodes}. */
     @FunctionalInterface
     public interface Action {
-        int run(CliInvocation run) throws Exception;
+        int run(CliInvocation invocation) throws Exception;
     }
 
     private final String name;
     private final List<String> aliases = new ArrayList<>();
     private final String description;
-    private final List<CliParameter<?>> alternatives = new ArrayList<>();
+    private final List<CliParameter<?>> exclusiveOptions = new ArrayList<>();
     private final List<CliParameter<?>> parameters;
-    private Consumer<UsageMessageSpec> usage = _ -> {};
+    private Consumer<UsageMessageSpec> usageCustomizer = _ -> {};
     private Action action = _ -> ExitCodes.OK;
 
     /** The confirmation prompt; empty if the command needs no confirmation. */
@@ -67,13 +67,13 @@ public final class CliCommand implements CliCommandNode {
 
     /** Adds options, of which exactly one is required. */
     public CliCommand oneOf(CliParameter<?>... options) {
-        alternatives.addAll(List.of(options));
+        exclusiveOptions.addAll(List.of(options));
         return this;
     }
 
     /** Changes the help, such as its footer. */
     public CliCommand usage(Consumer<UsageMessageSpec> change) {
-        usage = change;
+        usageCustomizer = change;
         return this;
     }
 
@@ -85,21 +85,21 @@ public final class CliCommand implements CliCommandNode {
     }
 
     /** Sends one request with the fields of the parameters, and prints the result. */
-    public CliCommand calls(String request, CliResultPrinter printer) {
-        return runs(run -> printer.print(run, run.call(request)));
+    public CliCommand calls(String serverCommand, CliResultPrinter printer) {
+        return runs(invocation -> printer.print(invocation, invocation.call(serverCommand)));
     }
 
     /** Prints a list that the server returns in pages. */
-    public CliCommand lists(String request, TableColumns columns) {
+    public CliCommand lists(String serverCommand, TableColumns columns) {
         parameters.add(CliPageFetcher.LIMIT);
-        return runs(run -> CliPageFetcher.print(run, request, columns));
+        return runs(invocation -> CliPageFetcher.print(invocation, serverCommand, columns));
     }
 
     /** Prints the events of a subscription. In the note, {@code %s} is replaced by the first argument. */
-    public CliCommand follows(String request, String note, CliSubscriptionPrinter.EventFormat format) {
+    public CliCommand follows(String serverCommand, String note, CliSubscriptionPrinter.EventFormat format) {
         parameters.addAll(CliSubscriptionPrinter.STOP_OPTIONS);
-        return runs(run ->
-                CliSubscriptionPrinter.print(run, request, run.request(), note.formatted(run.firstArgument()), format));
+        return runs(invocation -> CliSubscriptionPrinter.print(
+                invocation, serverCommand, invocation.request(), note.formatted(invocation.firstArgument()), format));
     }
 
     public CliCommand runs(Action work) {
@@ -107,10 +107,10 @@ public final class CliCommand implements CliCommandNode {
         return this;
     }
 
-    int run(CliInvocation run) throws Exception {
-        boolean isConfirmed =
-                question.isEmpty() || ConfirmationPrompt.isConfirmed(run, question.formatted(run.firstArgument()));
-        return isConfirmed ? action.run(run) : ExitCodes.NEGATIVE;
+    int run(CliInvocation invocation) throws Exception {
+        boolean isConfirmed = question.isEmpty()
+                || ConfirmationPrompt.isConfirmed(invocation, question.formatted(invocation.firstArgument()));
+        return isConfirmed ? action.run(invocation) : ExitCodes.NEGATIVE;
     }
 
     @Override
@@ -118,9 +118,9 @@ public final class CliCommand implements CliCommandNode {
         Map<CliParameter<?>, ArgSpec> arguments = new LinkedHashMap<>();
         CliInvocation invocation = new CliInvocation(this, context, arguments);
         CommandSpec spec = invocation.spec().name(name).aliases(aliases.toArray(String[]::new));
-        if (!alternatives.isEmpty()) {
+        if (!exclusiveOptions.isEmpty()) {
             ArgGroupSpec.Builder group = ArgGroupSpec.builder().exclusive(true).multiplicity("1");
-            for (CliParameter<?> alternative : alternatives) {
+            for (CliParameter<?> alternative : exclusiveOptions) {
                 ArgSpec argument = alternative.toSpec(0);
                 arguments.put(alternative, argument);
                 group.addArg(argument);
@@ -135,7 +135,7 @@ public final class CliCommand implements CliCommandNode {
         GlobalCliOptions.ALL.forEach(option -> add(spec, arguments, option, 0));
         spec.parser().unmatchedOptionsArePositionalParams(parameters.stream().anyMatch(CliParameter::canBeNegative));
         spec.usageMessage().description(description).sortOptions(false).abbreviateSynopsis(true);
-        usage.accept(spec.usageMessage());
+        usageCustomizer.accept(spec.usageMessage());
         return spec;
     }
 

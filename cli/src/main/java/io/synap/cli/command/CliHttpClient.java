@@ -33,7 +33,7 @@ import javax.net.ssl.SSLHandshakeException;
  * itself, even without a leader, whereas it forwards WebSocket connections to the leader. Stateless.
  */
 public final class CliHttpClient {
-    private static final String API = "/api/v1";
+    private static final String API_PREFIX = "/api/v1";
 
     private static final int DOWNLOAD_BUFFER_BYTES = 64 << 10;
 
@@ -45,7 +45,7 @@ public final class CliHttpClient {
     private CliHttpClient() {}
 
     /** Sends a node-local command over its HTTP route. Returns empty for all other commands. */
-    static Optional<Value> callIfNodeLocal(CliInvocation run, String command, Value fields) {
+    static Optional<Value> callIfNodeLocal(CliInvocation invocation, String command, Value fields) {
         String route = switch (command) {
             case "info" -> "GET /info" + query("section", fields.get("section"));
             case "config.show" -> "GET /config";
@@ -62,7 +62,7 @@ public final class CliHttpClient {
         }
         String[] parts = route.split(" ", 2);
         String body = parts[0].equals("POST") ? JsonValueFormatter.of(fields) : "";
-        return Optional.of(json(run, parts[0], API + parts[1], body, run.deadline()));
+        return Optional.of(json(invocation, parts[0], API_PREFIX + parts[1], body, invocation.deadline()));
     }
 
     private static String query(String name, Value value) {
@@ -70,31 +70,31 @@ public final class CliHttpClient {
     }
 
     /** Sends a request and parses the JSON response. @throws SynapClientException if the server returned an error */
-    public static Value json(CliInvocation run, String method, String path, Duration timeout) {
-        return json(run, method, path, "", timeout);
+    public static Value json(CliInvocation invocation, String method, String path, Duration timeout) {
+        return json(invocation, method, path, "", timeout);
     }
 
-    /** As {@link #json(CliInvocation, String, String, Duration)}, for a request with a body. */
-    public static Value json(CliInvocation run, String method, String path, String body, Duration timeout) {
-        return parseJson(text(run, method, path, body, timeout));
+    /** Sends a request with a JSON body (none if it is empty), and parses the JSON response. */
+    public static Value json(CliInvocation invocation, String method, String path, String body, Duration timeout) {
+        return parseJson(text(invocation, method, path, body, timeout));
     }
 
     /** Like {@link #json(CliInvocation, String, String, String, Duration)}, but returns the response body unparsed. */
-    public static String text(CliInvocation run, String method, String path, String body, Duration timeout) {
+    public static String text(CliInvocation invocation, String method, String path, String body, Duration timeout) {
         HttpRequest.Builder request = HttpRequest.newBuilder().method(method, BodyPublishers.noBody());
         if (!body.isEmpty()) {
             request.header("Content-Type", "application/json").method(method, BodyPublishers.ofString(body));
         }
-        return send(run, request, path, timeout, statusCheckingReader(method));
+        return send(invocation, request, path, timeout, statusCheckingReader(method));
     }
 
     /** Posts bytes with {@code Expect: 100-continue}, and parses the JSON response. */
-    public static Value upload(CliInvocation run, String path, BodyPublisher bytes, Duration timeout) {
+    public static Value upload(CliInvocation invocation, String path, BodyPublisher bytes, Duration timeout) {
         HttpRequest.Builder request = HttpRequest.newBuilder()
                 .header("Content-Type", "application/octet-stream")
                 .expectContinue(true)
                 .POST(bytes);
-        return parseJson(send(run, request, path, timeout, statusCheckingReader("POST")));
+        return parseJson(send(invocation, request, path, timeout, statusCheckingReader("POST")));
     }
 
     /**
@@ -105,7 +105,7 @@ public final class CliHttpClient {
      * @throws UncheckedIOException if writing to the target fails
      */
     public static long download(
-            CliInvocation run, String path, CliRequestBuilder arguments, OutputStream target, Duration timeout) {
+            CliInvocation invocation, String path, CliRequestBuilder arguments, OutputStream target, Duration timeout) {
         StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
         arguments
                 .scalars()
@@ -114,7 +114,7 @@ public final class CliHttpClient {
                         + URLEncoder.encode(
                                 value instanceof Value.Text(var text) ? text : JsonValueFormatter.of(value),
                                 StandardCharsets.UTF_8)));
-        return send(run, HttpRequest.newBuilder(), path + query, timeout, (status, body) -> {
+        return send(invocation, HttpRequest.newBuilder(), path + query, timeout, (status, body) -> {
             if (status != 200) {
                 throw toException("GET", status, new String(body.readAllBytes(), StandardCharsets.UTF_8));
             }
@@ -143,15 +143,15 @@ public final class CliHttpClient {
      *     truncated
      */
     public static Value streamEvents(
-            CliInvocation run,
+            CliInvocation invocation,
             String path,
             CliRequestBuilder arguments,
             Duration timeout,
-            BiConsumer<String, Value> reader) {
+            BiConsumer<String, Value> eventHandler) {
         HttpRequest.Builder request = HttpRequest.newBuilder()
                 .header("Content-Type", "application/json")
                 .POST(BodyPublishers.ofString(JsonValueFormatter.of(arguments.scalars())));
-        return send(run, request, path, timeout, (status, body) -> {
+        return send(invocation, request, path, timeout, (status, body) -> {
             if (status != 200) {
                 throw toException("POST", status, new String(body.readAllBytes(), StandardCharsets.UTF_8));
             }
@@ -167,7 +167,7 @@ public final class CliHttpClient {
                             return parseJson(data);
                         }
                         case "error" -> throw toException("POST", 500, data);
-                        default -> reader.accept(type, parseJson(data));
+                        default -> eventHandler.accept(type, parseJson(data));
                     }
                 }
             }
@@ -226,13 +226,19 @@ public final class CliHttpClient {
     }
 
     private static <T> T send(
-            CliInvocation run, HttpRequest.Builder request, String path, Duration timeout, BodyReader<T> reader) {
-        ServerAddress address = ServerAddress.firstListening(run.servers());
-        CliClientCache.validateTlsFiles(run.tls());
+            CliInvocation invocation,
+            HttpRequest.Builder request,
+            String path,
+            Duration timeout,
+            BodyReader<T> reader) {
+        ServerAddress address = ServerAddress.firstListening(invocation.servers());
+        CliClientCache.validateTlsFiles(invocation.tls());
         try {
             return exchange(
-                    run.credentials().addTo(request.uri(address.http(path)).timeout(timeout)),
-                    run.tls().context(),
+                    invocation
+                            .credentials()
+                            .addTo(request.uri(address.http(path)).timeout(timeout)),
+                    invocation.tls().context(),
                     reader);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

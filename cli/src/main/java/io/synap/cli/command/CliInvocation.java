@@ -24,7 +24,7 @@ import picocli.CommandLine.ParameterException;
  * sets the values before each run.
  */
 public final class CliInvocation implements Callable<Integer> {
-    private static final Duration DEADLINE = Duration.ofSeconds(10);
+    private static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(10);
     /** The option of long-polling requests. Its value is added to the deadline. */
     public static final CliParameter<Duration> WAIT =
             CliParameter.time("--wait TIME", "wait_ms", "How long to block if no data is available (long polling).");
@@ -79,7 +79,7 @@ public final class CliInvocation implements Callable<Integer> {
 
     /** The time limit of a call. */
     public Duration deadline() {
-        return deadlineOr(DEADLINE);
+        return deadlineOr(DEFAULT_DEADLINE);
     }
 
     /**
@@ -152,6 +152,10 @@ public final class CliInvocation implements Callable<Integer> {
         arguments.keySet().stream().filter(CliParameter::isOption).forEach(option -> addTo(request, option));
     }
 
+    /**
+     * Encodes a parameter into the request, if it has a field name and a value. A name such as {@code retention.count}
+     * denotes a field of a nested object.
+     */
     private <T> void addTo(CliRequestBuilder request, CliParameter<T> parameter) {
         String field = parameter.field();
         Optional<T> value = field.isEmpty() ? Optional.empty() : find(parameter);
@@ -167,7 +171,10 @@ public final class CliInvocation implements Callable<Integer> {
         }
     }
 
-    /** The content that an argument stands for, see {@link CliValueReader#read}; decoded if there is {@code --base64}. */
+    /**
+     * Resolves an argument to bytes: {@code -} reads standard input, {@code @FILE} reads a file, and other text is
+     * taken literally. With {@code --base64}, the result is decoded.
+     */
     public byte[] content(String argument) {
         return isPresent(spec.findOption("--base64"))
                 ? CliValueReader.readBase64(argument, context.in())
@@ -186,13 +193,18 @@ public final class CliInvocation implements Callable<Integer> {
         return call(name, request());
     }
 
-    /** As {@link #call(String)}, with these fields. */
+    /**
+     * Sends a command with the given fields, and waits for the result. Commands that concern only the contacted node
+     * use HTTP; all others use the client's WebSocket.
+     */
     public Value call(String name, CliRequestBuilder request) {
         return CliHttpClient.callIfNodeLocal(this, name, request.scalars())
                 .orElseGet(() -> await(client().command(name, request.build())));
     }
 
-    /** As {@link #call(String, CliRequestBuilder)}, for a slow command with another default time limit. */
+    /**
+     * Sends a slow command, and waits for the result. The given time limit applies unless {@code --deadline} is set.
+     */
     public Value callWithin(Duration defaultTime, String name, CliRequestBuilder request) {
         return await(client().within(deadlineOr(defaultTime)).command(name, request.build()));
     }

@@ -153,6 +153,7 @@ public record CliParameter<T>(
     }
 
     private OptionSpec option() {
+        // Splits a synopsis such as "-n, --limit N" into the option names and the value label, if there is one.
         List<String> names = new ArrayList<>(List.of(synopsis.split(",? ", -1)));
         String label = names.getLast().startsWith("-") ? "" : names.removeLast();
         OptionSpec.Builder option = OptionSpec.builder(names.toArray(String[]::new));

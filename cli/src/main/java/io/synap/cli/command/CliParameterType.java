@@ -19,10 +19,21 @@ final class CliParameterType<T> {
     static final CliParameterType<Boolean> BOOLEAN =
             of((request, field, value) -> request.json(field, value.toString()), Boolean.class);
     static final CliParameterType<String> TEXT = of(CliRequestBuilder::text, String.class);
+
+    /**
+     * Text, {@code -} for standard input, or {@code @FILE}. {@link CliInvocation} recognizes this instance and reads
+     * the content.
+     */
     static final CliParameterType<String> CONTENT = of(CliRequestBuilder::text, String.class);
+
     static final CliParameterType<String> JSON = of(CliRequestBuilder::json, String.class);
     static final CliParameterType<Long> NUMBER = of(CliRequestBuilder::number, Long.class);
+
+    /**
+     * A number that may start with a minus sign. It is a separate instance so that the parser setup can recognize it.
+     */
     static final CliParameterType<Long> SIGNED = of(CliRequestBuilder::number, Long.class);
+
     static final CliParameterType<String> DECIMAL = of(CliRequestBuilder::text, String.class);
     static final CliParameterType<Long> SIZE =
             new CliParameterType<>(CliRequestBuilder::number, List.of(), CliParameterType::parseSize, Long.class);
@@ -36,8 +47,11 @@ final class CliParameterType<T> {
     static final CliParameterType<List<Long>> NUMBERS = of(CliRequestBuilder::numbers, List.class, Long.class);
     static final CliParameterType<Map<String, String>> PAIRS =
             of(CliRequestBuilder::texts, Map.class, String.class, String.class);
+
+    /** NAME=VALUE pairs that become top-level request fields, whereas {@link #PAIRS} become one object. */
     static final CliParameterType<Map<String, String>> FIELDS =
             of((request, _, value) -> value.forEach(request::text), Map.class, String.class, String.class);
+
     static final CliParameterType<Map<Integer, Long>> OFFSETS =
             of(CliParameterType::addOffsets, Map.class, Integer.class, Long.class);
 

@@ -54,7 +54,7 @@ public interface CliResultPrinter {
     /** Prints one numeric field in table format, or the whole result in JSON format. */
     static CliResultPrinter number(String field) {
         return (run, result) -> {
-            run.output().number(result, field);
+            run.output().printMember(result, field);
             return ExitCodes.OK;
         };
     }

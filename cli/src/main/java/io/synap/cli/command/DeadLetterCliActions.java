@@ -10,11 +10,12 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Selects and redrives the dead letters of a queue or of a shared group. Immutable.
+ * Selects and redrives (requeues) the dead letters of a queue or of a shared consumer group. The server can halt a
+ * background redrive when its messages are dead-lettered again. Immutable.
  *
- * @param redriveCommand starts a redrive
- * @param stateCommand returns its state: {@code {active, halted, redriven, died_again}}
- * @param statsCommand returns how many there are, as {@code dead_letters}
+ * @param redriveCommand the server command that starts a redrive
+ * @param stateCommand returns the redrive's state: {@code {active, halted, redriven, died_again}}
+ * @param statsCommand returns the number of dead letters, as {@code dead_letters}
  */
 public record DeadLetterCliActions(String redriveCommand, String stateCommand, String statsCommand) {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -48,43 +49,47 @@ public record DeadLetterCliActions(String redriveCommand, String stateCommand, S
     public static final CliParameter<Boolean> RESUME =
             CliParameter.flag("--resume", "resume", "Resume a halted redrive.");
 
-    public static boolean hasFilter(CliInvocation run) {
-        return FILTER.stream().anyMatch(run::has);
+    public static boolean hasFilter(CliInvocation invocation) {
+        return FILTER.stream().anyMatch(invocation::has);
     }
 
     /**
-     * The command that redrives the dead letters in its arguments, or those that its options select.
+     * Creates the command that redrives the dead letters in its arguments, or those that its options select.
      *
      * @param owner the arguments that name the queue or group
-     * @param named the argument that lists dead letters
-     * @param more further options
      */
     public CliCommand redrive(
-            String description, List<CliParameter<?>> owner, CliParameter<?> named, CliParameter<?>... more) {
+            String description,
+            List<CliParameter<?>> owner,
+            CliParameter<?> idsArgument,
+            CliParameter<?>... extraOptions) {
         return new CliCommand("redrive", description)
                 .with(owner)
-                .with(named)
+                .with(idsArgument)
                 .with(FILTER)
                 .with(RATE, LIMIT)
-                .with(more)
+                .with(extraOptions)
                 .with(NO_WAIT)
-                .runs(run -> run.has(named) ? redriveNamed(run) : redriveSelected(run));
+                .runs(invocation ->
+                        invocation.has(idsArgument) ? redriveByIds(invocation) : redriveByFilter(invocation));
     }
 
-    private int redriveNamed(CliInvocation run) {
-        if (hasFilter(run) || run.has(RATE) || run.has(LIMIT) || run.has(RESUME)) {
-            throw run.usageError("use either arguments or options to select dead letters");
+    private int redriveByIds(CliInvocation invocation) {
+        if (hasFilter(invocation) || invocation.has(RATE) || invocation.has(LIMIT) || invocation.has(RESUME)) {
+            throw invocation.usageError("use either arguments or options to select dead letters");
         }
         return CliResultPrinter.batch(count -> "Redrove " + Plural.of(count, "message"))
-                .print(run, run.call(redriveCommand));
+                .print(invocation, invocation.call(redriveCommand));
     }
 
-    private int redriveSelected(CliInvocation run) {
-        long deadLetterCount =
-                run.call(statsCommand, run.argumentFields()).get("dead_letters").integer();
-        Value started = run.call(redriveCommand);
-        if (run.has(NO_WAIT)) {
-            return CliResultPrinter.result().print(run, started);
+    private int redriveByFilter(CliInvocation invocation) {
+        long deadLetterCount = invocation
+                .call(statsCommand, invocation.argumentFields())
+                .get("dead_letters")
+                .integer();
+        Value started = invocation.call(redriveCommand);
+        if (invocation.has(NO_WAIT)) {
+            return CliResultPrinter.result().print(invocation, started);
         }
         Value redrivenImmediately = started.get("redriven_at_once");
         if (!started.get("active").flag() && !redrivenImmediately.isNull()) {
@@ -94,24 +99,27 @@ public record DeadLetterCliActions(String redriveCommand, String stateCommand, S
                     .value("redriven", redrivenImmediately)
                     .flag("halted", false)
                     .build();
-            return CliResultPrinter.count("redriven", "Redrove", "message").print(run, done);
+            return CliResultPrinter.count("redriven", "Redrove", "message").print(invocation, done);
         }
         // With a filter, the total for the progress bar is unknown, which 0 stands for.
-        long total = hasFilter(run)
+        long total = hasFilter(invocation)
                 ? 0
-                : run.find(LIMIT).map(limit -> Math.min(limit, deadLetterCount)).orElse(deadLetterCount);
-        return awaitRedrive(run, started, total);
+                : invocation
+                        .find(LIMIT)
+                        .map(limit -> Math.min(limit, deadLetterCount))
+                        .orElse(deadLetterCount);
+        return awaitRedrive(invocation, started, total);
     }
 
     /** Shows the progress until the redrive ends. Returns REJECTED if it halted. */
-    private int awaitRedrive(CliInvocation run, Value started, long total) {
-        CliOutput output = run.output();
+    private int awaitRedrive(CliInvocation invocation, Value started, long total) {
+        CliOutput output = invocation.output();
         Value state = started;
         try (ProgressBar progress = output.progress("redrive", total)) {
             progress.advance(redriven(state));
             while (state.get("active").flag() && !state.get("halted").flag()) {
                 PollDelay.sleep(POLL_INTERVAL);
-                state = run.call(stateCommand, run.argumentFields());
+                state = invocation.call(stateCommand, invocation.argumentFields());
                 progress.advance(redriven(state) - progress.done());
             }
         }

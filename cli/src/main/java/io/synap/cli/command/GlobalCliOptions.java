@@ -31,7 +31,7 @@ final class GlobalCliOptions {
             "CA certificates that sign the server's certificate; default: $SYNAP_CACERT, then the JVM trust store.");
     private static final CliParameter<Path> CERTIFICATE =
             CliParameter.file("--cert FILE", "", "Client certificate for mutual TLS; default: $SYNAP_CERT.");
-    private static final CliParameter<Path> KEY = CliParameter.file(
+    private static final CliParameter<Path> CERTIFICATE_KEY = CliParameter.file(
             "--cert-key FILE", "", "Private key of the client certificate; default: $SYNAP_CERT_KEY.");
     private static final CliParameter<String> USER = CliParameter.text(
             "--user NAME",
@@ -50,44 +50,61 @@ final class GlobalCliOptions {
     private static final CliParameter<Boolean> QUIET = CliParameter.flag("-q, --quiet", "", "Print results only.");
     static final CliParameter<Boolean> HELP = CliParameter.flag("-h, --help", "", "Show this help.");
 
-    static final List<CliParameter<?>> ALL =
-            List.of(SERVERS, USER, KEY_FILE, CA_CERTIFICATES, CERTIFICATE, KEY, FORMAT, DEADLINE, COLOR, QUIET, HELP);
+    static final List<CliParameter<?>> ALL = List.of(
+            SERVERS,
+            USER,
+            KEY_FILE,
+            CA_CERTIFICATES,
+            CERTIFICATE,
+            CERTIFICATE_KEY,
+            FORMAT,
+            DEADLINE,
+            COLOR,
+            QUIET,
+            HELP);
 
     private GlobalCliOptions() {}
 
-    static List<String> servers(CliInvocation run) {
-        Optional<List<String>> servers = run.find(SERVERS);
-        String configured = run.context().environment().getOrDefault("SYNAP_SERVER", "");
+    static List<String> servers(CliInvocation invocation) {
+        Optional<List<String>> servers = invocation.find(SERVERS);
+        String configured = invocation.context().environment().getOrDefault("SYNAP_SERVER", "");
         return servers.orElseGet(() -> configured.isBlank()
                 ? List.of(SERVER_DEFAULT)
                 : Arrays.stream(configured.split(",", -1)).map(String::strip).toList());
     }
 
-    static TlsFiles tls(CliInvocation run) {
-        Optional<Path> certificate = file(run, CERTIFICATE, "SYNAP_CERT");
-        Optional<Path> key = file(run, KEY, "SYNAP_CERT_KEY");
+    static TlsFiles tls(CliInvocation invocation) {
+        Optional<Path> certificate = file(invocation, CERTIFICATE, "SYNAP_CERT");
+        Optional<Path> key = file(invocation, CERTIFICATE_KEY, "SYNAP_CERT_KEY");
         if (certificate.isPresent() != key.isPresent()) {
             throw new IllegalArgumentException("'--cert' and '--cert-key' must be used together");
         }
         return new TlsFiles(
-                file(run, CA_CERTIFICATES, "SYNAP_CACERT"),
+                file(invocation, CA_CERTIFICATES, "SYNAP_CACERT"),
                 certificate.flatMap(file -> key.map(privateKey -> new TlsFiles.Identity(file, privateKey))));
     }
 
-    static CliCredentials credentials(CliInvocation run) {
-        Map<String, String> environment = run.context().environment();
-        Optional<Path> file = run.find(KEY_FILE);
+    /**
+     * Resolves the credentials: {@code --key-file} first (with an empty user name), then {@code --user}, then the
+     * environment. May prompt for a password.
+     */
+    static CliCredentials credentials(CliInvocation invocation) {
+        Map<String, String> environment = invocation.context().environment();
+        Optional<Path> file = invocation.find(KEY_FILE);
         if (file.isPresent()) {
             return new CliCredentials("", readKey(file.get()));
         }
         CliCredentials configured = CliCredentials.of(environment);
-        String user = run.find(USER).orElse(configured.user());
+        String user = invocation.find(USER).orElse(configured.user());
         if (user.isEmpty() || (configured.isPresent() && user.equals(configured.user()))) {
             return configured;
         }
         String password = environment.getOrDefault(CliCredentials.PASSWORD, "");
         return new CliCredentials(
-                user, password.isEmpty() ? run.context().clientCache().password(user, run.context()) : password);
+                user,
+                password.isEmpty()
+                        ? invocation.context().clientCache().password(user, invocation.context())
+                        : password);
     }
 
     private static String readKey(Path file) {
@@ -100,35 +117,37 @@ final class GlobalCliOptions {
         }
     }
 
-    private static Optional<Path> file(CliInvocation run, CliParameter<Path> option, String variable) {
-        String configured = run.context().environment().getOrDefault(variable, "");
-        return run.find(option)
+    private static Optional<Path> file(CliInvocation invocation, CliParameter<Path> option, String variable) {
+        String configured = invocation.context().environment().getOrDefault(variable, "");
+        return invocation
+                .find(option)
                 .or(() -> configured.isBlank() ? Optional.empty() : Optional.of(FilePaths.of(configured)));
     }
 
-    static Optional<Duration> deadline(CliInvocation run) {
-        Optional<Duration> deadline = run.find(DEADLINE);
+    static Optional<Duration> deadline(CliInvocation invocation) {
+        Optional<Duration> deadline = invocation.find(DEADLINE);
         if (deadline.filter(Duration::isZero).isPresent()) {
             throw new IllegalArgumentException("'--deadline' must be more than 0");
         }
         return deadline;
     }
 
-    static CliOutput output(CliInvocation run) {
-        CliContext context = run.context();
+    static CliOutput output(CliInvocation invocation) {
+        CliContext context = invocation.context();
         TerminalInfo terminal = context.terminal();
-        ColorChoice color = run.get(COLOR);
+        ColorChoice color = invocation.get(COLOR);
+        // terminal.out() and terminal.err() say whether the stream is a TTY. The width is 0 for redirected output.
         return new CliOutput(
                 context.out(),
                 context.err(),
                 new CliOutput.Settings(
-                        run.get(FORMAT),
+                        invocation.get(FORMAT),
                         style(color, terminal.out(), context.environment()),
                         style(color, terminal.err(), context.environment()),
                         terminal.out() ? terminal.columns().getAsInt() : 0,
                         terminal.out(),
                         terminal.err(),
-                        run.has(QUIET)));
+                        invocation.has(QUIET)));
     }
 
     static AnsiStyle style(ColorChoice color, boolean isTerminal, Map<String, String> environment) {

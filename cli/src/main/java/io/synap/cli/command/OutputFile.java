@@ -77,10 +77,11 @@ public final class OutputFile {
 
     /** Whether the path names a file descriptor of this process, as {@code /dev/stdout} does. */
     public static boolean isDescriptor(Path requestedPath) throws IOException {
-        return descriptor(requestedPath).isPresent();
+        return findDescriptorPath(requestedPath).isPresent();
     }
 
-    private static Optional<Path> descriptor(Path requestedPath) throws IOException {
+    /** Follows symbolic links one by one, and returns the entry of {@code /dev/fd} that they lead to, if any. */
+    private static Optional<Path> findDescriptorPath(Path requestedPath) throws IOException {
         Path path = requestedPath.toAbsolutePath();
         for (int links = 0; links < LINKS_MAX && Files.isDirectory(DESCRIPTORS) && Files.exists(path); links++) {
             Path folder = path.getParent();
@@ -101,7 +102,7 @@ public final class OutputFile {
      * file descriptor is appended to.
      */
     public static <T> T write(Path requestedPath, Access access, Content<T> content) throws IOException {
-        Optional<Path> descriptor = descriptor(requestedPath);
+        Optional<Path> descriptor = findDescriptorPath(requestedPath);
         if (descriptor.isPresent()) {
             return append(descriptor.get(), content);
         }
@@ -124,8 +125,11 @@ public final class OutputFile {
             return result;
         };
         // The replacement of an existing file stays private until it gets that file's permissions.
-        return replace(
-                file, isFile ? Access.OWNER : access, buffered, (tempFile, target) -> move(tempFile, target, access));
+        return writeViaTempFile(
+                file,
+                isFile ? Access.OWNER : access,
+                buffered,
+                (tempFile, target) -> moveKeepingAttributes(tempFile, target, access));
     }
 
     /**
@@ -143,14 +147,14 @@ public final class OutputFile {
                 || !Files.isWritable(folder)) {
             throw new IllegalArgumentException("'" + requestedPath + "' is not a file in a writable directory");
         }
-        return replace(file, Access.OWNER, content, DurableRename::replace);
+        return writeViaTempFile(file, Access.OWNER, content, DurableRename::replace);
     }
 
     private static Path resolve(Path requestedPath) throws IOException {
         return Files.isRegularFile(requestedPath) ? requestedPath.toRealPath() : requestedPath.toAbsolutePath();
     }
 
-    private static <T> T replace(Path file, Access access, SeekableContent<T> content, Replacement replacement)
+    private static <T> T writeViaTempFile(Path file, Access access, SeekableContent<T> content, Replacement replacement)
             throws IOException {
         Path folder = Objects.requireNonNull(file.getParent());
         Path tempFile = Files.createTempFile(folder, ".synap-", ".part", access.attributes(file));
@@ -186,7 +190,7 @@ public final class OutputFile {
         }
     }
 
-    private static void move(Path tempFile, Path file, Access access) throws IOException {
+    private static void moveKeepingAttributes(Path tempFile, Path file, Access access) throws IOException {
         try {
             if (Files.exists(file)) {
                 copyAttributes(file, tempFile);

@@ -14,7 +14,10 @@ import io.synap.protocol.text.Plural;
 import java.time.Duration;
 import java.util.Map;
 
-/** The CLI commands for exclusive consumer groups. Stateless. */
+/**
+ * The CLI commands for exclusive consumer groups. As in Kafka, each partition is assigned to one member, which commits
+ * offsets. A group reads a partitioned topic or a room (an unpartitioned stream). Stateless.
+ */
 public final class ConsumerGroupCliCommands {
     private static final CliParameter<String> GROUP = CliParameter.text("GROUP", "group_id", "");
     private static final CliParameter<String> MEMBER = CliParameter.text("MEMBER", "member_id", "");
@@ -78,8 +81,9 @@ public final class ConsumerGroupCliCommands {
                                 + Plural.of(created.get("partition_count").integer(), "partition") + ", "
                                 + created.get("strategy").text()));
         group.command("list", "List the names of all exclusive groups.")
-                .runs(run ->
-                        result().print(run, new Value.Sequence(CliPageFetcher.names(run, "group.list", "groups"))));
+                .runs(invocation -> result().print(
+                                invocation,
+                                new Value.Sequence(CliPageFetcher.names(invocation, "group.list", "groups"))));
         group.command("stats", "Show the members, partitions and lag of a group.", GROUP)
                 .calls("group.stats", result());
         group.command("delete", "Delete a group with its committed offsets.", GROUP)
@@ -129,23 +133,24 @@ public final class ConsumerGroupCliCommands {
                 .runs(ConsumerGroupCliCommands::reset);
     }
 
-    private static int commit(CliInvocation run) {
-        if (run.has(AS_MEMBER) != run.has(GENERATION)) {
-            throw run.usageError("use --member and --generation together");
+    private static int commit(CliInvocation invocation) {
+        if (invocation.has(AS_MEMBER) != invocation.has(GENERATION)) {
+            throw invocation.usageError("use --member and --generation together");
         }
-        return done("committed").print(run, run.call("group.commit"));
+        return done("committed").print(invocation, invocation.call("group.commit"));
     }
 
-    private static int printOffsets(CliInvocation run) {
-        return run.has(PARTITION)
-                ? result().print(run, run.call("group.offset"))
-                : rows("offsets", OFFSET_COLUMNS).print(run, run.call("group.offsets"));
+    private static int printOffsets(CliInvocation invocation) {
+        return invocation.has(PARTITION)
+                ? result().print(invocation, invocation.call("group.offset"))
+                : rows("offsets", OFFSET_COLUMNS).print(invocation, invocation.call("group.offsets"));
     }
 
-    private static int reset(CliInvocation run) {
-        if (run.has(RESET_TARGET) == run.has(OFFSETS) || (run.has(RESET_PARTITION) && !run.has(RESET_TARGET))) {
-            throw run.usageError("use either PARTITION=OFFSET or --to");
+    private static int reset(CliInvocation invocation) {
+        if (invocation.has(RESET_TARGET) == invocation.has(OFFSETS)
+                || (invocation.has(RESET_PARTITION) && !invocation.has(RESET_TARGET))) {
+            throw invocation.usageError("use either PARTITION=OFFSET or --to");
         }
-        return rows("offsets", RESET_COLUMNS).print(run, run.call("group.reset"));
+        return rows("offsets", RESET_COLUMNS).print(invocation, invocation.call("group.reset"));
     }
 }

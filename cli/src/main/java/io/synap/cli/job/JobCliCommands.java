@@ -6,7 +6,7 @@ import io.synap.cli.command.CliResultPrinter;
 import io.synap.cli.output.TableColumns;
 import java.util.List;
 
-/** The CLI commands for job types, job runs and schedules. Stateless. */
+/** The CLI commands for job types, job runs and schedules. A tick is one firing time of a cron schedule. Stateless. */
 public final class JobCliCommands {
     private static final CliParameter<String> TYPE = CliParameter.text("TYPE", "type", "");
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
@@ -18,11 +18,11 @@ public final class JobCliCommands {
             "--cron EXPRESSION", "cron", "Cron expression: five fields, six with seconds, or a name such as @daily.");
     private static final CliParameter<String> TYPE_FILTER =
             CliParameter.text("--type TYPE", "type", "Filter by job type.");
-    private static final CliResultPrinter OK = CliResultPrinter.done("OK");
-    private static final CliResultPrinter STARTED =
+    private static final CliResultPrinter PRINT_OK = CliResultPrinter.done("OK");
+    private static final CliResultPrinter PRINT_RUN_ID =
             CliResultPrinter.done(run -> run.get("id").text());
 
-    private static final List<CliParameter<?>> SETTINGS = List.of(
+    private static final List<CliParameter<?>> JOB_TYPE_OPTIONS = List.of(
             CliParameter.text("--description TEXT", "description", "Description of the job type."),
             CliParameter.text("--url URL", "url", "Webhook URL."),
             CliParameter.text("--secret SECRET", "secret", "Webhook signing secret; default: a generated one."),
@@ -31,7 +31,7 @@ public final class JobCliCommands {
             CliParameter.time("--backoff TIME", "backoff_ms", "Backoff after the first failed attempt."),
             CliParameter.time("--lease TIME", "timeout_ms", "Timeout of an attempt."));
 
-    private static final List<CliParameter<?>> SCHEDULE = List.of(
+    private static final List<CliParameter<?>> SCHEDULE_OPTIONS = List.of(
             ZONE,
             PAYLOAD,
             CliParameter.time("--jitter TIME", "jitter_ms", "Maximum jitter that is added to a tick."),
@@ -57,15 +57,17 @@ public final class JobCliCommands {
         jobs.command("create", "Create a job type. The secret of a webhook is shown only here.", TYPE)
                 .with(CliParameter.choice("--handler HANDLER", "handler", "worker or webhook.", "worker", "webhook")
                         .required())
-                .with(SETTINGS)
+                .with(JOB_TYPE_OPTIONS)
                 .calls(
                         "jobs.create_type",
                         CliResultPrinter.done(
                                 created -> created.get("secret").textIfAny().orElse("OK")));
         jobs.command("show", "Show a job type.", TYPE).calls("jobs.get_type", CliResultPrinter.result());
-        jobs.command("change", "Change a job type.", TYPE).with(SETTINGS).calls("jobs.update_type", OK);
+        jobs.command("change", "Change a job type.", TYPE)
+                .with(JOB_TYPE_OPTIONS)
+                .calls("jobs.update_type", PRINT_OK);
         jobs.command("delete", "Delete a job type with its queue and its history.", TYPE)
-                .calls("jobs.delete_type", OK);
+                .calls("jobs.delete_type", PRINT_OK);
         jobs.command("run", "Publish a job, and print its id.", TYPE, PAYLOAD)
                 .with(
                         CliParameter.time("--delay TIME", "delay_ms", "Delivery delay."),
@@ -75,7 +77,7 @@ public final class JobCliCommands {
                                 "Idempotency key: publish nothing if the history has a job with this key."),
                         CliParameter.text("--correlation-id ID", "correlation_id", "Correlation ID."),
                         CliParameter.text("--causation-id ID", "causation_id", "Causation ID."))
-                .calls("jobs.run", STARTED);
+                .calls("jobs.run", PRINT_RUN_ID);
         jobs.command(
                         "progress",
                         "Report the progress or the result of a received job.",
@@ -85,7 +87,7 @@ public final class JobCliCommands {
                         CliParameter.number("--percent NUMBER", "progress", "Progress, from 0 to 100."),
                         CliParameter.text("--note TEXT", "note", "Progress message."),
                         CliParameter.json("--result JSON", "result", "The job's result."))
-                .calls("jobs.report", OK);
+                .calls("jobs.report", PRINT_OK);
         jobs.command("history", "List job runs, the newest first.", TYPE_FILTER)
                 .with(CliParameter.text("--status STATUS", "status", "Filter by status, such as dead."))
                 .lists(
@@ -108,19 +110,21 @@ public final class JobCliCommands {
                                 .column("last_error"));
         schedules
                 .command("create", "Create a schedule.", ID, TYPE, CRON.required())
-                .with(SCHEDULE)
-                .calls("jobs.create_schedule", OK);
+                .with(SCHEDULE_OPTIONS)
+                .calls("jobs.create_schedule", PRINT_OK);
         schedules.command("show", "Show a schedule.", ID).calls("jobs.get_schedule", CliResultPrinter.result());
         schedules
                 .command("change", "Change a schedule.", ID, CRON)
-                .with(SCHEDULE)
-                .calls("jobs.update_schedule", OK);
-        schedules.command("delete", "Delete a schedule.", ID).calls("jobs.delete_schedule", OK);
-        schedules.command("pause", "Pause a schedule.", ID).calls("jobs.pause_schedule", OK);
-        schedules.command("resume", "Resume a schedule with its next tick.", ID).calls("jobs.resume_schedule", OK);
+                .with(SCHEDULE_OPTIONS)
+                .calls("jobs.update_schedule", PRINT_OK);
+        schedules.command("delete", "Delete a schedule.", ID).calls("jobs.delete_schedule", PRINT_OK);
+        schedules.command("pause", "Pause a schedule.", ID).calls("jobs.pause_schedule", PRINT_OK);
+        schedules
+                .command("resume", "Resume a schedule with its next tick.", ID)
+                .calls("jobs.resume_schedule", PRINT_OK);
         schedules
                 .command("run", "Publish the job of a schedule now, and print its id.", ID)
-                .calls("jobs.run_schedule", STARTED);
+                .calls("jobs.run_schedule", PRINT_RUN_ID);
         schedules
                 .command("times", "Print the next ticks of an expression or a schedule.", CRON, ZONE)
                 .with(

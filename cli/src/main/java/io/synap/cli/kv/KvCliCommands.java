@@ -30,7 +30,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The key-value CLI commands. Stateless. */
+/**
+ * The key-value CLI commands. A parameter is declared with its synopsis, its request field (empty if it is not sent
+ * automatically) and its help text. {@code ExitCodes.NEGATIVE} is exit code 1, for a negative answer such as a missing
+ * key. Stateless.
+ */
 public final class KvCliCommands {
     private static final int PAGE_KEYS = 1000;
 
@@ -55,10 +59,9 @@ public final class KvCliCommands {
             CliParameter.number("--by N", "amount", "Amount; default: 1.").withDefault(1L);
     private static final CliParameter<Map<String, String>> KEY_VALUES =
             CliParameter.pairs("KEY=VALUE...", "", "VALUE is text, - for standard input, or @FILE for a file.");
-    private static final CliParameter<Boolean> NONE_EXISTS =
+    private static final CliParameter<Boolean> MSET_NX =
             CliParameter.flag("--nx", "", "Only if none of the keys exists.");
-    private static final CliParameter<Boolean> NO_DESTINATION =
-            CliParameter.flag("--nx", "", "Only if TO does not exist.");
+    private static final CliParameter<Boolean> RENAME_NX = CliParameter.flag("--nx", "", "Only if TO does not exist.");
     private static final CliParameter<String> PATTERN = CliParameter.text(
                     "[PATTERN]", "pattern", "A pattern such as user:*; default: all keys.")
             .withDefault("*");
@@ -91,8 +94,8 @@ public final class KvCliCommands {
                 .with(PRINT_OLD)
                 .calls("kv.set", KvCliCommands::printWritten);
         kv.command("getset", "Set the value of a key and print the old value.", KEY, VALUE, BASE64, RAW)
-                .calls("kv.getset", (run, old) -> {
-                    printValue(run, old);
+                .calls("kv.getset", (invocation, old) -> {
+                    printValue(invocation, old);
                     return ExitCodes.OK;
                 });
         kv.command("getdel", "Delete a key and print its value.", KEY, RAW)
@@ -101,7 +104,7 @@ public final class KvCliCommands {
                 .runs(KvCliCommands::getAndExpire);
         kv.command("mget", "Print the values of several keys. Exit code 1 if one of them does not exist.", KEYS)
                 .calls("kv.mget", KvCliCommands::printValues);
-        kv.command("mset", "Set several keys in one atomic operation.", KEY_VALUES, NONE_EXISTS)
+        kv.command("mset", "Set several keys in one atomic operation.", KEY_VALUES, MSET_NX)
                 .runs(KvCliCommands::mset);
         kv.command("del", "Delete keys. Exit code 1 if none of them existed.", KEYS)
                 .calls("kv.mdel", count("deleted", "Deleted", "key").okIf(result -> isPositive(result, "deleted")));
@@ -111,7 +114,7 @@ public final class KvCliCommands {
 
     private static void addRangeAndCounterCommands(CliCommandGroup kv) {
         kv.command("append", "Append to the value of a key.", KEY, VALUE, BASE64)
-                .calls("kv.append", done(KvCliCommands::length));
+                .calls("kv.append", done(KvCliCommands::formatLength));
         kv.command("strlen", "Print the length of a value in bytes; 0 if the key does not exist.", KEY)
                 .calls("kv.strlen", number("length"));
         kv.command("getrange", "Print a byte range of a value.", KEY)
@@ -123,7 +126,7 @@ public final class KvCliCommands {
         kv.command("setrange", "Overwrite a byte range of a value.", KEY, VALUE, BASE64)
                 .with(CliParameter.number("--offset N", "offset", "Offset in bytes at which VALUE is written.")
                         .required())
-                .calls("kv.setrange", done(KvCliCommands::length));
+                .calls("kv.setrange", done(KvCliCommands::formatLength));
         kv.command("incr", "Increment the integer value of a key and print the result.", KEY, AMOUNT)
                 .calls("kv.incr", number("value"));
         kv.command("decr", "Decrement the integer value of a key and print the result.", KEY, AMOUNT)
@@ -145,8 +148,9 @@ public final class KvCliCommands {
                 .calls(
                         "key.type",
                         number("type").okIf(result -> !result.get("type").text().equals("none")));
-        kv.command("rename", "Rename a key.", SOURCE, DESTINATION, NO_DESTINATION)
-                .runs(run -> done("OK").print(run, run.call(run.has(NO_DESTINATION) ? "key.renamenx" : "key.rename")));
+        kv.command("rename", "Rename a key.", SOURCE, DESTINATION, RENAME_NX)
+                .runs(invocation -> done("OK")
+                        .print(invocation, invocation.call(invocation.has(RENAME_NX) ? "key.renamenx" : "key.rename")));
         kv.command("copy", "Copy a key.", SOURCE, DESTINATION)
                 .with(CliParameter.flag("--replace", "replace", "Overwrite TO if it exists."))
                 .calls("key.copy", done("OK"));
@@ -155,9 +159,11 @@ public final class KvCliCommands {
                         "key.randomkey",
                         field("key").okIf(result -> !result.get("key").isNull()));
         kv.command("touch", "Update the last access time of keys, and print how many of them exist.", KEYS)
-                .calls("kv.touch", (run, result) -> {
-                    number("count").print(run, result);
-                    return result.get("count").integer() == run.get(KEYS).size() ? ExitCodes.OK : ExitCodes.NEGATIVE;
+                .calls("kv.touch", (invocation, result) -> {
+                    number("count").print(invocation, result);
+                    return result.get("count").integer() == invocation.get(KEYS).size()
+                            ? ExitCodes.OK
+                            : ExitCodes.NEGATIVE;
                 });
     }
 
@@ -183,10 +189,10 @@ public final class KvCliCommands {
         return new CliCommand("watch", "Print changes of keys with their values as they happen.")
                 .with(CliParameter.texts("PATTERN...", "keys", "A key, or a pattern such as user:*."))
                 .with(CliParameter.text("--cursor CURSOR", "cursor", "Continue after the event with this cursor."))
-                .follows("kv.watch", "watching %s; press Ctrl-C to stop", KvCliCommands::describe);
+                .follows("kv.watch", "watching %s; press Ctrl-C to stop", KvCliCommands::formatKeyEvent);
     }
 
-    private static String describe(AnsiStyle style, WireEvent event) {
+    private static String formatKeyEvent(AnsiStyle style, WireEvent event) {
         return event.type().equals("gap")
                 ? CliEventLineBuilder.gapLine(style)
                 : new CliEventLineBuilder(style)
@@ -203,20 +209,20 @@ public final class KvCliCommands {
         return result.get(field).integer() > 0;
     }
 
-    private static String length(Value result) {
+    private static String formatLength(Value result) {
         return "OK, " + result.get("length").integer() + " bytes";
     }
 
-    private static int printValue(CliInvocation run, Value value) {
-        return run.has(RAW) && !value.isNull()
-                ? CliResultPrinter.raw(run, value.bytes())
-                : result().okIf(stored -> !stored.isNull()).print(run, value);
+    private static int printValue(CliInvocation invocation, Value value) {
+        return invocation.has(RAW) && !value.isNull()
+                ? CliResultPrinter.raw(invocation, value.bytes())
+                : result().okIf(stored -> !stored.isNull()).print(invocation, value);
     }
 
-    private static int printWritten(CliInvocation run, Value result) {
+    private static int printWritten(CliInvocation invocation, Value result) {
         boolean written = result.get("written").flag();
-        CliOutput output = run.output();
-        if (run.has(PRINT_OLD) && !output.isJson()) {
+        CliOutput output = invocation.output();
+        if (invocation.has(PRINT_OLD) && !output.isJson()) {
             output.result(result.get("old_value"));
         } else {
             output.done(result, written ? "OK, version " + result.get("version").integer() : "not written");
@@ -224,14 +230,14 @@ public final class KvCliCommands {
         return written ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int printChanged(CliInvocation run, Value result) {
+    private static int printChanged(CliInvocation invocation, Value result) {
         boolean changed = result.get("result").flag();
-        run.output().done(result, changed ? "OK" : "unchanged");
+        invocation.output().done(result, changed ? "OK" : "unchanged");
         return changed ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int printValues(CliInvocation run, Value result) {
-        List<String> keys = run.get(KEYS);
+    private static int printValues(CliInvocation invocation, Value result) {
+        List<String> keys = invocation.get(KEYS);
         List<Value> values = result.get("values").elements();
         List<Value> rows = new ArrayList<>();
         for (int i = 0; i < values.size(); i++) {
@@ -240,15 +246,15 @@ public final class KvCliCommands {
                     .value("value", ExportedKey.asText(values.get(i)))
                     .build());
         }
-        run.output().rows(List.of("key", "value"), rows);
+        invocation.output().rows(List.of("key", "value"), rows);
         return values.stream().noneMatch(Value::isNull) ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int printTtl(CliInvocation run, Value result) {
+    private static int printTtl(CliInvocation invocation, Value result) {
         boolean exists = result.get("exists").flag();
         Value millis = result.get("ttl_ms");
         String text = millis.isNull() ? "never expires" : Durations.format(rounded(millis.integer()));
-        run.output().value(result, exists ? text : "no such key");
+        invocation.output().value(result, exists ? text : "no such key");
         return exists ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
@@ -257,52 +263,55 @@ public final class KvCliCommands {
         return millis < 10_000 ? Duration.ofMillis(millis) : Duration.ofSeconds((millis + 500) / 1000);
     }
 
-    private static int getAndExpire(CliInvocation run) {
-        if (run.has(PERSIST) == (run.has(TTL) || run.has(EXPIRE_AT))) {
-            throw run.usageError("use one of --ttl, --at and --persist");
+    private static int getAndExpire(CliInvocation invocation) {
+        if (invocation.has(PERSIST) == (invocation.has(TTL) || invocation.has(EXPIRE_AT))) {
+            throw invocation.usageError("use one of --ttl, --at and --persist");
         }
-        return printValue(run, run.call("kv.getex"));
+        return printValue(invocation, invocation.call("kv.getex"));
     }
 
-    private static int expire(CliInvocation run) {
-        if (run.has(TTL_ARGUMENT) == run.has(EXPIRE_AT)) {
-            throw run.usageError("use either TIME or --at");
+    private static int expire(CliInvocation invocation) {
+        if (invocation.has(TTL_ARGUMENT) == invocation.has(EXPIRE_AT)) {
+            throw invocation.usageError("use either TIME or --at");
         }
-        return printChanged(run, run.call("kv.expire"));
+        return printChanged(invocation, invocation.call("kv.expire"));
     }
 
-    private static int mset(CliInvocation run) {
+    private static int mset(CliInvocation invocation) {
         List<CliRequestBuilder> pairs = new ArrayList<>();
-        run.get(KEY_VALUES)
+        invocation
+                .get(KEY_VALUES)
                 .forEach((key, value) ->
-                        pairs.add(new CliRequestBuilder().text("key", key).bytes("value", run.content(value))));
-        Value result = run.call(
-                run.has(NONE_EXISTS) ? "kv.msetnx" : "kv.mset", new CliRequestBuilder().objects("pairs", pairs));
+                        pairs.add(new CliRequestBuilder().text("key", key).bytes("value", invocation.content(value))));
+        Value result = invocation.call(
+                invocation.has(MSET_NX) ? "kv.msetnx" : "kv.mset", new CliRequestBuilder().objects("pairs", pairs));
         boolean written = result.get("success").flag();
-        run.output().done(result, written ? "OK, " + Plural.of(pairs.size(), "key") : "not written");
+        invocation.output().done(result, written ? "OK, " + Plural.of(pairs.size(), "key") : "not written");
         return written ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int printExists(CliInvocation run) {
-        List<Value> rows = run.get(KEYS).stream()
-                .map(key -> run.call("kv.exists", new CliRequestBuilder().text("key", key)))
+    private static int printExists(CliInvocation invocation) {
+        List<Value> rows = invocation.get(KEYS).stream()
+                .map(key -> invocation.call("kv.exists", new CliRequestBuilder().text("key", key)))
                 .toList();
         if (rows.size() == 1) {
-            run.output().value(rows.getFirst(), rows.getFirst().get("exists").flag() ? "yes" : "no");
+            invocation
+                    .output()
+                    .value(rows.getFirst(), rows.getFirst().get("exists").flag() ? "yes" : "no");
         } else {
-            run.output().rows(List.of("key", "exists"), rows);
+            invocation.output().rows(List.of("key", "exists"), rows);
         }
         return rows.stream().allMatch(row -> row.get("exists").flag()) ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static int listKeys(CliInvocation run) {
-        CliOutput output = run.output();
-        long remaining = run.get(LIMIT) > 0 ? run.get(LIMIT) : Long.MAX_VALUE;
+    private static int listKeys(CliInvocation invocation) {
+        CliOutput output = invocation.output();
+        long remaining = invocation.get(LIMIT) > 0 ? invocation.get(LIMIT) : Long.MAX_VALUE;
         Optional<String> cursor = Optional.empty();
         do {
-            CliRequestBuilder page = run.request().number("limit", Math.min(remaining, PAGE_KEYS));
+            CliRequestBuilder page = invocation.request().number("limit", Math.min(remaining, PAGE_KEYS));
             cursor.ifPresent(at -> page.text("cursor", at));
-            Value result = run.call("kv.scan", page);
+            Value result = invocation.call("kv.scan", page);
             List<Value> keys = result.get("keys").elements();
             keys.forEach(key -> output.event(key, PlainTextFormatter.of(key)));
             output.flush();
@@ -312,11 +321,11 @@ public final class KvCliCommands {
         return ExitCodes.OK;
     }
 
-    private static int deleteAll(CliInvocation run) {
-        if (!ConfirmationPrompt.isConfirmed(run, "Delete ALL keys?")) {
-            run.output().note("nothing was deleted");
+    private static int deleteAll(CliInvocation invocation) {
+        if (!ConfirmationPrompt.isConfirmed(invocation, "Delete ALL keys?")) {
+            invocation.output().note("nothing was deleted");
             return ExitCodes.NEGATIVE;
         }
-        return count("flushed", "Deleted", "key").print(run, run.call("kv.flushall"));
+        return count("flushed", "Deleted", "key").print(invocation, invocation.call("kv.flushall"));
     }
 }

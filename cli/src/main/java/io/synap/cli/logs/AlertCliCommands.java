@@ -10,11 +10,11 @@ import java.util.List;
 final class AlertCliCommands {
     private static final CliParameter<String> PROJECT = LogProjectCliCommands.PROJECT;
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
-    private static final CliResultPrinter OK = CliResultPrinter.done("OK");
-    private static final CliResultPrinter COUNT =
+    private static final CliResultPrinter PRINT_OK = CliResultPrinter.done("OK");
+    private static final CliResultPrinter PRINT_COUNT =
             CliResultPrinter.done(done -> Long.toString(done.get("count").integer()));
 
-    private static final CliParameter<String> KIND = CliParameter.choice(
+    private static final CliParameter<String> RULE_TYPE = CliParameter.choice(
             "--type TYPE",
             "type",
             "pattern, rate, absence, anomaly, query, requests or performance.",
@@ -26,7 +26,7 @@ final class AlertCliCommands {
             "requests",
             "performance");
 
-    private static final List<CliParameter<?>> RULE = List.of(
+    private static final List<CliParameter<?>> RULE_OPTIONS = List.of(
             CliParameter.text("--name TEXT", "name", "Display name."),
             CliParameter.text("--pattern ID", "pattern_id", "Only the records of this pattern."),
             CliParameter.text("--level LEVEL", "level", "Only records of at least this level."),
@@ -58,7 +58,7 @@ final class AlertCliCommands {
             CliParameter.texts("--channel ID", "channels", "Channel to notify; can be repeated."),
             CliParameter.bool("--enabled BOOLEAN", "enabled", "Enable or disable the rule."));
 
-    private static final List<CliParameter<?>> CHANNEL = List.of(
+    private static final List<CliParameter<?>> CHANNEL_OPTIONS = List.of(
             CliParameter.text("--room ROOM", "room", "Room to publish the notifications to."),
             CliParameter.text("--url URL", "url", "URL of the receiver."),
             CliParameter.pairs("--header NAME=VALUE", "headers", "Header of each request; can be repeated."),
@@ -105,19 +105,19 @@ final class AlertCliCommands {
         CliCommandGroup rules = new CliCommandGroup("rules", "Manage alert rules.");
         rules.command("list", "List the rules of a project.", PROJECT, LogProjectCliCommands.SEARCH)
                 .lists("logs.list_alert_rules", new TableColumns("id", "type", "state", "firing", "last_error"));
-        rules.command("create", "Create a rule.", PROJECT, ID, KIND.required())
-                .with(RULE)
-                .calls("logs.create_alert_rule", OK);
+        rules.command("create", "Create a rule.", PROJECT, ID, RULE_TYPE.required())
+                .with(RULE_OPTIONS)
+                .calls("logs.create_alert_rule", PRINT_OK);
         rules.command("show", "Show a rule with its state.", PROJECT, ID)
                 .calls("logs.get_alert_rule", CliResultPrinter.result());
         rules.command("change", "Change, enable or disable a rule.", PROJECT, ID)
-                .with(RULE)
-                .calls("logs.update_alert_rule", OK);
+                .with(RULE_OPTIONS)
+                .calls("logs.update_alert_rule", PRINT_OK);
         rules.command("delete", "Delete a rule, and resolve its alerts.", PROJECT, ID)
-                .calls("logs.delete_alert_rule", OK);
-        rules.command("try", "Dry-run a rule: show its alerts without storing or sending anything.", PROJECT, KIND)
+                .calls("logs.delete_alert_rule", PRINT_OK);
+        rules.command("try", "Dry-run a rule: show its alerts without storing or sending anything.", PROJECT, RULE_TYPE)
                 .with(CliParameter.text("--rule ID", "id", "Start from this stored rule."))
-                .with(RULE)
+                .with(RULE_OPTIONS)
                 .calls("logs.try_alert_rule", CliResultPrinter.result());
         return rules;
     }
@@ -140,7 +140,7 @@ final class AlertCliCommands {
                                 "pagerduty",
                                 "alertmanager")
                         .required())
-                .with(CHANNEL)
+                .with(CHANNEL_OPTIONS)
                 .calls(
                         "logs.create_channel",
                         CliResultPrinter.done(
@@ -148,10 +148,10 @@ final class AlertCliCommands {
         channels.command("show", "Show a channel with the state of its queue.", PROJECT, ID)
                 .calls("logs.get_channel", CliResultPrinter.result());
         channels.command("change", "Change a channel.", PROJECT, ID)
-                .with(CHANNEL)
-                .calls("logs.update_channel", OK);
+                .with(CHANNEL_OPTIONS)
+                .calls("logs.update_channel", PRINT_OK);
         channels.command("delete", "Delete a channel with its queue.", PROJECT, ID)
-                .calls("logs.delete_channel", OK);
+                .calls("logs.delete_channel", PRINT_OK);
         channels.command("test", "Send a test notification to a channel. Exit code 1 if that fails.", PROJECT, ID)
                 .calls(
                         "logs.test_channel",
@@ -166,9 +166,9 @@ final class AlertCliCommands {
                                 .column("error"));
         channels.command("redrive", "Redrive the dead letters of a channel.", PROJECT, ID)
                 .with(CliParameter.texts("--message ID", "message_ids", "Redrive only this message; can be repeated."))
-                .calls("logs.redrive_notifications", COUNT);
+                .calls("logs.redrive_notifications", PRINT_COUNT);
         channels.command("purge", "Delete the dead letters of a channel.", PROJECT, ID)
-                .calls("logs.purge_dead_notifications", COUNT);
+                .calls("logs.purge_dead_notifications", PRINT_COUNT);
         return channels;
     }
 
@@ -192,7 +192,7 @@ final class AlertCliCommands {
                 .calls(
                         "logs.create_silence",
                         CliResultPrinter.done(created -> created.get("id").text()));
-        silences.command("delete", "Delete a silence.", PROJECT, ID).calls("logs.delete_silence", OK);
+        silences.command("delete", "Delete a silence.", PROJECT, ID).calls("logs.delete_silence", PRINT_OK);
         return silences;
     }
 }

@@ -35,7 +35,7 @@ final class AnomalyCliCommands {
     private AnomalyCliCommands() {}
 
     static void addTo(CliCommandGroup logs) {
-        TableColumns findings = new TableColumns()
+        TableColumns findingColumns = new TableColumns()
                 .instant("from", "from_ms")
                 .column("kind")
                 .column("score")
@@ -66,8 +66,9 @@ final class AnomalyCliCommands {
                                 "--session NAME", "session", "The attribute that names a session; default: trace_id."))
                 .with(LogReadCliCommands.filters())
                 .with(LIMITS)
-                .runs(run -> print(run, "logs.find_anomalies", List.of(Map.entry("findings", findings))));
-        TableColumns pairs = new TableColumns("support", "confidence", "lift", "lag_ms", "direction")
+                .runs(invocation -> callAndPrint(
+                        invocation, "logs.find_anomalies", List.of(Map.entry("findings", findingColumns))));
+        TableColumns correlationColumns = new TableColumns("support", "confidence", "lift", "lag_ms", "direction")
                 .column("first", "first", AnomalyCliCommands::sideLabel)
                 .column("second", "second", AnomalyCliCommands::sideLabel);
         logs.command("correlations", "Find correlated patterns.", PROJECT, PROJECTS, ERRORS, SENSITIVITY)
@@ -85,10 +86,10 @@ final class AnomalyCliCommands {
                         CliParameter.number("--support N", "support_min", "Minimum support of a pair; default: 3."))
                 .with(LogReadCliCommands.filters())
                 .with(LIMITS)
-                .runs(run -> print(
-                        run,
-                        run.has(ERRORS) ? "logs.find_error_correlations" : "logs.find_correlations",
-                        List.of(Map.entry("correlations", pairs))));
+                .runs(invocation -> callAndPrint(
+                        invocation,
+                        invocation.has(ERRORS) ? "logs.find_error_correlations" : "logs.find_correlations",
+                        List.of(Map.entry("correlations", correlationColumns))));
         addTimeline(logs);
     }
 
@@ -120,8 +121,10 @@ final class AnomalyCliCommands {
                                 "--id-attribute NAME", "id_attribute", "Attribute that holds the request ID."))
                 .with(LogReadCliCommands.filters())
                 .with(LIMITS)
-                .runs(run -> print(
-                        run, "logs.multi_log", List.of(Map.entry("sources", sources), Map.entry("entries", entries))));
+                .runs(invocation -> callAndPrint(
+                        invocation,
+                        "logs.multi_log",
+                        List.of(Map.entry("sources", sources), Map.entry("entries", entries))));
     }
 
     /** Returns the label for one side of a correlation: its pattern template, source or project. */
@@ -131,10 +134,18 @@ final class AnomalyCliCommands {
                 : side.get("source") instanceof Value.Text source ? source : side.get("project");
     }
 
-    private static int print(CliInvocation run, String command, List<Map.Entry<String, TableColumns>> tables) {
-        Value result = run.callWithin(DEADLINE, command, LogReadCliCommands.request(run, Instant.now()));
-        int code = LogProjectCliCommands.print(run, result, tables);
-        result.get("limits_reached").elements().forEach(each -> run.output().note(each.text()));
+    /**
+     * Calls a server command, and prints its result with a note for each limit that it reached.
+     *
+     * @param tables the list fields of the result, each with its table columns
+     */
+    private static int callAndPrint(
+            CliInvocation invocation, String command, List<Map.Entry<String, TableColumns>> tables) {
+        Value result = invocation.callWithin(DEADLINE, command, LogReadCliCommands.request(invocation, Instant.now()));
+        int code = LogProjectCliCommands.print(invocation, result, tables);
+        result.get("limits_reached")
+                .elements()
+                .forEach(each -> invocation.output().note(each.text()));
         return code;
     }
 }

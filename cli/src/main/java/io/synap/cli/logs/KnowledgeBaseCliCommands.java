@@ -33,11 +33,11 @@ final class KnowledgeBaseCliCommands {
     private static final CliParameter<String> TAG = CliParameter.text("--tag TAG", "tag", "Filter by tag.");
     private static final CliParameter<Long> VERSION =
             CliParameter.number("--at-version N", "version", "Use this earlier version of the entry.");
-    private static final CliParameter<Long> EXPECTED =
+    private static final CliParameter<Long> EXPECTED_VERSION =
             CliParameter.number("--if-version N", "expected_version", "Fail unless the entry has this version.");
     private static final CliParameter<String> ENTRIES =
             CliParameter.content("ENTRIES", "", "Output of the export command; @FILE, or - for standard input.");
-    private static final List<CliParameter<?>> CONTENT = List.of(
+    private static final List<CliParameter<?>> CONTENT_OPTIONS = List.of(
             CliParameter.texts("--pattern ID", "pattern_ids", "ID of a related log pattern; can be repeated."),
             CliParameter.text("--template TEXT", "template", "The message, with <*> for its variables."),
             CliParameter.content("--example TEXT", "example", "Example log message."),
@@ -94,13 +94,13 @@ final class KnowledgeBaseCliCommands {
     }
 
     private static void addChanges(CliCommandGroup knowledge) {
-        CliResultPrinter version = CliResultPrinter.done(entry ->
+        CliResultPrinter versionPrinter = CliResultPrinter.done(entry ->
                 entry.get("id").text() + ", version " + entry.get("version").integer());
         knowledge
                 .command("add", "Add an entry.", PROJECT, CliParameter.text("TITLE", "title", ""))
                 .with(CliParameter.text("--id ID", "id", "Entry ID; default: random."))
-                .with(CONTENT)
-                .calls("logs.knowledge.create", version);
+                .with(CONTENT_OPTIONS)
+                .calls("logs.knowledge.create", versionPrinter);
         knowledge
                 .command(
                         "change",
@@ -108,9 +108,9 @@ final class KnowledgeBaseCliCommands {
                         PROJECT,
                         ID,
                         CliParameter.text("--title TEXT", "title", "Single-line title."))
-                .with(CONTENT)
-                .with(EXPECTED)
-                .calls("logs.knowledge.update", version);
+                .with(CONTENT_OPTIONS)
+                .with(EXPECTED_VERSION)
+                .calls("logs.knowledge.update", versionPrinter);
         knowledge
                 .command(
                         "delete",
@@ -118,13 +118,19 @@ final class KnowledgeBaseCliCommands {
                         PROJECT,
                         ID,
                         LogProjectCliCommands.HARD,
-                        EXPECTED,
+                        EXPECTED_VERSION,
                         ConfirmationPrompt.YES)
-                .runs(run ->
-                        LogProjectCliCommands.delete(run, "logs.knowledge.delete", "the entry with all its versions"));
+                .runs(invocation -> LogProjectCliCommands.delete(
+                        invocation, "logs.knowledge.delete", "the entry with all its versions"));
         knowledge
-                .command("restore", "Restore a deleted entry, or a former version.", PROJECT, ID, VERSION, EXPECTED)
-                .calls("logs.knowledge.restore", version);
+                .command(
+                        "restore",
+                        "Restore a deleted entry, or a former version.",
+                        PROJECT,
+                        ID,
+                        VERSION,
+                        EXPECTED_VERSION)
+                .calls("logs.knowledge.restore", versionPrinter);
         knowledge
                 .command("vote", "Rate an entry as helpful or not helpful.", PROJECT, ID)
                 .with(CliParameter.bool("HELPFUL", "helpful", "true or false."))
@@ -137,9 +143,9 @@ final class KnowledgeBaseCliCommands {
                 .runs(KnowledgeBaseCliCommands::importEntries);
     }
 
-    private static int printSuggestions(CliInvocation run, Value result) {
-        if (run.output().isJson()) {
-            return CliResultPrinter.result().print(run, result);
+    private static int printSuggestions(CliInvocation invocation, Value result) {
+        if (invocation.output().isJson()) {
+            return CliResultPrinter.result().print(invocation, result);
         }
         List<Value> rows = new ArrayList<>();
         for (Value each : result.get("suggestions").elements()) {
@@ -150,16 +156,17 @@ final class KnowledgeBaseCliCommands {
             row.put("reasons", new Value.Text(kinds));
             rows.add(new Value.Structure(row));
         }
-        new TableColumns("id", "score", "reasons", "title").print(run.output(), rows);
+        new TableColumns("id", "score", "reasons", "title").print(invocation.output(), rows);
         return ExitCodes.OK;
     }
 
     /** Merges all pages into one document, pretty-printed so that Git diffs stay small. */
-    private static int export(CliInvocation run) {
+    private static int export(CliInvocation invocation) {
         ObjectNode file = new ObjectMapper().createObjectNode();
         ArrayNode entries = file.putArray("entries");
-        for (Optional<String> after = Optional.of(""); after.isPresent(); ) {
-            Value page = run.call("logs.knowledge.export", run.request().text("after", after.get()));
+        for (Optional<String> cursor = Optional.of(""); cursor.isPresent(); ) {
+            Value page = invocation.call(
+                    "logs.knowledge.export", invocation.request().text("after", cursor.get()));
             for (Value entry : page.get("entries").elements()) {
                 ObjectNode json = entries.addObject();
                 entry.members().forEach((name, value) -> {
@@ -170,12 +177,12 @@ final class KnowledgeBaseCliCommands {
                     }
                 });
             }
-            after = page.get("next").textIfAny();
+            cursor = page.get("next").textIfAny();
         }
-        return CliResultPrinter.raw(run, (file.toPrettyString() + "\n").getBytes(StandardCharsets.UTF_8));
+        return CliResultPrinter.raw(invocation, (file.toPrettyString() + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
-    private static int importEntries(CliInvocation run) throws IOException {
+    private static int importEntries(CliInvocation invocation) throws IOException {
         JsonNode entries;
         try {
             // Parses strictly. Otherwise concatenated files, or keys duplicated by a merge, would silently lose
@@ -183,34 +190,35 @@ final class KnowledgeBaseCliCommands {
             entries = new ObjectMapper()
                     .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .enable(DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY)
-                    .readTree(run.content(run.get(ENTRIES)))
+                    .readTree(invocation.content(invocation.get(ENTRIES)))
                     .path("entries");
         } catch (JsonProcessingException e) {
-            throw run.usageError("ENTRIES must be one JSON document in UTF-8, without duplicate keys"
+            throw invocation.usageError("ENTRIES must be one JSON document in UTF-8, without duplicate keys"
                     + (e.getLocation() == null
                             ? ""
                             : "; see line " + e.getLocation().getLineNr()));
         }
         if (!entries.isArray()) {
-            throw run.usageError("ENTRIES must be an object with the array \"entries\"");
+            throw invocation.usageError("ENTRIES must be an object with the array \"entries\"");
         }
         Map<String, Value> totals = new LinkedHashMap<>();
         int next = 0;
         do {
             if (next > 0) {
-                run.output().note(Plural.of(next, "entry is", "entries are") + " imported");
+                invocation.output().note(Plural.of(next, "entry is", "entries are") + " imported");
             }
             List<String> batch = new ArrayList<>();
             for (int chars = 0; next < entries.size() && batch.size() < BATCH_ENTRIES && chars < BATCH_CHARS; next++) {
                 batch.add(entries.get(next).toString());
                 chars += batch.getLast().length();
             }
-            CliRequestBuilder request = run.request().json("entries", "[" + String.join(",", batch) + "]");
-            run.call("logs.knowledge.import", request)
+            CliRequestBuilder request = invocation.request().json("entries", "[" + String.join(",", batch) + "]");
+            invocation
+                    .call("logs.knowledge.import", request)
                     .members()
                     .forEach((name, count) ->
                             totals.merge(name, count, (a, b) -> new Value.Whole(a.integer() + b.integer())));
         } while (next < entries.size());
-        return CliResultPrinter.result().print(run, new Value.Structure(totals));
+        return CliResultPrinter.result().print(invocation, new Value.Structure(totals));
     }
 }

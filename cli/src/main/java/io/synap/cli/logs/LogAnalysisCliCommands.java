@@ -33,7 +33,7 @@ final class LogAnalysisCliCommands {
             LogReadCliCommands.level("level__gte"),
             LogProjectCliCommands.SEARCH);
 
-    private static final Map.Entry<String, TableColumns> BOTTLENECKS = Map.entry(
+    private static final Map.Entry<String, TableColumns> BOTTLENECK_TABLE = Map.entry(
             "bottlenecks",
             new TableColumns("count", "total_ms", "p50_ms", "p95_ms", "p99_ms")
                     .column("trend", "trend", trend -> trend.get("direction"))
@@ -47,7 +47,8 @@ final class LogAnalysisCliCommands {
                 .with(FILTERS)
                 .calls(
                         "logs.bottlenecks",
-                        (run, response) -> LogProjectCliCommands.print(run, response, List.of(BOTTLENECKS)));
+                        (invocation, response) ->
+                                LogProjectCliCommands.print(invocation, response, List.of(BOTTLENECK_TABLE)));
         CliCommandGroup analyses =
                 new CliCommandGroup("analyses", "Analyse a file, a time range or a room, and store the result.");
         analyses.command("start", "Start an analysis.", PROJECT)
@@ -73,7 +74,7 @@ final class LogAnalysisCliCommands {
                         new TableColumns("id", "name", "kind", "status", "records", "errors")
                                 .instant("created", "created_ms"));
         analyses.command("show", "Show an analysis with its result.", PROJECT, ID)
-                .calls("logs.get_analysis", LogAnalysisCliCommands::print);
+                .calls("logs.get_analysis", LogAnalysisCliCommands::printAnalysis);
         analyses.command("metrics", "Show the counts, the times and the quality of an analysis.", ID)
                 .calls("logs.analysis_metrics", CliResultPrinter.result());
         analyses.command("compare", "Show what has changed since an earlier analysis.", PROJECT, ID)
@@ -91,12 +92,18 @@ final class LogAnalysisCliCommands {
         logs.add(analyses);
     }
 
-    private static int watch(CliInvocation run) {
-        CliOutput output = run.output();
+    private static int watch(CliInvocation invocation) {
+        CliOutput output = invocation.output();
         AtomicBoolean hasFailed = new AtomicBoolean();
-        // Stops after one counted event. The handler counts only the final event, not progress updates.
+        // Reads until the handler has returned true once, which it does only for the final event. There is no time
+        // limit.
         int code = CliSubscriptionReader.run(
-                run.client().events("logs.subscribe_analyses", run.request().build()), 1, Optional.empty(), event -> {
+                invocation
+                        .client()
+                        .events("logs.subscribe_analyses", invocation.request().build()),
+                1,
+                Optional.empty(),
+                event -> {
                     if (event.get("status").isNull()) {
                         return false;
                     }
@@ -116,24 +123,24 @@ final class LogAnalysisCliCommands {
         return hasFailed.get() ? ExitCodes.NEGATIVE : code;
     }
 
-    private static int print(CliInvocation run, Value analysis) {
+    private static int printAnalysis(CliInvocation invocation, Value analysis) {
         Value result = analysis.get("result");
-        if (result.isNull() || run.output().isJson()) {
-            return CliResultPrinter.result().print(run, analysis);
+        if (result.isNull() || invocation.output().isJson()) {
+            return CliResultPrinter.result().print(invocation, analysis);
         }
         // If the first anomaly has a "change" field, it is printed above the tables as the probable cause of an
         // incident.
         result.get("anomalies").elements().stream()
                 .limit(1)
                 .filter(each -> !each.get("change").isNull())
-                .forEach(cause -> printIncident(run.output(), cause));
+                .forEach(cause -> printIncident(invocation.output(), cause));
         Map<String, Value> fields = new LinkedHashMap<>(analysis.members());
         fields.putAll(result.members());
         fields.remove("result");
         fields.values().removeIf(Value::isNull);
         TableColumns patterns = new TableColumns("count", "level", "category", "severity", "template");
         return LogProjectCliCommands.print(
-                run,
+                invocation,
                 new Value.Structure(fields),
                 List.of(
                         Map.entry(
@@ -145,7 +152,7 @@ final class LogAnalysisCliCommands {
                                         .column("template")),
                         Map.entry("exceptions", new TableColumns("count", "service", "type", "origin")),
                         Map.entry("patterns", patterns),
-                        BOTTLENECKS));
+                        BOTTLENECK_TABLE));
     }
 
     private static void printIncident(CliOutput output, Value cause) {
@@ -162,7 +169,7 @@ final class LogAnalysisCliCommands {
         output.result(new Value.Text(""));
     }
 
-    private static int printComparison(CliInvocation run, Value comparison) {
+    private static int printComparison(CliInvocation invocation, Value comparison) {
         List<Map.Entry<String, TableColumns>> tables = new ArrayList<>();
         for (String change : List.of("appeared", "vanished", "changed")) {
             tables.add(Map.entry(change, new TableColumns("before", "after").column(change, "template")));
@@ -170,6 +177,6 @@ final class LogAnalysisCliCommands {
         tables.add(Map.entry(
                 "durations",
                 new TableColumns("factor").column("duration", "name").column("template")));
-        return LogProjectCliCommands.print(run, comparison, tables);
+        return LogProjectCliCommands.print(invocation, comparison, tables);
     }
 }

@@ -58,13 +58,16 @@ final class LogAssistantCliCommands {
     static void addTo(CliCommandGroup logs) {
         logs.command("explain", "Explain an analysis, a pattern or an entry.", PROJECT, PATTERN, TEXT)
                 .with(OPTIONS)
-                .runs(run -> {
+                .runs(invocation -> {
                     CliRequestBuilder request = new CliRequestBuilder();
-                    run.find(TEXT)
+                    invocation
+                            .find(TEXT)
                             .ifPresent(text -> request.text(
                                     "text",
-                                    text.equals("-") ? new String(run.content(text), StandardCharsets.UTF_8) : text));
-                    var _ = ask(run, "logs.explain", request);
+                                    text.equals("-")
+                                            ? new String(invocation.content(text), StandardCharsets.UTF_8)
+                                            : text));
+                    var _ = ask(invocation, "logs.explain", request);
                     return ExitCodes.OK;
                 });
         logs.command("chat", "Ask questions about an analysis.", PROJECT, QUESTION)
@@ -72,20 +75,20 @@ final class LogAssistantCliCommands {
                 .runs(LogAssistantCliCommands::chat);
     }
 
-    private static int chat(CliInvocation run) {
-        if (run.has(QUESTION)) {
-            var _ = ask(run, "logs.chat", new CliRequestBuilder().text("message", run.get(QUESTION)));
+    private static int chat(CliInvocation invocation) {
+        if (invocation.has(QUESTION)) {
+            var _ = ask(invocation, "logs.chat", new CliRequestBuilder().text("message", invocation.get(QUESTION)));
             return ExitCodes.OK;
         }
-        if (run.context().terminal().in()) {
-            run.output().note("Type a question on each line; press Ctrl-D to exit.");
+        if (invocation.context().terminal().in()) {
+            invocation.output().note("Type a question on each line; press Ctrl-D to exit.");
         }
-        InputLineReader input = new InputLineReader(run.context().in(), InputEncoding.of(run));
+        InputLineReader input = new InputLineReader(invocation.context().in(), InputEncoding.of(invocation));
         List<Value> messages = new ArrayList<>();
         for (Optional<byte[]> line = input.next(); line.isPresent(); line = input.next()) {
             String question = new String(line.get(), StandardCharsets.UTF_8);
             String answer = ask(
-                    run,
+                    invocation,
                     "logs.chat",
                     new CliRequestBuilder()
                             .text("message", question)
@@ -108,13 +111,14 @@ final class LogAssistantCliCommands {
     }
 
     /** Streams the answer to the output, and returns its full text. */
-    private static String ask(CliInvocation run, String command, CliRequestBuilder request) {
-        CliOutput output = run.output();
-        run.addOptionsTo(request);
-        String path =
-                "/api/v1/projects/" + LogIngestCliCommands.urlEncode(run.get(PROJECT)) + command.replace("logs.", "/");
-        if (run.has(PREVIEW)) {
-            Value result = run.call(command, request.merge(run.argumentFields()));
+    private static String ask(CliInvocation invocation, String command, CliRequestBuilder request) {
+        CliOutput output = invocation.output();
+        invocation.addOptionsTo(request);
+        // The command logs.NAME has the HTTP route /NAME below the project.
+        String path = "/api/v1/projects/" + LogIngestCliCommands.urlEncode(invocation.get(PROJECT))
+                + command.replace("logs.", "/");
+        if (invocation.has(PREVIEW)) {
+            Value result = invocation.call(command, request.merge(invocation.argumentFields()));
             Value prompt = result.get("prompt");
             output.value(
                     result,
@@ -122,7 +126,7 @@ final class LogAssistantCliCommands {
             return "";
         }
         Value finalResult = CliHttpClient.streamEvents(
-                run, path, request.flag("stream", true), run.deadlineOr(DEADLINE), (type, data) -> {
+                invocation, path, request.flag("stream", true), invocation.deadlineOr(DEADLINE), (type, data) -> {
                     if (!output.isJson()) {
                         String text = type.equals("reset")
                                 ? "\n[The model's answer was interrupted.]\n\n"

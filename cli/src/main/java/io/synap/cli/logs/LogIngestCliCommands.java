@@ -69,34 +69,37 @@ final class LogIngestCliCommands {
                 .runs(LogIngestCliCommands::send);
     }
 
-    private static int upload(CliInvocation run) throws IOException {
-        Path file = run.get(FILE);
+    private static int upload(CliInvocation invocation) throws IOException {
+        Path file = invocation.get(FILE);
         boolean isStdin = file.toString().equals(CliValueReader.STDIO_NAME);
         // A size of 0 means unknown: the input is then streamed to its end, without a Content-Length.
         long size = !isStdin && Files.isRegularFile(file) ? Files.size(file) : 0;
-        String name = run.find(NAME).orElse(isStdin ? "stdin" : String.valueOf(file.getFileName()));
-        String path = "/api/v1/projects/" + urlEncode(run.get(LogProjectCliCommands.PROJECT)) + "/files?wait="
-                + !run.has(NO_WAIT) + "&name=" + urlEncode(name);
+        String name = invocation.find(NAME).orElse(isStdin ? "stdin" : String.valueOf(file.getFileName()));
+        String path = "/api/v1/projects/" + urlEncode(invocation.get(LogProjectCliCommands.PROJECT)) + "/files?wait="
+                + !invocation.has(NO_WAIT) + "&name=" + urlEncode(name);
         Value stored;
-        try (InputStream in = CliValueReader.open(file, run.context().in());
-                ProgressBar progress = run.output().progress("upload", size)) {
+        try (InputStream in = CliValueReader.open(file, invocation.context().in());
+                ProgressBar progress = invocation.output().progress("upload", size)) {
             BodyPublisher body = BodyPublishers.ofInputStream(
                     () -> boundedWithProgress(in, size == 0 ? Long.MAX_VALUE : size, progress));
             // With a Content-Length, the server can reject an oversized file before it is sent.
             stored = CliHttpClient.upload(
-                    run,
+                    invocation,
                     path,
                     size == 0 ? body : BodyPublishers.fromPublisher(body, size),
-                    run.deadlineOr(UPLOAD_TIMEOUT));
+                    invocation.deadlineOr(UPLOAD_TIMEOUT));
         }
-        run.output()
+        invocation
+                .output()
                 .done(
                         stored,
                         stored.get("status").text() + ", "
                                 + Plural.of(stored.get("lines").integer(), "line") + ", id "
                                 + stored.get("id").text());
         if (!stored.get("warnings").isNull()) {
-            stored.get("warnings").elements().forEach(each -> run.output().note(each.text()));
+            stored.get("warnings")
+                    .elements()
+                    .forEach(each -> invocation.output().note(each.text()));
         }
         return ExitCodes.OK;
     }
@@ -120,18 +123,21 @@ final class LogIngestCliCommands {
         };
     }
 
-    private static int send(CliInvocation run) {
-        InputEncoding encoding =
-                run.has(InputEncoding.NAME) ? InputEncoding.of(run) : new InputEncoding(Optional.of("binary"));
-        InputLineReader input = new InputLineReader(run.context().in(), encoding);
-        LogBatchSender sender = new LogBatchSender(run);
+    private static int send(CliInvocation invocation) {
+        // Without an explicit encoding, lines are read as raw bytes and decoded one by one in decodeLine.
+        InputEncoding encoding = invocation.has(InputEncoding.NAME)
+                ? InputEncoding.of(invocation)
+                : new InputEncoding(Optional.of("binary"));
+        InputLineReader input = new InputLineReader(invocation.context().in(), encoding);
+        LogBatchSender sender = new LogBatchSender(invocation);
         List<String> lines = new ArrayList<>();
         sender.probe();
-        try (ProgressBar progress = run.output().progress("send", 0)) {
+        try (ProgressBar progress = invocation.output().progress("send", 0)) {
             long chars = 0;
             for (Optional<byte[]> line = input.nextOrBlank(); line.isPresent(); line = input.nextOrBlank()) {
                 lines.add(decodeLine(line.get()));
                 chars += lines.getLast().length();
+                // Sends a batch when it is full, or when the next read would block.
                 if (lines.size() == BATCH_LINES_MAX || chars >= BATCH_CHARS_MAX || !input.isReady()) {
                     sender.send(lines);
                     progress.advance(lines.size());
@@ -146,7 +152,8 @@ final class LogIngestCliCommands {
         Map<String, Long> totals = sender.totals();
         CliResultBuilder result = new CliResultBuilder();
         totals.forEach(result::number);
-        run.output()
+        invocation
+                .output()
                 .done(
                         result.build(),
                         totals.entrySet().stream()
@@ -165,6 +172,7 @@ final class LogIngestCliCommands {
         if (text.indexOf('\uFFFD') >= 0 && !Arrays.equals(text.getBytes(StandardCharsets.UTF_8), line)) {
             text = new String(line, Charset.forName("windows-1252"));
         }
+        // Truncates without splitting a surrogate pair.
         return text.length() <= LINE_CHARS_MAX
                 ? text
                 : text.substring(0, text.offsetByCodePoints(LINE_CHARS_MAX - 1, 1));

@@ -60,7 +60,9 @@ public final class LogProjectCliCommands {
                 .column("formats")
                 .column("problems");
         logs.command("stats", "Show the counts, the backlog and the sources of a project.", PROJECT)
-                .calls("logs.stats", (run, stats) -> print(run, stats, List.of(Map.entry("sources", counts))));
+                .calls(
+                        "logs.stats",
+                        (invocation, stats) -> print(invocation, stats, List.of(Map.entry("sources", counts))));
         return logs;
     }
 
@@ -85,7 +87,7 @@ public final class LogProjectCliCommands {
                         PROJECT,
                         HARD,
                         ConfirmationPrompt.YES)
-                .runs(run -> delete(run, "logs.delete_project", "the project with all its records"));
+                .runs(invocation -> delete(invocation, "logs.delete_project", "the project with all its records"));
         projects.command("restore", "Restore a soft-deleted project.", PROJECT)
                 .calls("logs.restore_project", done("OK"));
         return projects;
@@ -109,22 +111,26 @@ public final class LogProjectCliCommands {
                         id,
                         HARD,
                         ConfirmationPrompt.YES)
-                .runs(run -> delete(run, "logs.delete_file", "the file with all its records"));
+                .runs(invocation -> delete(invocation, "logs.delete_file", "the file with all its records"));
         return files;
     }
 
-    static int delete(CliInvocation run, String command, String targetDescription) {
-        if (run.has(HARD) && !ConfirmationPrompt.isConfirmed(run, "Remove " + targetDescription + "?")) {
+    static int delete(CliInvocation invocation, String command, String targetDescription) {
+        if (invocation.has(HARD) && !ConfirmationPrompt.isConfirmed(invocation, "Remove " + targetDescription + "?")) {
             return ExitCodes.NEGATIVE;
         }
-        return done("OK").print(run, run.call(command));
+        return done("OK").print(invocation, invocation.call(command));
     }
 
-    /** Prints the fields of a result, and below them a table for each of these lists that is not empty. */
-    static int print(CliInvocation run, Value result, List<Map.Entry<String, TableColumns>> tables) {
-        CliOutput output = run.output();
+    /**
+     * Prints the non-list fields of a result, followed by a table for each non-empty list.
+     *
+     * @param tables the names of the list fields to print, each with its columns
+     */
+    static int print(CliInvocation invocation, Value result, List<Map.Entry<String, TableColumns>> tables) {
+        CliOutput output = invocation.output();
         if (output.isJson()) {
-            return result().print(run, result);
+            return result().print(invocation, result);
         }
         Map<String, Value> fields = new LinkedHashMap<>(result.members());
         fields.values().removeIf(Value.Sequence.class::isInstance);

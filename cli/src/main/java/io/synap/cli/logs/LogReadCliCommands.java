@@ -22,9 +22,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** The commands that print records. Stateless. */
+/**
+ * The CLI commands that print log records. A filter is sent as a request field named {@code FIELD__OPERATOR}, such as
+ * {@code level__gte}. Stateless.
+ */
 final class LogReadCliCommands {
-    private static final CliParameter<String> ANY_PROJECT =
+    private static final CliParameter<String> OPTIONAL_PROJECT =
             CliParameter.text("[PROJECT]", "project", "Default: all projects.");
     static final CliParameter<Map<String, String>> WHERE = CliParameter.pairs(
             "--where FIELD=VALUE",
@@ -37,7 +40,7 @@ final class LogReadCliCommands {
             CliParameter.time("--since TIME", "", "Start this long ago, such as 10m.");
     static final CliParameter<Instant> FROM =
             CliParameter.instant("--from TIME", "from", "Start at this time, such as 2026-03-01T10:00:00Z.");
-    private static final List<CliParameter<?>> SELECTION = List.of(
+    private static final List<CliParameter<?>> SELECTION_OPTIONS = List.of(
             level("level__gte"),
             LogProjectCliCommands.SEARCH,
             CliParameter.text("--source ID", "source", "Only records of this source or file."),
@@ -56,12 +59,12 @@ final class LogReadCliCommands {
     }
 
     static void addTo(CliCommandGroup logs) {
-        logs.command("read", "Print the latest records, in arrival order.", ANY_PROJECT)
-                .with(SELECTION)
+        logs.command("read", "Print the latest records, in arrival order.", OPTIONAL_PROJECT)
+                .with(SELECTION_OPTIONS)
                 .with(CliParameter.instant("--to TIME", "to", "End before this time."), CliPageFetcher.LIMIT)
                 .runs(LogReadCliCommands::read);
         logs.command("tail", "Print records as they arrive.", LogProjectCliCommands.PROJECT)
-                .with(SELECTION)
+                .with(SELECTION_OPTIONS)
                 .with(CliParameter.text("--cursor CURSOR", "cursor", "Continue after the record with this cursor."))
                 .with(CliSubscriptionPrinter.STOP_OPTIONS)
                 .runs(LogReadCliCommands::tail);
@@ -78,36 +81,39 @@ final class LogReadCliCommands {
                 CliParameter.instant("--to TIME", "to", "End before this time."));
     }
 
-    static CliRequestBuilder request(CliInvocation run, Instant now) {
-        if (run.has(SINCE) && run.has(FROM)) {
-            throw run.usageError("use either --since or --from");
+    static CliRequestBuilder request(CliInvocation invocation, Instant now) {
+        if (invocation.has(SINCE) && invocation.has(FROM)) {
+            throw invocation.usageError("use either --since or --from");
         }
-        CliRequestBuilder filters = where(run);
-        run.find(SINCE).ifPresent(ago -> filters.number("from", now.minus(ago).toEpochMilli()));
-        return run.request().merge(filters);
+        CliRequestBuilder filters = where(invocation);
+        invocation
+                .find(SINCE)
+                .ifPresent(ago -> filters.number("from", now.minus(ago).toEpochMilli()));
+        return invocation.request().merge(filters);
     }
 
-    static CliRequestBuilder where(CliInvocation run) {
+    static CliRequestBuilder where(CliInvocation invocation) {
         CliRequestBuilder filters = new CliRequestBuilder();
         // An explicit operator makes the server reject unknown fields.
-        run.find(WHERE)
+        invocation
+                .find(WHERE)
                 .orElse(Map.of())
                 .forEach((name, value) -> filters.text(name.contains("__") ? name : name + "__eq", value));
         return filters;
     }
 
-    private static int read(CliInvocation run) {
-        CliOutput output = run.output();
+    private static int read(CliInvocation invocation) {
+        CliOutput output = invocation.output();
         Instant now = Instant.now();
         // A limit of 0 means all records, which are streamed oldest first. To print only the latest records, they are
         // fetched newest first and reversed.
-        boolean ascending = run.has(FIRST) || run.get(CliPageFetcher.LIMIT) == 0;
-        Consumer<Value> print = record -> print(run, output, record, record);
+        boolean ascending = invocation.has(FIRST) || invocation.get(CliPageFetcher.LIMIT) == 0;
+        Consumer<Value> print = record -> printRecord(invocation, output, record, record);
         List<Value> newestFirst = new ArrayList<>();
         boolean hasMore = CliPageFetcher.forEach(
-                run,
-                run.has(ANY_PROJECT) ? "logs.list_records" : "logs.list_all_records",
-                () -> request(run, now).text("order", ascending ? "asc" : "desc"),
+                invocation,
+                invocation.has(OPTIONAL_PROJECT) ? "logs.list_records" : "logs.list_all_records",
+                () -> request(invocation, now).text("order", ascending ? "asc" : "desc"),
                 ascending ? print : newestFirst::add);
         newestFirst.reversed().forEach(print);
         output.flush();
@@ -115,39 +121,46 @@ final class LogReadCliCommands {
         return ExitCodes.OK;
     }
 
-    private static int tail(CliInvocation run) {
-        CliOutput output = run.output();
-        CliRequestBuilder request = request(run, Instant.now());
-        if (run.has(FIRST)) {
+    private static int tail(CliInvocation invocation) {
+        CliOutput output = invocation.output();
+        CliRequestBuilder request = request(invocation, Instant.now());
+        if (invocation.has(FIRST)) {
             request.text("from", "first");
         }
-        return CliSubscriptionPrinter.follow(run, run.client().events("logs.subscribe", request.build()), event -> {
-            boolean isRecord = event.type().equals("log-update");
-            if (isRecord) {
-                print(run, output, CliSubscriptionPrinter.valueOf(event), event.get("record"));
-            } else if (event.type().equals("gap")) {
-                output.styledEvent(
-                        CliSubscriptionPrinter.valueOf(event),
-                        new CliEventLineBuilder(output.style())
-                                .kind("gap")
-                                .word("records are missing here")
-                                .toString());
-            } else {
-                CliSubscriptionPrinter.noteOpened(output, event, "following the project; press Ctrl-C to stop");
-            }
-            output.flush();
-            return isRecord;
-        });
+        return CliSubscriptionPrinter.follow(
+                invocation, invocation.client().events("logs.subscribe", request.build()), event -> {
+                    boolean isRecord = event.type().equals("log-update");
+                    if (isRecord) {
+                        printRecord(invocation, output, CliSubscriptionPrinter.valueOf(event), event.get("record"));
+                    } else if (event.type().equals("gap")) {
+                        output.styledEvent(
+                                CliSubscriptionPrinter.valueOf(event),
+                                new CliEventLineBuilder(output.style())
+                                        .kind("gap")
+                                        .word("records are missing here")
+                                        .toString());
+                    } else {
+                        CliSubscriptionPrinter.noteOpened(output, event, "following the project; press Ctrl-C to stop");
+                    }
+                    output.flush();
+                    return isRecord;
+                });
     }
 
-    static void print(CliInvocation run, CliOutput output, Value jsonOutput, Value stored) {
+    /**
+     * Prints one log record. The project is shown only if the command line names none.
+     *
+     * @param jsonOutput the value to print in JSON format
+     * @param stored the record to print as text; it may still be unparsed JSON
+     */
+    static void printRecord(CliInvocation invocation, CliOutput output, Value jsonOutput, Value stored) {
         if (output.isJson()) {
             output.event(jsonOutput, "");
             return;
         }
         Value record = stored instanceof Value.Json(var document) ? JsonValueParser.parse(document) : stored;
         String body = record.get("body").text();
-        if (run.has(RAW)) {
+        if (invocation.has(RAW)) {
             output.event(jsonOutput, body);
             return;
         }
@@ -163,7 +176,7 @@ final class LogReadCliCommands {
                             default -> PlainTextFormatter.escaped(level, /* keepLines= */ false);
                         })
                 .name(
-                        run.has(ANY_PROJECT) || run.has(LogProjectCliCommands.PROJECT)
+                        invocation.has(OPTIONAL_PROJECT) || invocation.has(LogProjectCliCommands.PROJECT)
                                 ? Value.nothing()
                                 : record.get("project"))
                 .name(record.get("source"))

@@ -28,9 +28,9 @@ final class LogSearchCliCommands {
             "both");
     private static final CliParameter<Duration> SINCE =
             CliParameter.time("--since TIME", "last_ms", "Start this long ago, such as 10m.");
-    private static final List<CliParameter<?>> RANGE =
+    private static final List<CliParameter<?>> TIME_RANGE_OPTIONS =
             List.of(SINCE, LogReadCliCommands.FROM, CliParameter.instant("--to TIME", "to", "End before this time."));
-    private static final List<CliParameter<?>> PAGE = List.of(
+    private static final List<CliParameter<?>> PAGING_OPTIONS = List.of(
             CliParameter.number("-n, --limit N", "limit", "Maximum number of records, up to 1000; default: 100."),
             CliParameter.text("--cursor CURSOR", "cursor", "Continue with older records."),
             LogReadCliCommands.RAW);
@@ -43,19 +43,19 @@ final class LogSearchCliCommands {
     static void addTo(CliCommandGroup logs) {
         logs.command("search", "Print the latest records that match, in timestamp order.", PROJECT, QUERY)
                 .with(FILTERS)
-                .with(RANGE)
-                .with(PAGE)
-                .runs(run -> printRecords(run, call(run, "logs.search")));
+                .with(TIME_RANGE_OPTIONS)
+                .with(PAGING_OPTIONS)
+                .runs(invocation -> printRecords(invocation, callWithFilters(invocation, "logs.search")));
         logs.command("histogram", "Print a histogram of the matching records over time.", PROJECT, QUERY)
                 .with(FILTERS)
-                .with(RANGE)
+                .with(TIME_RANGE_OPTIONS)
                 .with(
                         CliParameter.time(
                                 "--step TIME", "step_ms", "Bucket width; default: chosen for up to 100 buckets."),
                         CliParameter.text("--by FIELD", "by", "The field to group by; default: level."))
-                .runs(run -> printTable(
-                        run,
-                        call(run, "logs.histogram"),
+                .runs(invocation -> printTable(
+                        invocation,
+                        callWithFilters(invocation, "logs.histogram"),
                         "buckets",
                         new TableColumns()
                                 .instant("start", "start_ms")
@@ -68,10 +68,13 @@ final class LogSearchCliCommands {
                         CliParameter.text("FIELD", "field", ""),
                         QUERY)
                 .with(FILTERS)
-                .with(RANGE)
+                .with(TIME_RANGE_OPTIONS)
                 .with(CliParameter.number("-n, --limit N", "limit", "Maximum number of values; default: 10."))
-                .runs(run ->
-                        printTable(run, call(run, "logs.top_values"), "values", new TableColumns("count", "value")));
+                .runs(invocation -> printTable(
+                        invocation,
+                        callWithFilters(invocation, "logs.top_values"),
+                        "values",
+                        new TableColumns("count", "value")));
         logs.command("index", "Show the status of a project's search index.", PROJECT)
                 .calls("logs.index_status", CliResultPrinter.result());
         logs.add(savedSearches());
@@ -100,19 +103,22 @@ final class LogSearchCliCommands {
         saved.command("delete", "Delete a saved search.", PROJECT, ID)
                 .calls("logs.delete_search", CliResultPrinter.done("OK"));
         saved.command("run", "Print the latest records of a saved search.", PROJECT, ID)
-                .with(RANGE)
-                .with(PAGE)
+                .with(TIME_RANGE_OPTIONS)
+                .with(PAGING_OPTIONS)
                 .calls("logs.run_search", LogSearchCliCommands::printRecords);
         return saved;
     }
 
-    private static Value call(CliInvocation run, String command) {
-        return run.call(command, run.request().merge(LogReadCliCommands.where(run)));
+    private static Value callWithFilters(CliInvocation invocation, String command) {
+        return invocation.call(command, invocation.request().merge(LogReadCliCommands.where(invocation)));
     }
 
-    private static int printRecords(CliInvocation run, Value page) {
-        CliOutput output = run.output();
-        page.get("data").elements().reversed().forEach(record -> LogReadCliCommands.print(run, output, record, record));
+    private static int printRecords(CliInvocation invocation, Value page) {
+        CliOutput output = invocation.output();
+        page.get("data")
+                .elements()
+                .reversed()
+                .forEach(record -> LogReadCliCommands.printRecord(invocation, output, record, record));
         output.flush();
         page.get("metadata")
                 .get("cursor")
@@ -122,12 +128,12 @@ final class LogSearchCliCommands {
         return ExitCodes.OK;
     }
 
-    private static int printTable(CliInvocation run, Value result, String rows, TableColumns columns) {
-        CliOutput output = run.output();
+    private static int printTable(CliInvocation invocation, Value result, String rowsField, TableColumns columns) {
+        CliOutput output = invocation.output();
         if (output.isJson()) {
-            return CliResultPrinter.result().print(run, result);
+            return CliResultPrinter.result().print(invocation, result);
         }
-        columns.print(output, result.get(rows).elements());
+        columns.print(output, result.get(rowsField).elements());
         noteIfIncomplete(output, result);
         return ExitCodes.OK;
     }

@@ -77,7 +77,7 @@ public final class CliOutput {
     }
 
     /** Prints one member of the result in table format, or the whole result in JSON format. */
-    public void number(Value result, String member) {
+    public void printMember(Value result, String member) {
         value(result, PlainTextFormatter.of(result.get(member)));
     }
 

@@ -27,7 +27,11 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** The CLI commands for queues. Stateless. */
+/**
+ * The CLI commands for queues. A received message is leased to its consumer, and a receipt identifies that delivery. A
+ * parameter is declared with its synopsis, its request field (empty if it is not sent automatically) and its help text.
+ * Stateless.
+ */
 public final class QueueCliCommands {
     static final CliParameter<String> QUEUE = CliParameter.text("QUEUE", "queue", "");
 
@@ -45,21 +49,21 @@ public final class QueueCliCommands {
     /** The maximum number of pipelined {@code queue.stats} requests while listing queues. */
     private static final int STATS_CALLS_MAX = 64;
 
-    private static final TableColumns QUEUES = new TableColumns("queue", "depth", "ready", "delayed")
+    private static final TableColumns QUEUE_COLUMNS = new TableColumns("queue", "depth", "ready", "delayed")
             .column("in flight", "in_flight")
             .column("dead letters", "dead_letters")
             .column("consumers")
             .column("oldest ms", "oldest_ready_age_ms")
             .column("paused", "settings.paused")
             .flag("internal");
-    private static final TableColumns MESSAGES = new TableColumns()
+    private static final TableColumns MESSAGE_COLUMNS = new TableColumns()
             .column("id", "message_id")
             .column("state")
             .instant("published", "published_ms")
             .column("priority")
             .column("deliveries", "deliveries_total")
             .column("bytes", "payload_length");
-    private static final TableColumns DEAD_LETTERS = new TableColumns()
+    private static final TableColumns DEAD_LETTER_COLUMNS = new TableColumns()
             .column("id", "message_id")
             .column("reason")
             .instant("died", "last_died_ms")
@@ -150,18 +154,19 @@ public final class QueueCliCommands {
 
     private static void addDeliveries(CliCommandGroup queue) {
         queue.add(QueueReceiveCliCommands.receive());
-        queue.command("ack", "Acknowledge messages.", QUEUE, RECEIPTS).runs(run -> settle(run, "ack", "acknowledged"));
+        queue.command("ack", "Acknowledge messages.", QUEUE, RECEIPTS)
+                .runs(invocation -> settle(invocation, "ack", "acknowledged"));
         queue.command("nack", "Requeue messages: at once, after a delay, or after the queue's backoff.")
                 .with(QUEUE, RECEIPTS)
                 .with(CliParameter.time("--delay TIME", "delay_ms", "Time before the next delivery."))
                 .with(CliParameter.flag("--backoff", "backoff", "Wait for the queue's backoff."), ERROR)
-                .runs(run -> settle(run, "nack", "requeued"));
+                .runs(invocation -> settle(invocation, "nack", "requeued"));
         queue.command("reject", "Move messages to the dead-letter queue.", QUEUE, RECEIPTS, ERROR)
-                .runs(run -> settle(run, "reject", "rejected"));
+                .runs(invocation -> settle(invocation, "reject", "rejected"));
         queue.command("extend", "Extend leases.", QUEUE, RECEIPTS)
                 .with(CliParameter.time("--lease TIME", "lease_ms", "New lease duration, starting now, such as 30s.")
                         .required())
-                .runs(run -> settle(run, "extend", "extended"));
+                .runs(invocation -> settle(invocation, "extend", "extended"));
         queue.add(QueueReceiveCliCommands.consume());
         queue.add(QueueReceiveCliCommands.tail());
     }
@@ -171,7 +176,7 @@ public final class QueueCliCommands {
         queue.command("stats", "Show the statistics and settings of a queue.", QUEUE)
                 .calls("queue.stats", result());
         queue.command("messages", "List messages without receiving them, oldest first.", QUEUE)
-                .lists("queue.messages", MESSAGES);
+                .lists("queue.messages", MESSAGE_COLUMNS);
         queue.command("show", "Show a message in any state with its payload and history, without receiving it.")
                 .with(QUEUE, ID)
                 .calls("queue.peek", result());
@@ -207,14 +212,14 @@ public final class QueueCliCommands {
                 "Manage the dead-letter queue: messages that were rejected, expired, or delivered too " + "often.");
         dead.command("list", "List dead letters, oldest first.", QUEUE)
                 .with(DeadLetterCliActions.FILTER)
-                .lists("queue.dead", DEAD_LETTERS);
+                .lists("queue.dead", DEAD_LETTER_COLUMNS);
         dead.command("show", "Show a dead letter with its payload and history.", QUEUE, ID, RAW)
                 .calls(
                         "queue.deadget",
-                        (run, letter) -> run.has(RAW)
+                        (invocation, letter) -> invocation.has(RAW)
                                 ? CliResultPrinter.raw(
-                                        run, letter.get("payload").bytes())
-                                : result().print(run, letter));
+                                        invocation, letter.get("payload").bytes())
+                                : result().print(invocation, letter));
         dead.add(new DeadLetterCliActions("queue.redrive", "queue.redrivestate", "queue.stats")
                 .redrive(
                         "Return dead letters to the queue, by ID or all that match the options. Shows the progress."
@@ -230,47 +235,55 @@ public final class QueueCliCommands {
                 .with(CliParameter.texts("ID...", "ids", ""))
                 .calls("queue.remove", CliResultPrinter.batch("removed"));
         dead.command("purge", "Remove all dead letters.", QUEUE)
-                .runs(run -> count("purged", "Removed", "dead letter")
-                        .print(run, run.call("queue.purge", run.request().text("scope", "dead"))))
+                .runs(invocation -> count("purged", "Removed", "dead letter")
+                        .print(
+                                invocation,
+                                invocation.call(
+                                        "queue.purge", invocation.request().text("scope", "dead"))))
                 .confirm("Remove all dead letters of queue '%s'?");
         return dead;
     }
 
-    private static int publish(CliInvocation run) {
-        if (run.has(PAYLOAD) == StdinBatchPublisher.isUsed(run)) {
-            throw run.usageError("use either PAYLOAD or one of --batch and --lines");
+    private static int publish(CliInvocation invocation) {
+        if (invocation.has(PAYLOAD) == StdinBatchPublisher.isUsed(invocation)) {
+            throw invocation.usageError("use either PAYLOAD or one of --batch and --lines");
         }
-        if (StdinBatchPublisher.isUsed(run)) {
-            return StdinBatchPublisher.publish(run, "queue.mpublish", "messages", "payload", "messages");
+        if (StdinBatchPublisher.isUsed(invocation)) {
+            return StdinBatchPublisher.publish(invocation, "queue.mpublish", "messages", "payload", "messages");
         }
-        Value result = run.call("queue.publish");
+        Value result = invocation.call("queue.publish");
         String id = result.get("message_id").text();
-        run.output().done(result, result.get("duplicate").flag() ? "duplicate of message " + id : "message " + id);
+        invocation
+                .output()
+                .done(result, result.get("duplicate").flag() ? "duplicate of message " + id : "message " + id);
         return ExitCodes.OK;
     }
 
     /**
      * Acknowledges, requeues, rejects or extends deliveries. With a single receipt, a refusal is reported as an error.
      */
-    private static int settle(CliInvocation run, String command, String text) {
-        List<String> receipts = run.get(RECEIPTS);
-        CliRequestBuilder request = run.request();
+    private static int settle(CliInvocation invocation, String command, String confirmation) {
+        List<String> receipts = invocation.get(RECEIPTS);
+        CliRequestBuilder request = invocation.request();
         return receipts.size() == 1
-                ? done(text).print(run, run.call("queue." + command, request.text("receipt", receipts.getFirst())))
-                : CliResultPrinter.batch(text)
-                        .print(run, run.call("queue." + command, request.texts("receipts", receipts)));
+                ? done(confirmation)
+                        .print(
+                                invocation,
+                                invocation.call("queue." + command, request.text("receipt", receipts.getFirst())))
+                : CliResultPrinter.batch(confirmation)
+                        .print(invocation, invocation.call("queue." + command, request.texts("receipts", receipts)));
     }
 
     private record StatsCall(Value name, CompletionStage<Value> stats) {}
 
-    private static int list(CliInvocation run) {
-        SynapClient client = run.client();
-        // A name that is not text is returned in an object.
-        List<Value> names = CliPageFetcher.names(run, "queue.list", "queues").stream()
+    private static int list(CliInvocation invocation) {
+        SynapClient client = invocation.client();
+        // The server wraps a binary queue name in an object with the field "queue".
+        List<Value> names = CliPageFetcher.names(invocation, "queue.list", "queues").stream()
                 .map(name -> name instanceof Value.Structure ? name.get("queue") : name)
                 .toList();
-        if (run.has(NAMES_ONLY)) {
-            run.output().result(new Value.Sequence(names));
+        if (invocation.has(NAMES_ONLY)) {
+            invocation.output().result(new Value.Sequence(names));
             return ExitCodes.OK;
         }
         List<Value> rows = new ArrayList<>();
@@ -283,7 +296,7 @@ public final class QueueCliCommands {
             calls.add(new StatsCall(name, client.command("queue.stats", request.build())));
         }
         calls.forEach(call -> addRow(call, rows));
-        QUEUES.print(run.output(), rows);
+        QUEUE_COLUMNS.print(invocation.output(), rows);
         return ExitCodes.OK;
     }
 

@@ -39,7 +39,7 @@ final class QueueReceiveCliCommands {
     private static final CliParameter<Boolean> FOLLOW = CliParameter.flag(
             "-f, --follow", "", "Wait for more messages until interrupted, and retry while the server is down.");
 
-    private static final TableColumns MESSAGES = new TableColumns("receipt", "priority")
+    private static final TableColumns MESSAGE_COLUMNS = new TableColumns("receipt", "priority")
             .column("delivery", "delivery_count")
             .flag("redelivered")
             .instant("lease until", "lease_deadline_ms")
@@ -93,7 +93,7 @@ final class QueueReceiveCliCommands {
             messages.forEach(message -> printRaw(run.output(), message));
             run.output().flush();
         } else if (!messages.isEmpty() || run.output().isJson()) {
-            MESSAGES.print(run.output(), messages);
+            MESSAGE_COLUMNS.print(run.output(), messages);
         }
         return messages.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
     }
@@ -103,23 +103,27 @@ final class QueueReceiveCliCommands {
         output.raw(LINE_END);
     }
 
+    /**
+     * Consumes until {@code --count} is reached (0 means no limit) or, unless following, the queue is empty. Returns
+     * the exit code.
+     */
     private int consumeAll() {
         long count = run.get(COUNT);
         long printed = 0;
         while (count == 0 || printed < count) {
-            List<Value> messages = receive(count == 0 ? MESSAGES_MAX : Math.min(MESSAGES_MAX, count - printed));
+            List<Value> messages = receiveBatch(count == 0 ? MESSAGES_MAX : Math.min(MESSAGES_MAX, count - printed));
             if (messages.isEmpty() && !isFollowing) {
                 break;
             }
             if (!messages.isEmpty()) {
-                consume(messages);
+                printAndAcknowledge(messages);
                 printed += messages.size();
             }
         }
         return printed == 0 && count == 0 && !isFollowing ? ExitCodes.NEGATIVE : ExitCodes.OK;
     }
 
-    private List<Value> receive(long max) {
+    private List<Value> receiveBatch(long max) {
         CliRequestBuilder request = run.request().number("max", max);
         Duration wait = isFollowing ? POLL_TIME : Duration.ZERO;
         if (isFollowing) {
@@ -131,13 +135,13 @@ final class QueueReceiveCliCommands {
                     .get("messages")
                     .elements();
         } catch (SynapClientException e) {
-            retryOrThrow(e);
+            pauseOrRethrow(e);
             return List.of();
         }
     }
 
     /** Prints messages and then acknowledges them. */
-    private void consume(List<Value> messages) {
+    private void printAndAcknowledge(List<Value> messages) {
         boolean isPrinted = false;
         try {
             messages.forEach(this::print);
@@ -159,7 +163,7 @@ final class QueueReceiveCliCommands {
                 output.note(refused + " could not be acknowledged and will be redelivered; is the lease too short?");
             }
         } catch (SynapClientException e) {
-            retryOrThrow(e);
+            pauseOrRethrow(e);
         }
     }
 
@@ -192,7 +196,7 @@ final class QueueReceiveCliCommands {
     }
 
     /** Pauses before a retry if the failure is transient and the command is following. Otherwise rethrows it. */
-    private void retryOrThrow(SynapClientException failure) {
+    private void pauseOrRethrow(SynapClientException failure) {
         boolean isTemporary =
                 failure.kind() == ErrorCode.Kind.UNAVAILABLE || failure.kind() == ErrorCode.Kind.INDETERMINATE;
         if (!isFollowing

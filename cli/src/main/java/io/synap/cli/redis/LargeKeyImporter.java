@@ -12,14 +12,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Imports a large key in chunks. The chunks go to a temporary key that is renamed when it is complete; a resumed import
- * restarts the key. Confined to one run.
+ * Imports a large Redis key into Synap in chunks. The chunks go to a temporary key that is renamed when it is complete;
+ * a resumed import restarts the key. A "deadline" is an expiry time in epoch milliseconds, or 0 for none. Confined to
+ * one run.
  *
  * <p>Methods that return a string return the reason for skipping the key, or an empty string on success.
  */
 final class LargeKeyImporter {
 
-    private static final int COMMAND_WORDS = 2000;
+    private static final int COMMAND_ARGUMENTS_MAX = 2000;
     private static final int PIPELINE_COMMANDS = 1000;
 
     private final RedisImportTarget target;
@@ -67,13 +68,18 @@ final class LargeKeyImporter {
         }
     }
 
-    String write(List<RdbValueElement> items) {
+    /**
+     * Appends one chunk to the temporary key. If the existing key is kept, only adds the chunk to the digest for the
+     * final comparison.
+     */
+    String writeChunk(List<RdbValueElement> items) {
         if (keepsExistingKey) {
             items.forEach(digest);
             return "";
         }
         try {
             if (!hasStarted) {
+                // Selects the key's database, and removes any temporary key left by an interrupted import.
                 var _ = target.select(key).connection.call("UNLINK", temporaryKey);
                 hasStarted = true;
             }
@@ -82,7 +88,7 @@ final class LargeKeyImporter {
         }
         commands.clear();
         // Field TTLs are added last, so that they do not split the batched HSET.
-        items.forEach(this::add);
+        items.forEach(this::addCommandForElement);
         items.forEach(this::addFieldExpiry);
         String skipReason = commands.stream()
                 .map(target::sizeLimitError)
@@ -111,7 +117,7 @@ final class LargeKeyImporter {
         return skipReason;
     }
 
-    private void add(RdbValueElement item) {
+    private void addCommandForElement(RdbValueElement item) {
         switch (item) {
             case RdbValueElement.Element element -> appendArguments("RPUSH", element.value());
             case RdbValueElement.Member member -> appendArguments("SADD", member.name());
@@ -139,6 +145,7 @@ final class LargeKeyImporter {
                 addCommand("XGROUP", "CREATE", temporaryKey, part.name(), part.last(), "ENTRIESREAD", part.read());
             case RdbValueElement.Reader part ->
                 addCommand("XGROUP", "CREATECONSUMER", temporaryKey, part.group(), part.name());
+            // XCLAIM with FORCE and a minimum idle time of 0 creates the pending entry.
             case RdbValueElement.Pending part ->
                 addCommand("XCLAIM", temporaryKey, part.group(), part.reader(), 0, part.id(), "FORCE", "JUSTID")
                         .addAll(List.of("TIME", part.deliveredAt(), "RETRYCOUNT", part.deliveries()));
@@ -155,7 +162,7 @@ final class LargeKeyImporter {
 
     /** Appends the arguments to the last buffered command, or starts another command if that one is full. */
     private void appendArguments(String name, Object... words) {
-        if (commands.isEmpty() || commands.getLast().size() > COMMAND_WORDS) {
+        if (commands.isEmpty() || commands.getLast().size() > COMMAND_ARGUMENTS_MAX) {
             addCommand(name, temporaryKey);
         }
         commands.getLast().addAll(List.of(words));

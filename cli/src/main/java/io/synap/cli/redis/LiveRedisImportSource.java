@@ -42,29 +42,35 @@ final class LiveRedisImportSource implements RedisImportSource {
 
     private final RedisNodeConnections nodes;
     private final List<Database> databases = new ArrayList<>();
+
+    /**
+     * Identifies the source in a checkpoint: the run IDs of the nodes and the selected database (-1 for all). An import
+     * resumes only if it is unchanged.
+     */
     private final StringBuilder identity = new StringBuilder();
+
     private long keyCount;
 
     /** Whether the source supports PEXPIRETIME. Redis before 7.0 only reports the remaining TTL. */
     private boolean supportsExpireTime;
 
-    /** @param only the database to read; all if it is empty */
-    LiveRedisImportSource(RedisNodeConnections nodes, OptionalLong only) {
+    /** Lists the databases to scan, and counts their keys. If a database is given, only that one is read. */
+    LiveRedisImportSource(RedisNodeConnections nodes, OptionalLong onlyDatabase) {
         this.nodes = nodes;
         int index = 0;
         for (Node node : nodes.all()) {
             // The run ID is part of the identity, because a restart invalidates SCAN cursors.
-            Matcher run = RUN_ID.matcher(
+            Matcher runId = RUN_ID.matcher(
                     node.tryCall("INFO", "server").map(Value::text).orElse(""));
-            identity.append(run.find() ? run.group(1) : UUID.randomUUID()).append(' ');
-            for (long number : only.isPresent() ? List.of(only.getAsLong()) : databaseNumbers(node)) {
+            identity.append(runId.find() ? runId.group(1) : UUID.randomUUID()).append(' ');
+            for (long number : onlyDatabase.isPresent() ? List.of(onlyDatabase.getAsLong()) : databaseNumbers(node)) {
                 node.select(number);
                 keyCount += node.tryCall("DBSIZE").map(Value::integer).orElse(0L);
                 databases.add(new Database(index, node, number));
             }
             index++;
         }
-        identity.append(only.orElse(-1));
+        identity.append(onlyDatabase.orElse(-1));
     }
 
     @Override
@@ -72,6 +78,7 @@ final class LiveRedisImportSource implements RedisImportSource {
         return nodes.missingSlots();
     }
 
+    /** Lists the non-empty databases with INFO. If INFO is refused, probes the default databases with SELECT. */
     private static List<Long> databaseNumbers(Node node) {
         return node.tryCall("INFO", "keyspace")
                 .map(info -> DATABASE.matcher(info.text())
@@ -105,6 +112,10 @@ final class LiveRedisImportSource implements RedisImportSource {
         return identity.toString();
     }
 
+    /**
+     * Returns an opaque reading of the source's write counters. Comparing two readings reveals writes during the
+     * import.
+     */
     @Override
     public String writes() {
         return WriteCounter.read(nodes);
@@ -117,17 +128,19 @@ final class LiveRedisImportSource implements RedisImportSource {
 
     @Override
     public void read(String position, RedisImporter importer) {
-        String[] start = (position.isEmpty() ? "0 0 0" : position).split(" ", -1);
+        String[] resumeParts = (position.isEmpty() ? "0 0 0" : position).split(" ", -1);
         if (position.isEmpty()) {
             readLibraries(importer);
         }
         for (Database each : databases) {
             // Skips the databases before the resume position. The database at that position continues at the saved
             // cursor.
-            int order = Integer.compare(each.index, Integer.parseInt(start[0]));
-            order = order != 0 ? order : Long.compare(each.number, Long.parseLong(start[1]));
-            if (order >= 0) {
-                scan(each, order == 0 ? start[2] : "0", importer);
+            int comparedToResume = Integer.compare(each.index, Integer.parseInt(resumeParts[0]));
+            comparedToResume = comparedToResume != 0
+                    ? comparedToResume
+                    : Long.compare(each.number, Long.parseLong(resumeParts[1]));
+            if (comparedToResume >= 0) {
+                scan(each, comparedToResume == 0 ? resumeParts[2] : "0", importer);
             }
         }
     }
@@ -149,12 +162,13 @@ final class LiveRedisImportSource implements RedisImportSource {
         }
     }
 
-    private void scan(Database database, String first, RedisImporter importer) {
+    private void scan(Database database, String startCursor, RedisImporter importer) {
         database.node.select(database.number);
-        String cursor = first;
+        String cursor = startCursor;
         do {
             String position = database.index + " " + database.number + " " + cursor;
-            importer.reached(() -> position);
+            // Lets the importer save a checkpoint at this position.
+            importer.checkpointIfDue(() -> position);
             List<Value> page = database.node
                     .connection
                     .call("SCAN", cursor, "COUNT", PAGE_KEYS)
@@ -169,6 +183,10 @@ final class LiveRedisImportSource implements RedisImportSource {
         } while (!cursor.equals("0"));
     }
 
+    /**
+     * Imports one SCAN page. One pipeline fetches the expiry time and size of every key; the keys are then dumped in
+     * pipelines of about {@link #PIPELINE_BYTES}.
+     */
     private void readPage(Database database, List<byte[]> names, RedisImporter importer) {
         CliRespConnection redis = database.node.connection;
         if (!supportsExpireTime && !names.isEmpty()) {
@@ -180,7 +198,7 @@ final class LiveRedisImportSource implements RedisImportSource {
             redis.send(List.of("MEMORY", "USAGE", name));
         }
         List<List<ImportedKey>> pipelines = new ArrayList<>();
-        long bytes = PIPELINE_BYTES;
+        long pipelineBytes = PIPELINE_BYTES;
         for (byte[] name : names) {
             ImportedKey key = receiveExpiry(database, name, importer);
             // If MEMORY USAGE gives no size, the assumed size allows 16 such keys per pipeline.
@@ -188,13 +206,13 @@ final class LiveRedisImportSource implements RedisImportSource {
                     .filter(value -> !value.isNull())
                     .map(Value::integer)
                     .orElse(PIPELINE_BYTES / 16);
-            if (bytes + size > PIPELINE_BYTES || pipelines.isEmpty()) {
+            if (pipelineBytes + size > PIPELINE_BYTES || pipelines.isEmpty()) {
                 pipelines.add(new ArrayList<>());
-                bytes = 0;
+                pipelineBytes = 0;
             }
             if (key != null) {
                 pipelines.getLast().add(key);
-                bytes += size;
+                pipelineBytes += size;
             }
         }
         for (List<ImportedKey> pipeline : pipelines) {
@@ -224,7 +242,7 @@ final class LiveRedisImportSource implements RedisImportSource {
     /** Emits the items of a reply to DUMP; none if the key does not exist. */
     static void receiveValue(CliRespConnection server, Consumer<RdbValueElement> items) {
         try {
-            var _ = server.receive((in, length) -> RdbDumpPayload.readValue(in, length, STRING_BYTES_MAX, items));
+            var _ = server.receiveBulk((in, length) -> RdbDumpPayload.readValue(in, length, STRING_BYTES_MAX, items));
         } catch (RdbException e) {
             items.accept(new RdbValueElement.Unsupported(String.valueOf(e.getMessage())));
         } catch (SynapClientException e) {

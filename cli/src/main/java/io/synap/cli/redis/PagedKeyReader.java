@@ -24,21 +24,23 @@ final class PagedKeyReader {
     private static final int PENDING_BYTES = 512;
 
     private final CliRespConnection synap;
-    private final byte[] name;
-    private final Consumer<RdbValueElement> items;
+    private final byte[] key;
+    private final Consumer<RdbValueElement> sink;
     private int pageSize = 1;
+
+    /** The bytes emitted since the last call of {@link #nextPageSize}, which resets it. */
     private long pageBytes;
 
-    PagedKeyReader(CliRespConnection synap, byte[] name, Consumer<RdbValueElement> items) {
+    PagedKeyReader(CliRespConnection synap, byte[] key, Consumer<RdbValueElement> sink) {
         this.synap = synap;
-        this.name = name;
-        this.items = items;
+        this.key = key;
+        this.sink = sink;
     }
 
     void read(String type) {
         switch (type) {
             case "string" -> {
-                Value text = synap.call("GET", name);
+                Value text = synap.call("GET", key);
                 if (!text.isNull()) {
                     emit(new RdbValueElement.Text(bytes(text)));
                 }
@@ -56,7 +58,7 @@ final class PagedKeyReader {
 
     private void emit(RdbValueElement item) {
         pageBytes += item.bytes();
-        items.accept(item);
+        sink.accept(item);
     }
 
     /**
@@ -71,16 +73,14 @@ final class PagedKeyReader {
     }
 
     private void readRanges(boolean hasScores) {
-        int step = hasScores ? 2 : 1;
+        int valuesPerElement = hasScores ? 2 : 1;
         List<Value> page;
         long from = 0;
         do {
             long to = from + nextPageSize() - 1;
-            page = (hasScores
-                            ? synap.call("ZRANGE", name, from, to, "WITHSCORES")
-                            : synap.call("LRANGE", name, from, to))
+            page = (hasScores ? synap.call("ZRANGE", key, from, to, "WITHSCORES") : synap.call("LRANGE", key, from, to))
                     .elements();
-            for (int i = 0; i < page.size(); i += step) {
+            for (int i = 0; i < page.size(); i += valuesPerElement) {
                 emit(
                         hasScores
                                 ? new RdbValueElement.Scored(
@@ -97,7 +97,7 @@ final class PagedKeyReader {
         String cursor = "0";
         do {
             List<Value> reply =
-                    synap.call(command, name, cursor, "COUNT", nextPageSize()).elements();
+                    synap.call(command, key, cursor, "COUNT", nextPageSize()).elements();
             cursor = reply.get(0).text();
             if (!reply.get(1).elements().isEmpty()) {
                 pages.accept(reply.get(1).elements());
@@ -106,7 +106,7 @@ final class PagedKeyReader {
     }
 
     private void emitHashFields(List<Value> page) {
-        List<Object> command = new ArrayList<>(List.of("HPEXPIRETIME", name, "FIELDS", page.size() / 2));
+        List<Object> command = new ArrayList<>(List.of("HPEXPIRETIME", key, "FIELDS", page.size() / 2));
         for (int i = 0; i < page.size(); i += 2) {
             command.add(page.get(i).text());
         }
@@ -125,58 +125,64 @@ final class PagedKeyReader {
      * Later events are omitted.
      */
     private void readStream() {
-        List<Value> groups = synap.call("XINFO", "GROUPS", name).elements();
-        Map<String, Value> info = toMap(synap.call("XINFO", "STREAM", name));
+        List<Value> groups = synap.call("XINFO", "GROUPS", key).elements();
+        Map<String, Value> info = toMap(synap.call("XINFO", "STREAM", key));
         Value lastId = field(info, "last-generated-id");
         // In a stream range, "-" is the lowest ID and "(" makes the start exclusive. The loop ends after the last ID.
         for (String from = "-"; !from.equals("(" + lastId.text()); ) {
-            List<Value> page = synap.call("XRANGE", name, from, lastId.text(), "COUNT", nextPageSize())
+            List<Value> page = synap.call("XRANGE", key, from, lastId.text(), "COUNT", nextPageSize())
                     .elements();
             for (Value event : page) {
                 List<Value> fields = event.elements().get(1).elements();
                 emit(new RdbValueElement.Event(
-                        id(event.elements().get(0)),
+                        parseStreamId(event.elements().get(0)),
                         fields.stream().map(PagedKeyReader::bytes).toList()));
             }
             from = "(" + (page.isEmpty() ? lastId : page.getLast().elements().get(0)).text();
         }
         emit(new RdbValueElement.Counters(
-                id(lastId), field(info, "entries-added").integer(), id(field(info, "max-deleted-entry-id"))));
+                parseStreamId(lastId),
+                field(info, "entries-added").integer(),
+                parseStreamId(field(info, "max-deleted-entry-id"))));
         groups.forEach(group -> readConsumerGroup(toMap(group), lastId.text()));
     }
 
+    /** Emits a consumer group, and then each consumer (a {@code Reader} element) followed by its pending entries. */
     private void readConsumerGroup(Map<String, Value> info, String lastId) {
         byte[] group = bytes(field(info, "name"));
         long pendingMax = Runtime.getRuntime().maxMemory() / PENDING_BYTES;
         if (field(info, "pending").integer() > pendingMax) {
-            items.accept(new RdbValueElement.Unsupported("a group has more than " + pendingMax + " pending entries"));
+            // The exporter throws on an Unsupported element, which aborts this key.
+            sink.accept(new RdbValueElement.Unsupported("a group has more than " + pendingMax + " pending entries"));
         }
         Value entriesRead = field(info, "entries-read");
         Value delivered = field(info, "last-delivered-id");
-        emit(new RdbValueElement.Group(group, id(delivered), entriesRead.isNull() ? -1 : entriesRead.integer()));
+        emit(new RdbValueElement.Group(
+                group, parseStreamId(delivered), entriesRead.isNull() ? -1 : entriesRead.integer()));
         Map<String, List<RdbValueElement>> byConsumer = new LinkedHashMap<>();
-        for (Value each : synap.call("XINFO", "CONSUMERS", name, group).elements()) {
+        for (Value each : synap.call("XINFO", "CONSUMERS", key, group).elements()) {
             Map<String, Value> consumer = toMap(each);
             Value consumerName = field(consumer, "name");
-            RdbValueElement first =
+            RdbValueElement consumerElement =
                     new RdbValueElement.Reader(group, bytes(consumerName), idleToTimestamp(field(consumer, "idle")));
-            byConsumer.put(consumerName.text(), new ArrayList<>(List.of(first)));
+            byConsumer.put(consumerName.text(), new ArrayList<>(List.of(consumerElement)));
         }
         for (String from = "-"; !from.equals("(" + lastId); ) {
-            List<Value> page = synap.call("XPENDING", name, group, from, lastId, PAGE_ITEMS_MAX)
+            List<Value> page = synap.call("XPENDING", key, group, from, lastId, PAGE_ITEMS_MAX)
                     .elements();
             for (Value each : page) {
+                // An XPENDING entry is [ID, consumer, idle milliseconds, delivery count].
                 List<Value> entry = each.elements();
-                Value holder = entry.get(1).isNull() ? new Value.Text("") : entry.get(1);
-                byte[] consumerName = bytes(holder);
+                Value owner = entry.get(1).isNull() ? new Value.Text("") : entry.get(1);
+                byte[] consumerName = bytes(owner);
                 byConsumer
                         .computeIfAbsent(
-                                holder.text(),
+                                owner.text(),
                                 _ -> new ArrayList<>(List.of(new RdbValueElement.Reader(group, consumerName, 0))))
                         .add(new RdbValueElement.Pending(
                                 group,
                                 consumerName,
-                                id(entry.get(0)),
+                                parseStreamId(entry.get(0)),
                                 idleToTimestamp(entry.get(2)),
                                 entry.get(3).integer()));
             }
@@ -185,7 +191,7 @@ final class PagedKeyReader {
                             ? lastId
                             : page.getLast().elements().get(0).text());
         }
-        byConsumer.values().forEach(all -> all.forEach(items));
+        byConsumer.values().forEach(all -> all.forEach(sink));
     }
 
     private static long idleToTimestamp(Value millis) {
@@ -204,7 +210,7 @@ final class PagedKeyReader {
         return pairs.getOrDefault(field, Value.nothing());
     }
 
-    private static StreamId id(Value id) {
+    private static StreamId parseStreamId(Value id) {
         String[] parts = id.text().split("-", -1);
         return new StreamId(Long.parseUnsignedLong(parts[0]), Long.parseUnsignedLong(parts[1]));
     }

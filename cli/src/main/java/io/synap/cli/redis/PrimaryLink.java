@@ -35,7 +35,7 @@ final class PrimaryLink implements AutoCloseable {
     private static final Duration REPLICATION_TIMEOUT = Duration.ofMinutes(1);
 
     private static final int BUFFER_BYTES = 64 * 1024;
-    private static final String DISKLESS = "$EOF:";
+    private static final String DISKLESS_PREFIX = "$EOF:";
 
     final ReplicationSpool snapshot;
     final ReplicationSpool commands;
@@ -44,9 +44,9 @@ final class PrimaryLink implements AutoCloseable {
     private final RedisFollower.Settings settings;
     private final CliOutput output;
     private final byte[] buffer = new byte[BUFFER_BYTES];
-    private final Semaphore closing = new Semaphore(0);
+    private final Semaphore closeSignal = new Semaphore(0);
     private long receivedOffset;
-    private long acknowledgedAt = System.nanoTime() - TICK.toNanos();
+    private long lastAckNanos = System.nanoTime() - TICK.toNanos();
     private volatile @Nullable CliRespConnection connection;
     private volatile String replicationId = "";
     private volatile long snapshotOffset;
@@ -106,6 +106,7 @@ final class PrimaryLink implements AutoCloseable {
         return primary;
     }
 
+    /** Sends the replica handshake and PSYNC, and returns the words of the reply. */
     private static String[] resync(CliRespConnection primary, String id, long offset) {
         var _ = primary.call("REPLCONF", "capa", "eof", "capa", "psync2");
         // Valkey sends hash field TTLs only to a replica of this version. Redis does not know the option.
@@ -120,8 +121,8 @@ final class PrimaryLink implements AutoCloseable {
      */
     private void receiveSnapshot(CliRespConnection primary) throws IOException {
         String head = primary.receiveLine();
-        boolean isDiskless = head.startsWith(DISKLESS);
-        String delimiter = isDiskless ? head.substring(DISKLESS.length()) : "";
+        boolean isDiskless = head.startsWith(DISKLESS_PREFIX);
+        String delimiter = isDiskless ? head.substring(DISKLESS_PREFIX.length()) : "";
         long remaining = isDiskless ? Long.MAX_VALUE : Long.parseLong(head.substring(1));
         String tail = "";
         while (remaining > 0 && !(isDiskless && tail.equals(delimiter))) {
@@ -130,8 +131,9 @@ final class PrimaryLink implements AutoCloseable {
                 throw SynapClientException.of(ClientFault.DEADLINE_PASSED);
             }
             remaining -= read;
-            int last = Math.min(read, delimiter.length());
-            tail += new String(buffer, read - last, last, StandardCharsets.ISO_8859_1);
+            // Keeps the last bytes of the stream, because the delimiter can span two reads.
+            int tailBytes = Math.min(read, delimiter.length());
+            tail += new String(buffer, read - tailBytes, tailBytes, StandardCharsets.ISO_8859_1);
             tail = tail.substring(Math.max(0, tail.length() - delimiter.length()));
             for (ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, read); bytes.hasRemaining(); ) {
                 snapshot.offer(bytes, TICK);
@@ -147,6 +149,7 @@ final class PrimaryLink implements AutoCloseable {
             ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, primary.receiveBytes(buffer, buffer.length, TICK));
             while (bytes.hasRemaining()) {
                 int before = bytes.position();
+                // A full spool blocks for at most one tick, so acknowledgements keep flowing under backpressure.
                 commands.offer(bytes, TICK);
                 receivedOffset += bytes.position() - before;
                 lastReceiveNanos = System.nanoTime();
@@ -161,10 +164,10 @@ final class PrimaryLink implements AutoCloseable {
      * constant.
      */
     private void acknowledge(CliRespConnection primary) {
-        if (System.nanoTime() - acknowledgedAt >= TICK.toNanos()) {
+        if (System.nanoTime() - lastAckNanos >= TICK.toNanos()) {
             primary.send(List.of("REPLCONF", "ACK", 0));
             primary.flush();
-            acknowledgedAt = System.nanoTime();
+            lastAckNanos = System.nanoTime();
         }
     }
 
@@ -173,9 +176,9 @@ final class PrimaryLink implements AutoCloseable {
      * command is applied twice.
      */
     private CliRespConnection reconnect(SynapClientException lost) throws IOException, InterruptedException {
-        SynapClientException last = lost;
+        SynapClientException lastFailure = lost;
         long start = System.nanoTime();
-        while (!closing.tryAcquire(TICK.toMillis(), TimeUnit.MILLISECONDS)
+        while (!closeSignal.tryAcquire(TICK.toMillis(), TimeUnit.MILLISECONDS)
                 && System.nanoTime() - start < settings.deadline().toNanos()) {
             try {
                 CliRespConnection primary = connect();
@@ -188,17 +191,18 @@ final class PrimaryLink implements AutoCloseable {
                 output.note("reconnected to " + address + " with a partial resync at offset " + receivedOffset);
                 return primary;
             } catch (SynapClientException e) {
-                last = e;
+                lastFailure = e;
                 Objects.requireNonNull(connection).close();
             }
         }
-        throw new FollowException("the connection to Redis at " + address + " is lost: " + last.detail(), last);
+        throw new FollowException(
+                "the connection to Redis at " + address + " is lost: " + lastFailure.detail(), lastFailure);
     }
 
     @Override
     public void close() {
         isClosed = true;
-        closing.release();
+        closeSignal.release();
         Optional.ofNullable(connection).ifPresent(CliRespConnection::close);
         snapshot.close();
         commands.close();

@@ -17,6 +17,9 @@ import java.util.Optional;
  *
  * <p>Small keys are read with pipelined MULTI/DUMP/EXEC, and large collections with DUMP outside a transaction. Large
  * rooms (Synap's streams) and keys whose DUMP is refused are read in pages, with range and scan commands.
+ *
+ * <p>{@link ImportedKey}, which is shared with the import, holds a key's database, name and expiry time (0 for none or
+ * not read yet).
  */
 final class RdbExporter {
 
@@ -35,10 +38,10 @@ final class RdbExporter {
     private static final int ATTEMPTS_MAX = 3;
 
     /** The reply of PEXPIRETIME for a missing key. */
-    private static final long ABSENT = -2;
+    private static final long MISSING_KEY = -2;
 
     /** A key's type and size. Its expiry time is read later, together with the value. */
-    private record Key(ImportedKey key, String type, long bytes) {
+    private record SizedKey(ImportedKey key, String type, long bytes) {
         /**
          * Whether to dump the key outside a transaction, where DUMP reads a snapshot of the collection incrementally.
          */
@@ -48,10 +51,10 @@ final class RdbExporter {
     }
 
     /** Thrown to abort the export of one key. */
-    private static final class Abandoned extends RuntimeException {
+    private static final class KeySkippedException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        Abandoned(String reason) {
+        KeySkippedException(String reason) {
             super(reason, null, false, false);
         }
     }
@@ -65,7 +68,10 @@ final class RdbExporter {
     private final RdbFileWriter file;
     private final KeyFingerprints seen;
     private final ProgressBar progress;
+
+    /** The number of server-internal streams, which are not exported. */
     private long internalRooms;
+
     private boolean hasSuspendedExpiry;
 
     RdbExporter(RdbFileWriter file, KeyFingerprints seen, ProgressBar progress) {
@@ -107,7 +113,7 @@ final class RdbExporter {
         }
         List<ImportedKey> pipeline = new ArrayList<>();
         long bytes = 0;
-        for (Key each : readTypesAndSizes(node.connection, database, names)) {
+        for (SizedKey each : readTypesAndSizes(node.connection, database, names)) {
             if (bytes + each.bytes > PIPELINE_BYTES) {
                 dumpInTransactions(node.connection, pipeline);
                 bytes = 0;
@@ -136,12 +142,12 @@ final class RdbExporter {
         return node.tryCall("XLEN", room.name()).map(Value::integer).orElse(0L) > DUMP_EVENTS_MAX;
     }
 
-    private List<Key> readTypesAndSizes(CliRespConnection synap, long database, List<byte[]> names) {
+    private List<SizedKey> readTypesAndSizes(CliRespConnection synap, long database, List<byte[]> names) {
         for (byte[] name : names) {
             synap.send(List.of("TYPE", name));
             synap.send(List.of("MEMORY", "USAGE", name));
         }
-        List<Key> keys = new ArrayList<>();
+        List<SizedKey> keys = new ArrayList<>();
         for (byte[] name : names) {
             Optional<Value> type = RedisNodeConnections.unlessRefused(synap::receive);
             // A key of unknown size is treated as large.
@@ -153,7 +159,7 @@ final class RdbExporter {
             if (type.isEmpty()) {
                 results.skip("the user may not read it", key);
             } else if (!type.get().text().equals("none")) {
-                keys.add(new Key(key, type.get().text(), bytes));
+                keys.add(new SizedKey(key, type.get().text(), bytes));
             }
         }
         return keys;
@@ -173,7 +179,8 @@ final class RdbExporter {
             for (int i = 0; i < 3; i++) {
                 var _ = RedisNodeConnections.unlessRefused(synap::receive);
             }
-            if (!receiveArrayHead(synap)
+            // The EXEC reply has two elements: the expiry time and the DUMP payload.
+            if (!receiveExecHeader(synap)
                     || !receiveDump(synap, key, synap.receive().integer())) {
                 refused.add(key);
             }
@@ -182,7 +189,8 @@ final class RdbExporter {
         refused.forEach(key -> exportInPages(synap, key));
     }
 
-    private static boolean receiveArrayHead(CliRespConnection synap) {
+    /** Reads the array header of the EXEC reply. Returns false if the transaction was aborted. */
+    private static boolean receiveExecHeader(CliRespConnection synap) {
         try {
             var _ = synap.receiveLine();
             return true;
@@ -199,14 +207,15 @@ final class RdbExporter {
      */
     private void dumpWithoutTransaction(CliRespConnection synap, ImportedKey key) {
         RdbFileWriter.Mark start = file.mark();
-        long exported = results.imported;
-        Optional<Long> deadline = readExpiry(synap, key);
+        long exportedBefore = results.imported;
+        Optional<Long> expiresAtMillis = readExpiry(synap, key);
         synap.send(List.of("DUMP", key.name()));
-        if (!receiveDump(synap, key, deadline.orElse(ABSENT)) || deadline.isEmpty()) {
+        // The DUMP reply must be consumed even if the expiry time was refused; nothing is written in that case.
+        if (!receiveDump(synap, key, expiresAtMillis.orElse(MISSING_KEY)) || expiresAtMillis.isEmpty()) {
             exportInPages(synap, key);
-        } else if (!deadline.equals(readExpiry(synap, key))) {
+        } else if (!expiresAtMillis.equals(readExpiry(synap, key))) {
             file.rollBack(start);
-            results.imported = exported;
+            results.imported = exportedBefore;
             dumpInTransactions(synap, new ArrayList<>(List.of(key)));
         }
     }
@@ -217,18 +226,21 @@ final class RdbExporter {
                 .map(Value::integer);
     }
 
-    /** Receives the reply of DUMP, and returns false if it is a refusal. */
-    private boolean receiveDump(CliRespConnection synap, ImportedKey key, long deadline) {
+    /**
+     * Receives the reply of DUMP, and writes and counts the key unless it no longer exists. Returns false if the server
+     * refused DUMP. The expiry time is the reply of PEXPIRETIME.
+     */
+    private boolean receiveDump(CliRespConnection synap, ImportedKey key, long expiresAtMillis) {
         try {
-            var _ = synap.receive((payload, length) -> {
-                if (deadline != ABSENT) {
+            var _ = synap.receiveBulk((payload, length) -> {
+                if (expiresAtMillis != MISSING_KEY) {
                     file.writeKey(
                             key.database(),
                             key.name(),
-                            withOriginalExpiry(deadline),
+                            unshiftExpiry(expiresAtMillis),
                             payload,
                             length,
-                            this::withOriginalExpiry);
+                            this::unshiftFieldExpiry);
                     results.imported++;
                 }
             });
@@ -243,17 +255,18 @@ final class RdbExporter {
 
     /**
      * Returns the expiry time to export; 0 for none. A running {@code import redis --follow} stores expiry times
-     * shifted into the far future ({@link SuspendedExpiry}); this removes the shift.
+     * shifted into the far future ({@link SuspendedExpiry}). This removes such a shift, and then sets
+     * {@link #hasSuspendedExpiry}.
      */
-    private long withOriginalExpiry(long stored) {
-        long deadline = SuspendedExpiry.original(stored);
-        hasSuspendedExpiry |= deadline != stored;
-        return Math.max(0, deadline);
+    private long unshiftExpiry(long stored) {
+        long expiresAtMillis = SuspendedExpiry.original(stored);
+        hasSuspendedExpiry |= expiresAtMillis != stored;
+        return Math.max(0, expiresAtMillis);
     }
 
-    private RdbValueElement withOriginalExpiry(RdbValueElement item) {
-        return item instanceof RdbValueElement.Field(byte[] name, byte[] value, long deadline)
-                ? new RdbValueElement.Field(name, value, withOriginalExpiry(deadline))
+    private RdbValueElement unshiftFieldExpiry(RdbValueElement item) {
+        return item instanceof RdbValueElement.Field(byte[] name, byte[] value, long expiresAtMillis)
+                ? new RdbValueElement.Field(name, value, unshiftExpiry(expiresAtMillis))
                 : item;
     }
 
@@ -268,18 +281,19 @@ final class RdbExporter {
             for (int i = 0; i < ATTEMPTS_MAX; i++) {
                 var _ = synap.call("WATCH", scannedKey.name());
                 String type = synap.call("TYPE", scannedKey.name()).text();
-                long deadline = synap.call("PEXPIRETIME", scannedKey.name()).integer();
+                long expiresAtMillis =
+                        synap.call("PEXPIRETIME", scannedKey.name()).integer();
                 ImportedKey key =
-                        new ImportedKey(scannedKey.database(), scannedKey.name(), withOriginalExpiry(deadline));
-                boolean isRead = tryWrite(synap, key, type);
-                if ((isUnchanged(synap) || type.equals("stream")) && isRead) {
+                        new ImportedKey(scannedKey.database(), scannedKey.name(), unshiftExpiry(expiresAtMillis));
+                boolean isWritten = writeUnlessTypeChanged(synap, key, type);
+                if ((isUnchanged(synap) || type.equals("stream")) && isWritten) {
                     // Nothing was written if the key has been deleted since the scan.
                     results.imported += file.size() > start.position() ? 1 : 0;
                     return;
                 }
                 file.rollBack(start);
             }
-        } catch (Abandoned e) {
+        } catch (KeySkippedException e) {
             skipReason = String.valueOf(e.getMessage());
         } catch (SynapClientException e) {
             skipReason = RedisImportTarget.refusalReason(e);
@@ -290,12 +304,12 @@ final class RdbExporter {
     }
 
     /** Writes a key. Returns false if its type has changed in the meantime. */
-    private boolean tryWrite(CliRespConnection synap, ImportedKey key, String type) {
+    private boolean writeUnlessTypeChanged(CliRespConnection synap, ImportedKey key, String type) {
         RdbFileWriter.Mark start = file.mark();
         try {
-            if (!write(synap, key, type, /* withFieldTtls= */ false)) {
+            if (!writePages(synap, key, type, /* withFieldTtls= */ false)) {
                 file.rollBack(start);
-                var _ = write(synap, key, type, /* withFieldTtls= */ true);
+                var _ = writePages(synap, key, type, /* withFieldTtls= */ true);
             }
             return true;
         } catch (SynapClientException e) {
@@ -313,7 +327,7 @@ final class RdbExporter {
     }
 
     /** Writes a key. Returns false if it must be rewritten in the RDB format with hash field TTLs. */
-    private boolean write(CliRespConnection synap, ImportedKey key, String type, boolean withFieldTtls) {
+    private boolean writePages(CliRespConnection synap, ImportedKey key, String type, boolean withFieldTtls) {
         boolean[] fitsFormat = {true};
         file.writeKey(
                 key.database(),
@@ -322,11 +336,11 @@ final class RdbExporter {
                 withFieldTtls,
                 items -> new PagedKeyReader(synap, key.name(), item -> {
                             if (item instanceof RdbValueElement.Unsupported(String reason)) {
-                                throw new Abandoned(reason);
+                                throw new KeySkippedException(reason);
                             }
                             fitsFormat[0] &= withFieldTtls
                                     || !(item instanceof RdbValueElement.Field field && field.deadline() != 0);
-                            items.accept(withOriginalExpiry(item));
+                            items.accept(unshiftFieldExpiry(item));
                         })
                         .read(type));
         return fitsFormat[0];

@@ -115,7 +115,7 @@ final class RdbImportSource implements RedisImportSource {
                 }
             }
             for (; part != Part.END; part = file.next()) {
-                importer.reached(this::position);
+                importer.checkpointIfDue(this::position);
                 if (part == Part.KEY) {
                     importer.importKey(new ImportedKey(file.database(), file.name(), file.deadline()), file::readValue);
                 } else {

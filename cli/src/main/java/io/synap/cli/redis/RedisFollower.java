@@ -27,13 +27,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of {@code import redis --follow}, which replicates a live Redis into Synap until the user stops it to switch
- * the clients over. Each Redis primary has one thread that receives its replication stream and one that applies it. The
- * calling thread polls the offsets, shows the lag, and decides whether the copy is complete. Confined to that thread.
+ * the clients over. Each Redis primary has one thread that receives its replication stream into a spool (a buffer on
+ * disk) and one that applies it. The calling thread polls the offsets, shows the lag, and decides whether the copy is
+ * complete. Confined to that thread.
  *
- * <p>An applied offset is negative until the primary's initial snapshot is loaded. TTLs are suspended during the run,
- * and restored at its end.
+ * <p>An applied offset is negative until the primary's initial snapshot is loaded. A primary "is current" if it
+ * answered the last poll, so that its offset is up to date. A stop request is one Ctrl-C. TTLs are suspended during the
+ * run, and restored at its end.
  */
 final class RedisFollower {
+    /** How often a wait loop checks its condition within one poll interval. */
+    private static final int CHECKS_PER_POLL = 20;
 
     /**
      * @param source opens a connection to a primary
@@ -53,7 +57,7 @@ final class RedisFollower {
     private static final Duration QUIET_PERIOD = Duration.ofSeconds(1);
 
     private static final Duration STATUS_INTERVAL = Duration.ofSeconds(2);
-    private static final int VERSION_MIN = 7;
+    private static final int REDIS_MAJOR_VERSION_MIN = 7;
 
     private interface Work {
         void run() throws IOException, InterruptedException;
@@ -82,12 +86,12 @@ final class RedisFollower {
         source.all().forEach(RedisFollower::checkPrimary);
         String problem;
         try (RedisNodeConnections synap = settings.synap().get();
-                StopRequests stops = new StopRequests()) {
+                StopRequests stopRequests = new StopRequests()) {
             checkEmpty(synap);
             try {
                 long evictedAtStart = evictedKeyCount(synap);
-                start();
-                follow(synap, stops, evictedAtStart);
+                startReplication();
+                follow(synap, stopRequests, evictedAtStart);
                 var _ = RedisImportTarget.of(synap, /* replaces= */ true).sync();
                 problem = "";
             } catch (FollowException | SynapClientException | UncheckedIOException e) {
@@ -102,7 +106,7 @@ final class RedisFollower {
     private static void checkPrimary(Node node) {
         try {
             String version = node.info("server").getOrDefault("redis_version", "0.");
-            if (Integer.parseInt(version.substring(0, version.indexOf('.'))) < VERSION_MIN) {
+            if (Integer.parseInt(version.substring(0, version.indexOf('.'))) < REDIS_MAJOR_VERSION_MIN) {
                 throw new IllegalArgumentException("--follow needs Redis 7.0 or later, or Valkey");
             }
             if ("1".equals(node.info("cluster").get("cluster_enabled"))
@@ -131,19 +135,20 @@ final class RedisFollower {
         }
     }
 
-    private void start() {
+    private void startReplication() {
         for (Node node : source.all()) {
+            // In a cluster, a FLUSHALL from this primary must delete only the keys of its hash slots.
             Optional<Predicate<byte[]>> ownKeys = source.all().size() == 1
                     ? Optional.empty()
                     : Optional.of(key -> source.nodeFor(key).equals(node));
             FollowedPrimary primary = new FollowedPrimary(node, ownKeys, settings, expiry, output);
             primaries.add(primary);
-            start("synap-follow-receive", primary.link::run);
-            start("synap-follow-apply", () -> primary.applier.run(output));
+            startThread("synap-follow-receive", primary.link::run);
+            startThread("synap-follow-apply", () -> primary.applier.run(output));
         }
     }
 
-    private void start(String name, Work work) {
+    private void startThread(String name, Work work) {
         threads.add(Thread.ofPlatform().name(name).daemon().start(() -> {
             try {
                 work.run();
@@ -154,10 +159,10 @@ final class RedisFollower {
     }
 
     /** Returns once a stop has been requested and Synap has caught up with the source. */
-    private void follow(RedisNodeConnections synap, StopRequests stops, long evictedAtStart) {
-        while (stops.count() == 0) {
+    private void follow(RedisNodeConnections synap, StopRequests stopRequests, long evictedAtStart) {
+        while (stopRequests.count() == 0) {
             var _ = poll(synap, evictedAtStart);
-            stops.await(POLL_INTERVAL);
+            stopRequests.await(POLL_INTERVAL);
         }
         var _ = poll(synap, evictedAtStart);
         if (primaries.stream().anyMatch(each -> each.applier.appliedOffset() < 0)) {
@@ -179,16 +184,16 @@ final class RedisFollower {
                             .allMatch(each ->
                                     each.applier.appliedOffset() >= targetOffsets.getOrDefault(each, Long.MAX_VALUE))
                     && writesAtTarget < 0) {
-                writesAtTarget = writes();
+                writesAtTarget = appliedWriteCount();
             }
-            stops.await(POLL_INTERVAL);
-            if (stops.count() > 1) {
+            stopRequests.await(POLL_INTERVAL);
+            if (stopRequests.count() > 1) {
                 throw new FollowException("it was stopped before it had caught up");
             }
         }
     }
 
-    private long writes() {
+    private long appliedWriteCount() {
         return primaries.stream().mapToLong(each -> each.applier.writes()).sum();
     }
 
@@ -198,7 +203,10 @@ final class RedisFollower {
                 .sum();
     }
 
-    /** Polls the primaries and prints the status. Returns whether it is safe to cut over. */
+    /**
+     * Polls the primaries, updates the write count, and prints the status. Returns whether it is safe to cut over:
+     * Synap has caught up, and there was no write for {@link #QUIET_PERIOD}. Throws if replication has failed.
+     */
     private boolean poll(RedisNodeConnections synap, long evictedAtStart) {
         long start = System.nanoTime();
         for (FollowedPrimary primary : primaries) {
@@ -211,14 +219,14 @@ final class RedisFollower {
         // Key expiry advances the source's offset even without client writes. So wait up to one poll interval for the
         // appliers to reach the offsets that were just read.
         while (!isCaughtUp() && System.nanoTime() - start < POLL_INTERVAL.toNanos()) {
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos() / 20);
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos() / CHECKS_PER_POLL);
         }
         boolean isCaughtUp = isCaughtUp();
-        if (writes() != writesAtLastPoll) {
-            writesAtLastPoll = writes();
+        if (appliedWriteCount() != writesAtLastPoll) {
+            writesAtLastPoll = appliedWriteCount();
             lastWriteNanos = System.nanoTime();
         }
-        throwFailure();
+        rethrowThreadFailure();
         if (evictedKeyCount(synap) != evictedAtStart) {
             throw new FollowException("Synap has evicted keys; raise its memory.max");
         }
@@ -234,7 +242,7 @@ final class RedisFollower {
         return primaries.stream().allMatch(each -> each.isCurrent() && each.applier.appliedOffset() >= each.offset());
     }
 
-    private void throwFailure() {
+    private void rethrowThreadFailure() {
         switch (failure.get()) {
             case null -> {
                 // All threads are running.
@@ -258,10 +266,10 @@ final class RedisFollower {
         lastStatusNanos = System.nanoTime();
         long lagBytes = primaries.stream().mapToLong(FollowedPrimary::lagBytes).sum();
         output.note(String.format(
-                Locale.ROOT, "lag %,d bytes, %.1f s; %s", lagBytes, lagNanos / 1e9, state(isSafeToSwitch)));
+                Locale.ROOT, "lag %,d bytes, %.1f s; %s", lagBytes, lagNanos / 1e9, statusText(isSafeToSwitch)));
     }
 
-    private String state(boolean isSafeToSwitch) {
+    private String statusText(boolean isSafeToSwitch) {
         if (primaries.stream().anyMatch(each -> each.applier.appliedOffset() < 0)) {
             long keys =
                     primaries.stream().mapToLong(each -> each.applier.keys()).sum();
@@ -280,7 +288,7 @@ final class RedisFollower {
 
     private RedisImportCheckpoint snapshotResults() {
         RedisImportCheckpoint all = new RedisImportCheckpoint();
-        primaries.forEach(each -> all.add(each.applier.loaded()));
+        primaries.forEach(each -> all.add(each.applier.snapshotResults()));
         return all;
     }
 
@@ -309,7 +317,8 @@ final class RedisFollower {
         primaries.forEach(FollowedPrimary::close);
         for (Thread each : threads) {
             while (each.isAlive()) {
-                LockSupport.parkNanos(POLL_INTERVAL.toNanos() / 20);
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos() / CHECKS_PER_POLL);
+                // Clears the interrupt flag, which would make parkNanos return at once.
                 var _ = Thread.interrupted();
             }
         }
@@ -317,7 +326,7 @@ final class RedisFollower {
 
     /** Restores the suspended TTLs. Returns an error message, or an empty string on success. */
     private String restoreTtls() {
-        if (!expiry.isUsed()) {
+        if (!expiry.hasShiftedTtls()) {
             return "";
         }
         output.note("restoring TTLs; if this is interrupted, run 'synap import restore-ttls'");
@@ -338,7 +347,7 @@ final class RedisFollower {
         RedisImportCheckpoint loaded = snapshotResults();
         boolean isComplete = problem.isEmpty() && ttlProblem.isEmpty() && loaded.skipped.isEmpty();
         CliResultBuilder results = RedisImportCommand.counts(loaded)
-                .number("writes", writes())
+                .number("writes", appliedWriteCount())
                 .number(
                         "source_offset",
                         primaries.stream()

@@ -31,15 +31,15 @@ public final class RedisImportCommand {
     /** Redis needs seconds for the DUMP of a very large key. */
     private static final Duration DEADLINE = Duration.ofMinutes(2);
 
-    private static final String ADVICE = "check the URL, which starts with rediss:// for TLS";
-    private static final String PASSWORD = "REDISCLI_AUTH";
+    private static final String CONNECT_HINT = "check the URL, which starts with rediss:// for TLS";
+    private static final String PASSWORD_VARIABLE = "REDISCLI_AUTH";
 
     private static final CliParameter<String> SOURCE = CliParameter.text(
             "SOURCE",
             "",
             "An RDB file, which can be gzipped; - for standard input; or"
                     + " redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE], with TLS rediss://. The"
-                    + " password can also be in $" + PASSWORD + ".");
+                    + " password can also be in $" + PASSWORD_VARIABLE + ".");
     private static final CliParameter<String> EXISTING = CliParameter.choice(
                     "--existing WHAT",
                     "",
@@ -47,7 +47,7 @@ public final class RedisImportCommand {
                     "keep",
                     "replace")
             .withDefault("keep");
-    private static final CliParameter<Path> STATE = CliParameter.file(
+    private static final CliParameter<Path> CHECKPOINT_FILE = CliParameter.file(
                     "--state FILE",
                     "",
                     "Checkpoint file for resuming an interrupted import; default: synap-import.json.")
@@ -82,14 +82,14 @@ public final class RedisImportCommand {
                         SOURCE,
                         FOLLOW,
                         EXISTING,
-                        STATE,
+                        CHECKPOINT_FILE,
                         SPOOL,
                         SPOOL_MAX,
                         CA_CERTIFICATES,
                         CERTIFICATE,
                         KEY,
                         ConfigAndSlowlogCliCommands.ADDRESS)
-                .runs(run -> run.has(FOLLOW) ? follow(run) : run(run));
+                .runs(invocation -> invocation.has(FOLLOW) ? follow(invocation) : importOnce(invocation));
         group.command(
                         "restore-ttls",
                         "Restore suspended TTLs after 'import redis --follow' was killed.",
@@ -99,33 +99,34 @@ public final class RedisImportCommand {
         return group;
     }
 
-    private static int run(CliInvocation run) throws IOException {
-        Path file = run.get(STATE);
+    private static int importOnce(CliInvocation invocation) throws IOException {
+        Path file = invocation.get(CHECKPOINT_FILE);
         Optional<RedisImportCheckpoint> saved = RedisImportCheckpoint.load(file);
         if (!Files.isWritable(file.toAbsolutePath().resolveSibling("."))) {
             throw new IllegalArgumentException("'" + file + "' cannot be written; name another file with --state");
         }
-        CliOutput output = run.output();
-        ServerAddress address = ConfigAndSlowlogCliCommands.address(run);
-        try (RedisNodeConnections nodes = connect(run, address);
-                RedisImportSource source = source(run)) {
+        CliOutput output = invocation.output();
+        ServerAddress address = ConfigAndSlowlogCliCommands.address(invocation);
+        try (RedisNodeConnections nodes = connect(invocation, address);
+                RedisImportSource source = openSource(invocation)) {
             RedisImportTarget target =
-                    RedisImportTarget.of(nodes, run.get(EXISTING).equals("replace"));
-            RedisImportCheckpoint state =
-                    resumeOrStart(saved, source.identity() + " " + address + " " + run.get(EXISTING), target, output);
-            state.writes = state.writes.isEmpty() ? source.writes() : state.writes;
-            try (ProgressBar progress = output.progress("import", Math.max(0, source.keyCount() - state.read))) {
-                RedisImporter importer = new RedisImporter(target, state, file, output, () -> progress.advance(1));
-                source.read(state.position, importer);
+                    RedisImportTarget.of(nodes, invocation.get(EXISTING).equals("replace"));
+            RedisImportCheckpoint checkpoint = resumeOrStart(
+                    saved, source.identity() + " " + address + " " + invocation.get(EXISTING), target, output);
+            // Remembers the source's write counters from the first attempt, to detect writes during the whole import.
+            checkpoint.writes = checkpoint.writes.isEmpty() ? source.writes() : checkpoint.writes;
+            try (ProgressBar progress = output.progress("import", Math.max(0, source.keyCount() - checkpoint.read))) {
+                RedisImporter importer = new RedisImporter(target, checkpoint, file, output, () -> progress.advance(1));
+                source.read(checkpoint.position, importer);
                 var _ = importer.flushAndSync();
             } catch (RuntimeException e) {
                 output.note("the import is incomplete; the same command continues it");
                 throw e;
             }
-            source.missingSlots().ifPresent(state::skipSlots);
+            source.missingSlots().ifPresent(checkpoint::skipSlots);
             Files.deleteIfExists(file);
-            CliResultBuilder results = counts(state);
-            WriteCounter.Change change = WriteCounter.compare(state.writes, source.writes());
+            CliResultBuilder results = counts(checkpoint);
+            WriteCounter.Change change = WriteCounter.compare(checkpoint.writes, source.writes());
             if (change != WriteCounter.Change.NONE) {
                 output.note(
                         change == WriteCounter.Change.WRITES
@@ -134,16 +135,22 @@ public final class RedisImportCommand {
                                 : "the copy is stale if Redis received writes during the import; --follow copies them"
                                         + " too");
             }
-            return state.print(change == WriteCounter.Change.WRITES ? results.flag("stale", true) : results, output);
+            return checkpoint.print(
+                    change == WriteCounter.Change.WRITES ? results.flag("stale", true) : results, output);
         }
     }
 
+    /**
+     * Returns the saved checkpoint if source, target and options are unchanged and the last imported key still exists
+     * in Synap. Otherwise returns an empty checkpoint.
+     */
     private static RedisImportCheckpoint resumeOrStart(
             Optional<RedisImportCheckpoint> saved, String identity, RedisImportTarget target, CliOutput output) {
-        RedisImportCheckpoint state = saved.orElseGet(RedisImportCheckpoint::new);
-        if (state.identity.equals(identity) && target.has(new ImportedKey(state.lastDatabase, state.lastKey, 0))) {
-            output.note("continuing after " + Plural.of(state.read, "key"));
-            return state;
+        RedisImportCheckpoint checkpoint = saved.orElseGet(RedisImportCheckpoint::new);
+        if (checkpoint.identity.equals(identity)
+                && target.has(new ImportedKey(checkpoint.lastDatabase, checkpoint.lastKey, 0))) {
+            output.note("continuing after " + Plural.of(checkpoint.read, "key"));
+            return checkpoint;
         }
         if (saved.isPresent()) {
             output.note("the source, the server or an option has changed since the interrupted import; starting again");
@@ -153,14 +160,14 @@ public final class RedisImportCommand {
         return fresh;
     }
 
-    private static RedisImportSource source(CliInvocation run) throws IOException {
-        if (!run.get(SOURCE).contains("://")) {
+    private static RedisImportSource openSource(CliInvocation invocation) throws IOException {
+        if (!invocation.get(SOURCE).contains("://")) {
             return RdbImportSource.open(
-                    FilePaths.of(run.get(SOURCE)), run.context().in());
+                    FilePaths.of(invocation.get(SOURCE)), invocation.context().in());
         }
-        RedisUrl url = url(run);
+        RedisUrl url = url(invocation);
         try {
-            RedisNodeConnections nodes = new RedisNodeConnections(url.address(), sourceConnector(run, url));
+            RedisNodeConnections nodes = new RedisNodeConnections(url.address(), sourceConnector(invocation, url));
             try {
                 return new LiveRedisImportSource(nodes, url.database());
             } catch (RuntimeException e) {
@@ -172,33 +179,38 @@ public final class RedisImportCommand {
         }
     }
 
-    private static RedisUrl url(CliInvocation run) {
-        return RedisUrl.parse(run.get(SOURCE), run.context().environment().getOrDefault(PASSWORD, ""));
+    private static RedisUrl url(CliInvocation invocation) {
+        return RedisUrl.parse(
+                invocation.get(SOURCE), invocation.context().environment().getOrDefault(PASSWORD_VARIABLE, ""));
     }
 
-    private static Function<ServerAddress, CliRespConnection> sourceConnector(CliInvocation run, RedisUrl url) {
-        if (run.has(CERTIFICATE) != run.has(KEY)) {
-            throw run.usageError("'--source-cert' and '--source-cert-key' must be used together");
+    private static Function<ServerAddress, CliRespConnection> sourceConnector(CliInvocation invocation, RedisUrl url) {
+        if (invocation.has(CERTIFICATE) != invocation.has(KEY)) {
+            throw invocation.usageError("'--source-cert' and '--source-cert-key' must be used together");
         }
         TlsFiles tls = new TlsFiles(
-                run.find(CA_CERTIFICATES),
-                run.find(CERTIFICATE).map(file -> new TlsFiles.Identity(file, run.get(KEY))));
-        return connector(run, tls, url.login(), ADVICE);
+                invocation.find(CA_CERTIFICATES),
+                invocation.find(CERTIFICATE).map(file -> new TlsFiles.Identity(file, invocation.get(KEY))));
+        return connector(invocation, tls, url.login(), CONNECT_HINT);
     }
 
-    private static int follow(CliInvocation run) {
-        if (!run.get(SOURCE).contains("://") || url(run).database().isPresent()) {
-            throw run.usageError("'--follow' needs the URL of a server, without a database");
+    private static int follow(CliInvocation invocation) {
+        if (!invocation.get(SOURCE).contains("://")
+                || url(invocation).database().isPresent()) {
+            throw invocation.usageError("'--follow' needs the URL of a server, without a database");
         }
-        if (run.has(EXISTING) || run.has(STATE)) {
-            throw run.usageError("'--follow' starts with an empty Synap, so '--existing' and '--state' do not apply");
+        if (invocation.has(EXISTING) || invocation.has(CHECKPOINT_FILE)) {
+            throw invocation.usageError(
+                    "'--follow' starts with an empty Synap, so '--existing' and '--state' do not apply");
         }
-        if (!Files.isDirectory(run.get(SPOOL)) || !Files.isWritable(run.get(SPOOL)) || run.get(SPOOL_MAX) < 1) {
-            throw run.usageError("'--spool' must be a writable directory, and '--spool-max' more than 0");
+        if (!Files.isDirectory(invocation.get(SPOOL))
+                || !Files.isWritable(invocation.get(SPOOL))
+                || invocation.get(SPOOL_MAX) < 1) {
+            throw invocation.usageError("'--spool' must be a writable directory, and '--spool-max' more than 0");
         }
-        RedisUrl url = url(run);
-        ServerAddress synap = ConfigAndSlowlogCliCommands.address(run);
-        var connector = sourceConnector(run, url);
+        RedisUrl url = url(invocation);
+        ServerAddress synap = ConfigAndSlowlogCliCommands.address(invocation);
+        var connector = sourceConnector(invocation, url);
         RedisNodeConnections source;
         try {
             source = new RedisNodeConnections(url.address(), connector);
@@ -207,16 +219,24 @@ public final class RedisImportCommand {
         }
         try (source) {
             var settings = new RedisFollower.Settings(
-                    connector, () -> connect(run, synap), run.get(SPOOL), run.get(SPOOL_MAX), run.deadlineOr(DEADLINE));
-            return new RedisFollower(source, settings, run.output()).run();
+                    connector,
+                    () -> connect(invocation, synap),
+                    invocation.get(SPOOL),
+                    invocation.get(SPOOL_MAX),
+                    invocation.deadlineOr(DEADLINE));
+            return new RedisFollower(source, settings, invocation.output()).run();
         }
     }
 
-    private static int restoreTtls(CliInvocation run) {
-        try (RedisNodeConnections nodes = connect(run, ConfigAndSlowlogCliCommands.address(run))) {
+    /**
+     * Makes keys expire again. {@code --follow} suspends expiry while it runs, and cannot undo that if it is killed.
+     */
+    private static int restoreTtls(CliInvocation invocation) {
+        try (RedisNodeConnections nodes = connect(invocation, ConfigAndSlowlogCliCommands.address(invocation))) {
             long restored = SuspendedExpiry.restore(nodes, /* withFields= */ true);
             var _ = RedisImportTarget.of(nodes, /* replaces= */ true).sync();
-            run.output()
+            invocation
+                    .output()
                     .result(new CliResultBuilder().number("restored", restored).build());
             return ExitCodes.OK;
         }
@@ -226,24 +246,26 @@ public final class RedisImportCommand {
     static SynapClientException asSourceFailure(SynapClientException failure, ServerAddress redis) {
         String start = "Redis at " + redis;
         if (failure.kind() == ErrorCode.Kind.REJECTED) {
-            String login = failure.code().equals("NOAUTH") ? " Put the password into the URL or " + PASSWORD : "";
+            String login =
+                    failure.code().equals("NOAUTH") ? " Put the password into the URL or " + PASSWORD_VARIABLE : "";
             return SynapClientException.ofServer(failure.code(), start + " answers: " + failure.detail() + login);
         }
         String reason = failure.detail().contains("PKIX")
                 ? "its certificate is not trusted; specify its CA with --source-cacert FILE"
-                : failure.detail() + (failure.is(ClientFault.NOT_CONNECTED) ? "" : "; " + ADVICE);
+                : failure.detail() + (failure.is(ClientFault.NOT_CONNECTED) ? "" : "; " + CONNECT_HINT);
         return SynapClientException.of(ClientFault.NOT_CONNECTED, start + " cannot be read: " + reason, failure);
     }
 
     /** Connects to each shard group of Synap. */
-    static RedisNodeConnections connect(CliInvocation run, ServerAddress address) {
+    static RedisNodeConnections connect(CliInvocation invocation, ServerAddress address) {
         return new RedisNodeConnections(
-                address, connector(run, run.tls(), run.credentials(), ConfigAndSlowlogCliCommands.ADVICE));
+                address,
+                connector(invocation, invocation.tls(), invocation.credentials(), ConfigAndSlowlogCliCommands.ADVICE));
     }
 
     private static Function<ServerAddress, CliRespConnection> connector(
-            CliInvocation run, TlsFiles tls, CliCredentials login, String advice) {
-        Duration deadline = run.deadlineOr(DEADLINE);
+            CliInvocation invocation, TlsFiles tls, CliCredentials login, String advice) {
+        Duration deadline = invocation.deadlineOr(DEADLINE);
         return address -> {
             CliRespConnection connection =
                     new CliRespConnection(address, tls, deadline, StandardCharsets.ISO_8859_1, advice);
@@ -257,10 +279,10 @@ public final class RedisImportCommand {
         };
     }
 
-    static CliResultBuilder counts(RedisImportCheckpoint state) {
+    static CliResultBuilder counts(RedisImportCheckpoint checkpoint) {
         return new CliResultBuilder()
-                .number("imported", state.imported)
-                .number("expired", state.expired)
-                .number("libraries", state.libraries);
+                .number("imported", checkpoint.imported)
+                .number("expired", checkpoint.expired)
+                .number("libraries", checkpoint.libraries);
     }
 }

@@ -30,7 +30,7 @@ interface RedisImportSource extends AutoCloseable {
     /**
      * Passes the keys and function libraries to the importer.
      *
-     * @param position a position previously passed to {@link RedisImporter#reached}; empty to start from the
+     * @param position a position previously passed to {@link RedisImporter#checkpointIfDue}; empty to start from the
      *     beginning
      */
     void read(String position, RedisImporter importer);

@@ -22,23 +22,23 @@ final class RedisImporter {
 
     private static final int BATCH_KEYS_MAX = 1000;
     private static final long BATCH_BYTES = 2 << 20;
-    private static final long SAVE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** A key that was sent in one command, whose reply is outstanding. */
-    private record Sent(ImportedKey key, Node node, List<RdbValueElement> items) {}
+    private record PendingWrite(ImportedKey key, Node node, List<RdbValueElement> items) {}
 
     private final RedisImportTarget target;
     private final RedisImportCheckpoint checkpoint;
     private final Path checkpointFile;
     private final CliOutput output;
     private final Runnable afterKey;
-    private final List<Sent> batch = new ArrayList<>();
+    private final List<PendingWrite> batch = new ArrayList<>();
     private long batchBytes;
 
     /** The time of the next save. The first one follows the first batch. */
     private long nextSaveNanos = System.nanoTime();
 
-    private long savedKeys;
+    private long importedAtLastCheckpoint;
 
     RedisImporter(
             RedisImportTarget target,
@@ -51,7 +51,7 @@ final class RedisImporter {
         this.checkpointFile = checkpointFile;
         this.output = output;
         this.afterKey = afterKey;
-        savedKeys = checkpoint.imported;
+        importedAtLastCheckpoint = checkpoint.imported;
     }
 
     void note(String text) {
@@ -59,17 +59,17 @@ final class RedisImporter {
     }
 
     /**
-     * Saves a checkpoint if one is due. The caller must have passed everything before the position, and nothing after
-     * it.
+     * Saves a checkpoint if one is due and the writes are durable. All keys before the position, and none after it,
+     * must have been passed to {@link #importKey}.
      */
-    void reached(Supplier<String> position) {
-        if (checkpoint.imported > savedKeys && System.nanoTime() - nextSaveNanos >= 0) {
+    void checkpointIfDue(Supplier<String> position) {
+        if (checkpoint.imported > importedAtLastCheckpoint && System.nanoTime() - nextSaveNanos >= 0) {
             if (flushAndSync()) {
                 checkpoint.position = position.get();
                 checkpoint.save(checkpointFile);
             }
-            savedKeys = checkpoint.imported;
-            nextSaveNanos = System.nanoTime() + SAVE_NANOS;
+            importedAtLastCheckpoint = checkpoint.imported;
+            nextSaveNanos = System.nanoTime() + CHECKPOINT_INTERVAL_NANOS;
         }
     }
 
@@ -98,23 +98,23 @@ final class RedisImporter {
 
     /** Imports one key. @param value emits the key's elements to the consumer that it is given */
     void importKey(ImportedKey key, Consumer<Consumer<RdbValueElement>> value) {
-        Copy copy = new Copy(key);
-        value.accept(copy::add);
-        copy.end();
+        KeyImport keyImport = new KeyImport(key);
+        value.accept(keyImport::add);
+        keyImport.end();
         checkpoint.read++;
         afterKey.run();
     }
 
     /** Buffers the elements of a key, and switches to a chunked import if they exceed the chunk size. */
-    private final class Copy {
+    private final class KeyImport {
         private final ImportedKey key;
         private final long now = System.currentTimeMillis();
         private final List<RdbValueElement> items = new ArrayList<>();
         private long bytes;
         private String skipReason = "";
-        private @Nullable LargeKeyImporter large;
+        private @Nullable LargeKeyImporter chunkedImporter;
 
-        Copy(ImportedKey key) {
+        KeyImport(ImportedKey key) {
             this.key = key;
         }
 
@@ -135,19 +135,19 @@ final class RedisImporter {
             items.add(item);
             bytes += item.bytes();
             if (bytes > target.chunkBytes() && !(item instanceof RdbValueElement.Text)) {
-                if (large == null) {
+                if (chunkedImporter == null) {
                     flush();
-                    large = new LargeKeyImporter(target, key);
+                    chunkedImporter = new LargeKeyImporter(target, key);
                 }
-                skipReason = large.write(items);
+                skipReason = chunkedImporter.writeChunk(items);
                 items.clear();
                 bytes = 0;
             }
         }
 
         void end() {
-            if (large != null) {
-                endLarge(large);
+            if (chunkedImporter != null) {
+                endLarge(chunkedImporter);
             } else if (!skipReason.isEmpty()) {
                 checkpoint.skip(skipReason, key);
             } else if (items.isEmpty()) {
@@ -158,7 +158,7 @@ final class RedisImporter {
         }
 
         private void endLarge(LargeKeyImporter largeKey) {
-            skipReason = skipReason.isEmpty() ? largeKey.write(items) : skipReason;
+            skipReason = skipReason.isEmpty() ? largeKey.writeChunk(items) : skipReason;
             skipReason = skipReason.isEmpty() ? largeKey.complete() : skipReason;
             largeKey.discard();
             recordResult(key, skipReason);
@@ -175,13 +175,14 @@ final class RedisImporter {
             checkpoint.skip(skipReason, key);
             return;
         }
+        // Switching the database is a blocking SELECT, so no replies may be outstanding.
         if (!batch.isEmpty() && batch.getLast().key.database() != key.database()) {
             flush();
         }
         try {
             Node node = target.select(key);
             node.connection.send(command);
-            batch.add(new Sent(key, node, items));
+            batch.add(new PendingWrite(key, node, items));
             batchBytes += bytes + key.name().length;
         } catch (SynapClientException e) {
             checkpoint.skip(RedisImportTarget.refusalReason(e), key);
@@ -191,6 +192,10 @@ final class RedisImporter {
         }
     }
 
+    /**
+     * Builds SET for a string, and RESTORE for any other type. The key's deadline is its expiry time in epoch
+     * milliseconds, or 0 for none.
+     */
     private List<Object> command(ImportedKey key, List<RdbValueElement> items) {
         List<Object> command = new ArrayList<>();
         if (items.getFirst() instanceof RdbValueElement.Text(byte[] value)) {
@@ -206,9 +211,10 @@ final class RedisImporter {
 
     /** Receives the replies of the batch. A key that exists with the same content counts as imported. */
     private void flush() {
-        List<Sent> existing = new ArrayList<>();
-        for (Sent sent : batch) {
+        List<PendingWrite> existing = new ArrayList<>();
+        for (PendingWrite sent : batch) {
             try {
+                // For an existing key, SET NX returns null and RESTORE fails with BUSYKEY.
                 if (sent.node.connection.receive().isNull()) {
                     existing.add(sent);
                 } else {
@@ -225,7 +231,7 @@ final class RedisImporter {
         batch.clear();
         batchBytes = 0;
         existing.forEach(sent -> sent.node.connection.send(List.of("DUMP", sent.key.name())));
-        for (Sent sent : existing) {
+        for (PendingWrite sent : existing) {
             ValueDigest expected = new ValueDigest();
             sent.items.forEach(expected);
             recordResult(

@@ -22,7 +22,10 @@ import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The connections to a server, or to each primary of its cluster. Confined to one run. */
+/**
+ * The RESP connections to a Redis or Synap server, or to each primary of its cluster, with routing by hash slot. Synap
+ * groups the hash slots into 64 shards. Confined to one run.
+ */
 final class RedisNodeConnections implements AutoCloseable {
 
     /**
@@ -126,19 +129,24 @@ final class RedisNodeConnections implements AutoCloseable {
     }
 
     private final Map<ServerAddress, Node> nodes = new TreeMap<>(Comparator.comparing(ServerAddress::toString));
-    private final Node[] bySlot = new Node[HashSlots.SLOTS];
+    private final Node[] nodeBySlot = new Node[HashSlots.SLOTS];
     private final ServerAddress seed;
 
     /**
      * The slot ranges and their primaries at connection time, as strings for comparison; empty if CLUSTER SLOTS gave
      * none.
      */
-    private final Set<String> layout;
+    private final Set<String> initialSlotMap;
 
     /** The number of hash slots that the reply of CLUSTER SLOTS does not cover. */
     private final long unlistedSlots;
 
-    /** @param connect opens a connection and logs in */
+    /**
+     * Discovers the primaries with CLUSTER SLOTS, and connects to each.
+     *
+     * @param first the seed node
+     * @param connect opens a connection and logs in
+     */
     RedisNodeConnections(ServerAddress first, Function<ServerAddress, CliRespConnection> connect) {
         List<Value> ranges;
         // Uses a separate connection, because a Synap node stops forwarding commands for a client that has sent CLUSTER
@@ -146,7 +154,7 @@ final class RedisNodeConnections implements AutoCloseable {
         try (CliRespConnection discovery = connect.apply(first)) {
             ranges = new Node(first, discovery).slotRanges();
         }
-        boolean isSingle =
+        boolean hasSinglePrimary =
                 ranges.stream().map(range -> primary(range, first)).distinct().count() < 2;
         seed = first;
         unlistedSlots = ranges.isEmpty()
@@ -157,19 +165,19 @@ final class RedisNodeConnections implements AutoCloseable {
                                 .mapToLong(range ->
                                         range.get(1).integer() - range.get(0).integer() + 1)
                                 .sum();
-        layout = layout(ranges, isSingle);
+        initialSlotMap = describeSlotMap(ranges, hasSinglePrimary);
         try {
-            for (Value range : isSingle ? List.<Value>of() : ranges) {
+            for (Value range : hasSinglePrimary ? List.<Value>of() : ranges) {
                 Node node = nodes.computeIfAbsent(
                         primary(range, first), address -> new Node(address, connect.apply(address)));
                 List<Value> bounds = range.elements();
                 Arrays.fill(
-                        bySlot,
+                        nodeBySlot,
                         (int) bounds.get(0).integer(),
                         (int) bounds.get(1).integer() + 1,
                         node);
             }
-            if (isSingle) {
+            if (hasSinglePrimary) {
                 nodes.put(first, new Node(first, connect.apply(first)));
             }
         } catch (RuntimeException e) {
@@ -178,9 +186,9 @@ final class RedisNodeConnections implements AutoCloseable {
         }
     }
 
-    private Set<String> layout(List<Value> ranges, boolean isSingle) {
+    private Set<String> describeSlotMap(List<Value> ranges, boolean hasSinglePrimary) {
         return ranges.stream()
-                .map(range -> range.elements().subList(0, 2) + (isSingle ? "" : " " + primary(range, seed)))
+                .map(range -> range.elements().subList(0, 2) + (hasSinglePrimary ? "" : " " + primary(range, seed)))
                 .collect(Collectors.toSet());
     }
 
@@ -189,7 +197,8 @@ final class RedisNodeConnections implements AutoCloseable {
      * commands on that connection.
      */
     boolean haveSlotsMoved(Node node) {
-        return !layout.isEmpty() && !layout.equals(layout(node.slotRanges(), nodes.size() == 1));
+        return !initialSlotMap.isEmpty()
+                && !initialSlotMap.equals(describeSlotMap(node.slotRanges(), nodes.size() == 1));
     }
 
     /**
@@ -206,14 +215,15 @@ final class RedisNodeConnections implements AutoCloseable {
         long unprobedShards = -1L;
         for (int number = 0; unprobedShards != 0; number++) {
             byte[] key = ("synap-probe-" + number).getBytes(StandardCharsets.US_ASCII);
-            long shard = 1L << HashSlots.shardOf(key);
-            if ((unprobedShards & shard) == 0) {
+            long shardBit = 1L << HashSlots.shardOf(key);
+            if ((unprobedShards & shardBit) == 0) {
                 continue;
             }
-            unprobedShards &= ~shard;
+            unprobedShards &= ~shardBit;
             try {
                 var _ = nodeFor(key).connection.call("TYPE", key);
             } catch (SynapClientException e) {
+                // Probing is impossible, so all slots are assumed to be covered.
                 if (e.code().equals("NOPERM") || e.detail().contains("unknown command")) {
                     break;
                 }
@@ -261,7 +271,7 @@ final class RedisNodeConnections implements AutoCloseable {
     }
 
     Node nodeFor(byte[] key) {
-        Node node = nodes.size() == 1 ? null : bySlot[HashSlots.slotOf(key)];
+        Node node = nodes.size() == 1 ? null : nodeBySlot[HashSlots.slotOf(key)];
         return node == null ? first() : node;
     }
 

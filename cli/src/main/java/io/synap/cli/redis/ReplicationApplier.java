@@ -30,20 +30,27 @@ final class ReplicationApplier {
     private static final int PIPELINE_BYTES = 64 * 1024;
 
     /** A command whose reply is outstanding. */
-    private record Sent(Node node, PropagatedCommand command, Consumer<Value> reply) {}
+    private record PendingCommand(Node node, PropagatedCommand command, Consumer<Value> reply) {}
 
     private final PrimaryLink link;
     private final RedisImportTarget target;
     private final SuspendedExpiry expiry;
     private final Optional<Predicate<byte[]>> ownKeys;
-    private final RedisImportCheckpoint loaded = new RedisImportCheckpoint();
-    private final List<Sent> pipeline = new ArrayList<>();
+    private final RedisImportCheckpoint snapshotResults = new RedisImportCheckpoint();
+    private final List<PendingCommand> pipeline = new ArrayList<>();
     private final SentinelFailoverDetector sentinels = new SentinelFailoverDetector();
     private long pipelineBytes;
     private long database;
+
+    /**
+     * Whether the source's stream is between MULTI and EXEC. The applied offset does not advance within a transaction.
+     */
     private boolean isInTransaction;
 
-    /** The node that has received MULTI. */
+    /**
+     * The node that has received MULTI, or null. MULTI is deferred until the first command with a key, which determines
+     * the node.
+     */
     private @Nullable Node transactionNode;
 
     /** The reply handlers of the commands that MULTI has queued. */
@@ -53,7 +60,12 @@ final class ReplicationApplier {
     private volatile long writes;
     private volatile long appliedOffset = -1;
 
-    /** @param ownKeys the keys of this primary, if it is one of several */
+    /**
+     * Creates the applier.
+     *
+     * @param ownKeys tests whether a key belongs to this primary's hash slots; empty if the source has only one
+     *     primary
+     */
     ReplicationApplier(
             PrimaryLink link, RedisImportTarget target, SuspendedExpiry expiry, Optional<Predicate<byte[]>> ownKeys) {
         this.link = link;
@@ -78,8 +90,8 @@ final class ReplicationApplier {
     }
 
     /** The results of the snapshot. Valid once it is loaded, or {@link #run} has ended. */
-    RedisImportCheckpoint loaded() {
-        return loaded;
+    RedisImportCheckpoint snapshotResults() {
+        return snapshotResults;
     }
 
     /**
@@ -109,7 +121,8 @@ final class ReplicationApplier {
 
     private void loadSnapshot(CliOutput output) {
         // No position is reported to the importer, so it writes no state file.
-        RedisImporter importer = new RedisImporter(target, loaded, Path.of(""), output, () -> keys = loaded.read);
+        RedisImporter importer =
+                new RedisImporter(target, snapshotResults, Path.of(""), output, () -> keys = snapshotResults.read);
         try (ReplicationSpool in = link.snapshot) {
             RdbFileReader file = new RdbFileReader(in, Long.MAX_VALUE, RedisImportSource.STRING_BYTES_MAX);
             for (Part part = file.next(); part != Part.END; part = file.next()) {
@@ -133,6 +146,7 @@ final class ReplicationApplier {
             // Pub/sub messages are not forwarded: they change no data, and Sentinel publishes them constantly.
             case "REPLCONF", "SPUBLISH" -> pipelineBytes += command.bytes();
             case "PUBLISH" -> {
+                // Throws if a Sentinel message shows that the source has failed over.
                 sentinels.check(command, link.replicationId());
                 pipelineBytes += command.bytes();
             }
@@ -150,6 +164,7 @@ final class ReplicationApplier {
             case "DEL", "UNLINK", "HDEL" -> applyDelete(command);
             default -> {
                 if (command.name().equals("XADD") || command.name().equals("XTRIM")) {
+                    // A primary propagates exact trimming together with LIMIT, a combination that only replicas accept.
                     command.removeTrimLimit();
                 }
                 expiry.applyTo(command);
@@ -171,7 +186,7 @@ final class ReplicationApplier {
         Node node = target.nodes().nodeFor(command.key());
         boolean isField = command.name().equals("HDEL");
         // The deletion cannot be an expiry if no such TTL was ever seen, or if it names several keys.
-        if (isField ? !expiry.hasFieldTtls() : command.words().size() > 2 || !expiry.isUsed()) {
+        if (isField ? !expiry.hasFieldTtls() : command.words().size() > 2 || !expiry.hasShiftedTtls()) {
             execute(node, command, _ -> countWrite());
             return;
         }
@@ -195,6 +210,10 @@ final class ReplicationApplier {
                 new ArrayList<>(Stream.of(words).map(PropagatedCommand::ascii).toList()), 0);
     }
 
+    /**
+     * Applies FLUSHALL, FLUSHDB or SWAPDB to every shard group of Synap. Unless source and target are both single
+     * nodes, an open transaction is executed first.
+     */
     private void applyToAllGroups(PropagatedCommand command) {
         if (ownKeys.isEmpty() && target.nodes().all().size() == 1) {
             execute(target.nodes().first(), command, _ -> countWrite());
@@ -236,8 +255,9 @@ final class ReplicationApplier {
     private void applyFunctionCommand(PropagatedCommand command) {
         execOpenTransaction();
         receiveReplies();
-        boolean hasPolicy = command.words().size() > 3;
-        if (command.word(1).equals("LOAD") && !hasPolicy) {
+        // The forms are FUNCTION LOAD [REPLACE] code and FUNCTION RESTORE payload [FLUSH|APPEND|REPLACE].
+        boolean hasReplaceOption = command.words().size() > 3;
+        if (command.word(1).equals("LOAD") && !hasReplaceOption) {
             command.words().add(2, PropagatedCommand.ascii("REPLACE"));
         } else if (command.word(1).equals("RESTORE") && !command.word(3).equals("FLUSH")) {
             command.words().subList(3, command.words().size()).clear();
@@ -253,7 +273,8 @@ final class ReplicationApplier {
         countWrite();
     }
 
-    private void execute(Node node, PropagatedCommand command, Consumer<Value> reply) {
+    /** Pipelines a command, preceded by MULTI and SELECT if needed. The handler runs in {@link #receiveReplies}. */
+    private void execute(Node node, PropagatedCommand command, Consumer<Value> replyHandler) {
         String sizeError = target.sizeLimitError(command.words());
         if (!sizeError.isEmpty()) {
             throw new FollowException("Synap cannot execute " + describe(command) + ": " + sizeError);
@@ -266,7 +287,7 @@ final class ReplicationApplier {
             throw new FollowException("a transaction with " + describe(command) + " has keys of several shard groups");
         }
         select(node, command);
-        send(node, command, reply);
+        send(node, command, replyHandler);
     }
 
     private void select(Node node, PropagatedCommand command) {
@@ -278,37 +299,38 @@ final class ReplicationApplier {
         }
     }
 
+    /** Sends EXEC if MULTI was sent, and passes each element of its reply to the handler of the queued command. */
     private void execOpenTransaction() {
         Node node = transactionNode;
         if (node != null) {
             transactionNode = null;
-            List<Consumer<Value>> replies = List.copyOf(queuedReplyHandlers);
+            List<Consumer<Value>> replyHandlers = List.copyOf(queuedReplyHandlers);
             queuedReplyHandlers.clear();
             send(node, commandOf("EXEC"), all -> {
-                for (int i = 0; i < replies.size(); i++) {
-                    replies.get(i).accept(all.elements().get(i));
+                for (int i = 0; i < replyHandlers.size(); i++) {
+                    replyHandlers.get(i).accept(all.elements().get(i));
                 }
             });
         }
     }
 
-    private void send(Node node, PropagatedCommand command, Consumer<Value> reply) {
+    private void send(Node node, PropagatedCommand command, Consumer<Value> replyHandler) {
         node.connection.send(command.words());
         pipelineBytes += command.bytes();
-        registerReplyHandler(node, command, reply);
+        registerReplyHandler(node, command, replyHandler);
     }
 
-    private void registerReplyHandler(Node node, PropagatedCommand command, Consumer<Value> reply) {
+    private void registerReplyHandler(Node node, PropagatedCommand command, Consumer<Value> replyHandler) {
         // Inside MULTI the immediate reply is only QUEUED, so the handler gets its element of the EXEC reply.
         if (node.equals(transactionNode)) {
-            queuedReplyHandlers.add(reply);
+            queuedReplyHandlers.add(replyHandler);
         }
-        pipeline.add(new Sent(node, command, node.equals(transactionNode) ? _ -> {} : reply));
+        pipeline.add(new PendingCommand(node, command, node.equals(transactionNode) ? _ -> {} : replyHandler));
     }
 
     private void receiveReplies() {
         target.nodes().all().forEach(node -> node.connection.flush());
-        for (Sent sent : pipeline) {
+        for (PendingCommand sent : pipeline) {
             try {
                 sent.reply.accept(sent.node.connection.receive());
             } catch (SynapClientException e) {

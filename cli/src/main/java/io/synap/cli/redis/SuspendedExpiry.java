@@ -20,7 +20,7 @@ import java.util.List;
 final class SuspendedExpiry {
 
     /** The offset added to expiry times, in milliseconds (about 8,900 years). */
-    private static final long SHIFT = 1L << 48;
+    private static final long SHIFT_MILLIS = 1L << 48;
 
     /** The source's clock may be ahead by this much. */
     private static final long CLOCK_SKEW_MILLIS = 1000;
@@ -29,17 +29,17 @@ final class SuspendedExpiry {
      * The prelude of the Lua scripts that restore TTLs. Scripts are atomic, so they never overwrite a TTL that a client
      * has set in the meantime.
      */
-    private static final String SCRIPT_PRELUDE = "local shift = " + SHIFT + """
+    private static final String SCRIPT_PRELUDE = "local shift = " + SHIFT_MILLIS + """
 
         local function shifted(at) return at >= shift and at < 2 * shift end
         local function original(at) return string.format('%.0f', at - shift) end
         """;
 
-    private static final String RESTORE_KEY = SCRIPT_PRELUDE + """
+    private static final String RESTORE_KEY_TTL_SCRIPT = SCRIPT_PRELUDE + """
         local at = redis.call('PEXPIRETIME', KEYS[1])
         return shifted(at) and redis.call('PEXPIREAT', KEYS[1], original(at)) or 0
         """;
-    private static final String RESTORE_FIELDS = SCRIPT_PRELUDE + """
+    private static final String RESTORE_FIELD_TTLS_SCRIPT = SCRIPT_PRELUDE + """
         if redis.call('TYPE', KEYS[1]).ok ~= 'hash' then return {'0', 0} end
         local page = redis.call('HSCAN', KEYS[1], ARGV[1], 'COUNT', 500, 'NOVALUES')
         local count = 0
@@ -56,7 +56,7 @@ final class SuspendedExpiry {
     private volatile boolean hasKeyTtls;
     private volatile boolean hasFieldTtls;
 
-    boolean isUsed() {
+    boolean hasShiftedTtls() {
         return hasKeyTtls || hasFieldTtls;
     }
 
@@ -64,7 +64,10 @@ final class SuspendedExpiry {
         return hasFieldTtls;
     }
 
-    /** Shifts an expiry time. The shift preserves order, so the GT and LT options behave as on the source. */
+    /**
+     * Shifts an expiry time, and records that key or field TTLs need restoring. Times beyond the reserved range stay
+     * unchanged. The shift preserves order, so the GT and LT options behave as on the source.
+     */
     private long shift(long deadline, boolean isFieldTtl) {
         if (isShifted(deadline)) {
             throw new FollowException("a TTL ends between the years 10889 and 19809, which --follow reserves");
@@ -74,21 +77,21 @@ final class SuspendedExpiry {
         } else {
             hasKeyTtls = true;
         }
-        return deadline < SHIFT ? Math.max(1, deadline) + SHIFT : deadline;
+        return deadline < SHIFT_MILLIS ? Math.max(1, deadline) + SHIFT_MILLIS : deadline;
     }
 
     private static boolean isShifted(long deadline) {
-        return deadline >= SHIFT && deadline < 2 * SHIFT;
+        return deadline >= SHIFT_MILLIS && deadline < 2 * SHIFT_MILLIS;
     }
 
     /** Converts a stored expiry time back to the source's expiry time. */
     static long original(long stored) {
-        return isShifted(stored) ? stored - SHIFT : stored;
+        return isShifted(stored) ? stored - SHIFT_MILLIS : stored;
     }
 
     /** Whether a deadline that Synap has stored has passed in the source. */
     static boolean hasPassed(long stored) {
-        return isShifted(stored) && stored - SHIFT <= System.currentTimeMillis() + CLOCK_SKEW_MILLIS;
+        return isShifted(stored) && stored - SHIFT_MILLIS <= System.currentTimeMillis() + CLOCK_SKEW_MILLIS;
     }
 
     /** Shifts the expiry time of a key. @param deadline epoch milliseconds; 0 for none */
@@ -185,8 +188,8 @@ final class SuspendedExpiry {
                 shifted.add(name);
             }
         }
-        String script = shifted.isEmpty() ? "" : load(synap, RESTORE_KEY);
-        shifted.forEach(name -> synap.send(List.of("EVALSHA", script, 1, name)));
+        String scriptSha = shifted.isEmpty() ? "" : loadScript(synap, RESTORE_KEY_TTL_SCRIPT);
+        shifted.forEach(name -> synap.send(List.of("EVALSHA", scriptSha, 1, name)));
         long count = 0;
         for (int i = 0; i < shifted.size(); i++) {
             count += synap.receive().integer();
@@ -194,24 +197,28 @@ final class SuspendedExpiry {
         return count;
     }
 
+    /**
+     * Restores the field TTLs of these hashes, and returns their number. The script handles one HSCAN page and returns
+     * [cursor, count], so a hash is queued again until its cursor is 0.
+     */
     private static long restoreFields(CliRespConnection synap, List<byte[]> names) {
-        String script = names.isEmpty() ? "" : load(synap, RESTORE_FIELDS);
+        String scriptSha = names.isEmpty() ? "" : loadScript(synap, RESTORE_FIELD_TTLS_SCRIPT);
         Deque<byte[]> sent = new ArrayDeque<>(names);
-        names.forEach(name -> synap.send(List.of("EVALSHA", script, 1, name, 0)));
+        names.forEach(name -> synap.send(List.of("EVALSHA", scriptSha, 1, name, 0)));
         long count = 0;
         while (!sent.isEmpty()) {
             byte[] name = sent.removeFirst();
             List<Value> reply = synap.receive().elements();
             count += reply.get(1).integer();
             if (!reply.get(0).text().equals("0")) {
-                synap.send(List.of("EVALSHA", script, 1, name, reply.get(0).text()));
+                synap.send(List.of("EVALSHA", scriptSha, 1, name, reply.get(0).text()));
                 sent.addLast(name);
             }
         }
         return count;
     }
 
-    private static String load(CliRespConnection synap, String script) {
+    private static String loadScript(CliRespConnection synap, String script) {
         return synap.call("SCRIPT", "LOAD", script).text();
     }
 }

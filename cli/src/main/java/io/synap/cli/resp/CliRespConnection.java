@@ -115,14 +115,14 @@ public final class CliRespConnection implements AutoCloseable {
      * @param reader receives the content and its length. Unread bytes are skipped afterwards, even if the reader
      *     throws {@link IllegalArgumentException}
      */
-    public boolean receive(ObjLongConsumer<InputStream> reader) {
+    public boolean receiveBulk(ObjLongConsumer<InputStream> reader) {
         try {
             out.flush();
             String line = readLine();
             if (!line.startsWith("$") || line.startsWith("$-")) {
                 return !readReply(line, 0).isNull();
             }
-            Bulk bulk = new Bulk(parseInteger(line.substring(1)));
+            BulkStringStream bulk = new BulkStringStream(parseInteger(line.substring(1)));
             try {
                 reader.accept(bulk, bulk.remaining);
             } catch (IllegalArgumentException e) {
@@ -183,10 +183,11 @@ public final class CliRespConnection implements AutoCloseable {
         }
     }
 
-    private final class Bulk extends InputStream {
+    /** Reads the content of one bulk string directly from the socket. */
+    private final class BulkStringStream extends InputStream {
         private long remaining;
 
-        Bulk(long length) {
+        BulkStringStream(long length) {
             remaining = length;
         }
 

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 public final class ConfigAndSlowlogCliCommands {
     public static final String ADVICE = "use --resp to set the address";
 
-    private static final int PORT_DEFAULT = 6380;
+    private static final int RESP_PORT_DEFAULT = 6380;
 
     public static final CliParameter<String> ADDRESS = CliParameter.text(
             "--resp HOST:PORT",
@@ -51,24 +51,34 @@ public final class ConfigAndSlowlogCliCommands {
     public static CliCommandGroup config() {
         CliCommandGroup config = new CliCommandGroup("config", "Show, change, reload and check settings.");
         config.command("get", "Print settings by their names in Redis. Exit code 1 if none matches.", PATTERN, ADDRESS)
-                .runs(run -> printSettings(
-                        run, call(run, "CONFIG", "GET", run.get(PATTERN)).elements()));
+                .runs(invocation -> printSettings(
+                        invocation,
+                        callOverResp(invocation, "CONFIG", "GET", invocation.get(PATTERN))
+                                .elements()));
         config.command("set", "Change a live setting, by its name in Redis.", NAME, VALUE, ADDRESS)
-                .runs(run -> done("OK").print(run, call(run, "CONFIG", "SET", run.get(NAME), run.get(VALUE))));
+                .runs(invocation -> done("OK")
+                        .print(
+                                invocation,
+                                callOverResp(
+                                        invocation, "CONFIG", "SET", invocation.get(NAME), invocation.get(VALUE))));
         config.command("show", "List the effective settings, and where they come from.", TEXT)
-                .runs(run -> {
-                    List<Value> rows = run.call("config.show").get("settings").elements().stream()
-                            .filter(setting -> setting.get("name").text().contains(run.get(TEXT)))
+                .runs(invocation -> {
+                    List<Value> rows = invocation.call("config.show").get("settings").elements().stream()
+                            .filter(setting -> setting.get("name").text().contains(invocation.get(TEXT)))
                             .toList();
-                    run.output().rows(List.of("name", "value", "source", "live"), rows);
+                    invocation.output().rows(List.of("name", "value", "source", "live"), rows);
                     return rows.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
                 });
         config.command("reload", "Reload the configuration file, and list the settings that have changed.")
-                .runs(run -> {
-                    run.output()
+                .runs(invocation -> {
+                    invocation
+                            .output()
                             .rows(
                                     List.of("name", "value", "applied"),
-                                    run.call("config.reload").get("settings").elements());
+                                    invocation
+                                            .call("config.reload")
+                                            .get("settings")
+                                            .elements());
                     return ExitCodes.OK;
                 });
         return config;
@@ -77,21 +87,21 @@ public final class ConfigAndSlowlogCliCommands {
     public static CliCommandGroup slowLog() {
         CliCommandGroup slowLog = new CliCommandGroup("slowlog", "Show the slow log of the Redis protocol.");
         slowLog.command("get", "List slow commands, newest first.", LIMIT, ADDRESS)
-                .runs(run -> {
-                    Value entries = call(run, "SLOWLOG", "GET", Long.toString(run.get(LIMIT)));
+                .runs(invocation -> {
+                    Value entries = callOverResp(invocation, "SLOWLOG", "GET", Long.toString(invocation.get(LIMIT)));
                     List<Value> rows = entries.elements().stream()
-                            .map(entry -> row(entry.elements()))
+                            .map(entry -> slowLogRow(entry.elements()))
                             .toList();
-                    run.output().rows(List.of("id", "at", "micros", "command", "client"), rows);
+                    invocation.output().rows(List.of("id", "at", "micros", "command", "client"), rows);
                     return ExitCodes.OK;
                 });
         slowLog.command("reset", "Clear the slow log.", ADDRESS)
-                .runs(run -> done("OK").print(run, call(run, "SLOWLOG", "RESET")));
+                .runs(invocation -> done("OK").print(invocation, callOverResp(invocation, "SLOWLOG", "RESET")));
         return slowLog;
     }
 
-    /** @param settings name, value, name, value and so on */
-    private static int printSettings(CliInvocation run, List<Value> settings) {
+    /** Prints the reply of CONFIG GET, in which names and values alternate. */
+    private static int printSettings(CliInvocation invocation, List<Value> settings) {
         List<Value> rows = new ArrayList<>();
         for (int i = 0; i + 1 < settings.size(); i += 2) {
             rows.add(new CliResultBuilder()
@@ -99,11 +109,11 @@ public final class ConfigAndSlowlogCliCommands {
                     .value("value", settings.get(i + 1))
                     .build());
         }
-        run.output().rows(List.of("name", "value"), rows);
+        invocation.output().rows(List.of("name", "value"), rows);
         return rows.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
     }
 
-    private static Value row(List<Value> entry) {
+    private static Value slowLogRow(List<Value> entry) {
         return new CliResultBuilder()
                 .value("id", entry.get(0))
                 .text("at", Instant.ofEpochSecond(entry.get(1).integer()).toString())
@@ -115,35 +125,37 @@ public final class ConfigAndSlowlogCliCommands {
                 .build();
     }
 
-    private static Value call(CliInvocation run, Object... words) {
-        ServerAddress address = address(run);
-        try (CliRespConnection connection =
-                new CliRespConnection(address, run.tls(), run.deadline(), StandardCharsets.UTF_8, ADVICE)) {
-            connection.logIn(run.credentials());
+    private static Value callOverResp(CliInvocation invocation, Object... words) {
+        ServerAddress address = address(invocation);
+        try (CliRespConnection connection = new CliRespConnection(
+                address, invocation.tls(), invocation.deadline(), StandardCharsets.UTF_8, ADVICE)) {
+            connection.logIn(invocation.credentials());
             return connection.call(words);
         }
     }
 
     /** The server's address for the Redis protocol. */
-    public static ServerAddress address(CliInvocation run) {
-        Optional<String> configured = run.find(ADDRESS)
-                .or(() -> Optional.ofNullable(run.context().environment().get("SYNAP_RESP")));
+    public static ServerAddress address(CliInvocation invocation) {
+        Optional<String> configured = invocation
+                .find(ADDRESS)
+                .or(() -> Optional.ofNullable(invocation.context().environment().get("SYNAP_RESP")));
         if (configured.isPresent()) {
-            return ServerAddress.parse(configured.get(), PORT_DEFAULT);
+            return ServerAddress.parse(configured.get(), RESP_PORT_DEFAULT);
         }
-        ServerAddress first = ServerAddress.parse(run.servers().getFirst());
+        ServerAddress first = ServerAddress.parse(invocation.servers().getFirst());
         // The default HTTP port implies the default RESP port. This also works if the server has HTTP disabled.
         return first.port() == ServerAddress.PORT_DEFAULT && !first.secure()
-                ? new ServerAddress(/* secure= */ false, first.host(), PORT_DEFAULT)
-                : discoverRespAddress(run);
+                ? new ServerAddress(/* secure= */ false, first.host(), RESP_PORT_DEFAULT)
+                : discoverRespAddress(invocation);
     }
 
     /** Asks the server for its RESP port, because the default port may belong to another server on the same host. */
-    private static ServerAddress discoverRespAddress(CliInvocation run) {
-        ServerAddress server = ServerAddress.firstListening(run.servers());
+    private static ServerAddress discoverRespAddress(CliInvocation invocation) {
+        ServerAddress server = ServerAddress.firstListening(invocation.servers());
         Map<String, String> settings = new HashMap<>();
         try {
-            run.call("config.show", new CliRequestBuilder())
+            invocation
+                    .call("config.show", new CliRequestBuilder())
                     .get("settings")
                     .elements()
                     .forEach(each -> settings.put(
@@ -154,7 +166,7 @@ public final class ConfigAndSlowlogCliCommands {
                 throw e;
             }
         }
-        return derive(server, settings, run.credentials().isPresent());
+        return derive(server, settings, invocation.credentials().isPresent());
     }
 
     /** Derives the RESP address from the server's settings, which are empty if the user may not read them. */
@@ -166,7 +178,7 @@ public final class ConfigAndSlowlogCliCommands {
                         "true".equals(settings.get("tls.resp")),
                         server.host(),
                         Integer.parseInt(settings.getOrDefault("resp.port", "0")))
-                : new ServerAddress(/* secure= */ false, server.host(), PORT_DEFAULT);
+                : new ServerAddress(/* secure= */ false, server.host(), RESP_PORT_DEFAULT);
         if (hasLogin && server.secure() && !resp.secure() && !isLoopback(resp)) {
             throw new IllegalArgumentException(
                     "the login would be sent to " + resp + " without TLS; name the address of the Redis protocol with"

@@ -26,7 +26,7 @@ import java.util.Optional;
 
 /** The CLI commands for rooms (event streams). Stateless. */
 public final class RoomCliCommands {
-    private static final long PAGE_MAX = 500;
+    private static final long PAGE_EVENTS_MAX = 500;
 
     static final CliParameter<String> ROOM = CliParameter.text("ROOM", "room", "");
     private static final CliParameter<Long> OFFSET = CliParameter.number("OFFSET", "offset", "");
@@ -52,7 +52,7 @@ public final class RoomCliCommands {
     private static final CliParameter<String> MEMBER =
             CliParameter.text("--member ID", "presence.member", "Join the room as this member; implies --presence.");
 
-    private static final TableColumns ROOMS = new TableColumns("room", "length")
+    private static final TableColumns ROOM_COLUMNS = new TableColumns("room", "length")
             .column("first", "first_offset")
             .column("next", "next_offset")
             .column("bytes")
@@ -69,8 +69,10 @@ public final class RoomCliCommands {
         stream.command("create", "Create a room, or change the settings of an existing one.", ROOM)
                 .with(StreamCliOptions.RETENTION)
                 .with(ONLY_NEW)
-                .runs(run -> done(result -> result.get("created").flag() ? "created" : "changed")
-                        .print(run, run.call(run.has(ONLY_NEW) ? "stream.create" : "stream.get_or_create")));
+                .runs(invocation -> done(result -> result.get("created").flag() ? "created" : "changed")
+                        .print(
+                                invocation,
+                                invocation.call(invocation.has(ONLY_NEW) ? "stream.create" : "stream.get_or_create")));
         addEvents(stream);
         addRooms(stream);
         addCorrelationCommands(stream);
@@ -112,14 +114,14 @@ public final class RoomCliCommands {
     private static void addRooms(CliCommandGroup stream) {
         stream.command("list", "List rooms with statistics.", CliPageFetcher.LIMIT)
                 .with(CliParameter.text("--prefix PREFIX", "prefix", "Only names that start with PREFIX."), NAMES_ONLY)
-                .runs(run -> run.has(NAMES_ONLY)
-                        ? field("rooms").print(run, run.call("stream.list", new CliRequestBuilder()))
-                        : CliPageFetcher.print(run, "stream.rooms", ROOMS));
+                .runs(invocation -> invocation.has(NAMES_ONLY)
+                        ? field("rooms").print(invocation, invocation.call("stream.list", new CliRequestBuilder()))
+                        : CliPageFetcher.print(invocation, "stream.rooms", ROOM_COLUMNS));
         stream.command("stats", "Show the settings and statistics of a room.", ROOM)
-                .calls("stream.info", (run, info) -> {
-                    Value subscribers = run.call("stream.stats").get("subscriber_count");
+                .calls("stream.info", (invocation, info) -> {
+                    Value subscribers = invocation.call("stream.stats").get("subscriber_count");
                     return result().print(
-                                    run,
+                                    invocation,
                                     new CliResultBuilder()
                                             .addAll(info)
                                             .value("subscribers", subscribers)
@@ -149,41 +151,43 @@ public final class RoomCliCommands {
     private static void addCorrelationCommands(CliCommandGroup stream) {
         stream.command("correlated", "List the events with a correlation ID, in all rooms or in one.")
                 .with(CliParameter.text("CORRELATION-ID", "correlation_id", ""), ONLY_ROOM, CliPageFetcher.LIMIT)
-                .runs(run -> CliPageFetcher.print(
-                        run, run.has(ONLY_ROOM) ? "stream.read" : "stream.correlated", EVENTS_WITH_ROOM));
+                .runs(invocation -> CliPageFetcher.print(
+                        invocation, invocation.has(ONLY_ROOM) ? "stream.read" : "stream.correlated", EVENTS_WITH_ROOM));
         stream.command("descendants", "List the events that an event caused, directly or indirectly.")
                 .with(CliParameter.text("ID", "id", "ID of the event: room:epoch:offset."))
                 .lists("stream.descendants", EVENTS_WITH_ROOM);
     }
 
-    private static int publish(CliInvocation run) {
-        if (StdinBatchPublisher.isUsed(run)) {
-            if (run.has(DATA) || run.has(STREAM_ID)) {
-                throw run.usageError("use either DATA or one of --batch and --lines");
+    private static int publish(CliInvocation invocation) {
+        if (StdinBatchPublisher.isUsed(invocation)) {
+            if (invocation.has(DATA) || invocation.has(STREAM_ID)) {
+                throw invocation.usageError("use either DATA or one of --batch and --lines");
             }
-            return StdinBatchPublisher.publish(run, "stream.mpublish", "events", "data", "events");
+            return StdinBatchPublisher.publish(invocation, "stream.mpublish", "events", "data", "events");
         }
-        return done(result -> "offset " + result.get("offset").integer()).print(run, run.call("stream.publish"));
+        return done(result -> "offset " + result.get("offset").integer())
+                .print(invocation, invocation.call("stream.publish"));
     }
 
-    private static int printEvent(CliInvocation run, Value event) {
+    private static int printEvent(CliInvocation invocation, Value event) {
         Value data = event.get("data");
-        return run.has(RAW)
-                ? CliResultPrinter.raw(run, data.isNull() ? new byte[0] : data.bytes())
-                : result().print(run, event);
+        return invocation.has(RAW)
+                ? CliResultPrinter.raw(invocation, data.isNull() ? new byte[0] : data.bytes())
+                : result().print(invocation, event);
     }
 
-    private static int read(CliInvocation run) {
-        CliOutput output = run.output();
-        long limit = run.get(LIMIT);
+    private static int read(CliInvocation invocation) {
+        CliOutput output = invocation.output();
+        long limit = invocation.get(LIMIT);
         List<Value> events = new ArrayList<>();
-        Optional<String> start = run.find(FROM);
+        Optional<String> start = invocation.find(FROM);
         boolean hasMore = true;
         while (hasMore && (limit == 0 || events.size() < limit)) {
-            CliRequestBuilder request =
-                    run.request().number("limit", limit == 0 ? PAGE_MAX : Math.min(PAGE_MAX, limit - events.size()));
+            CliRequestBuilder request = invocation
+                    .request()
+                    .number("limit", limit == 0 ? PAGE_EVENTS_MAX : Math.min(PAGE_EVENTS_MAX, limit - events.size()));
             start.ifPresent(from -> request.text("from", from));
-            Value page = run.call("stream.read", request);
+            Value page = invocation.call("stream.read", request);
             List<Value> pageEvents = page.get("data").elements();
             events.addAll(pageEvents);
             Value metadata = page.get("metadata");
@@ -201,13 +205,13 @@ public final class RoomCliCommands {
         return events.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
     }
 
-    private static int tail(CliInvocation run) {
-        CliRequestBuilder request = run.request();
-        if (run.has(PRESENCE) && !run.has(MEMBER)) {
+    private static int tail(CliInvocation invocation) {
+        CliRequestBuilder request = invocation.request();
+        if (invocation.has(PRESENCE) && !invocation.has(MEMBER)) {
             request.flag("presence", true);
         }
         return CliSubscriptionPrinter.print(
-                run,
+                invocation,
                 "stream.subscribe",
                 request,
                 "following the room; press Ctrl-C to stop",

@@ -15,7 +15,10 @@ import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
 import java.util.List;
 
-/** The CLI commands for shared consumer groups, whose consumers compete for a room's events. Stateless. */
+/**
+ * The CLI commands for shared consumer groups, whose consumers compete for the events of a room (a stream), as in Redis
+ * Streams. A receipt identifies one delivery of an event. Stateless.
+ */
 final class SharedGroupCliCommands {
     private static final CliParameter<String> GROUP = CliParameter.text("GROUP", "group", "");
     private static final CliParameter<List<String>> RECEIPTS = CliParameter.texts(
@@ -24,19 +27,19 @@ final class SharedGroupCliCommands {
             CliParameter.text("--error TEXT", "error", "Error message to record for the delivery.");
     private static final CliParameter<List<Long>> OFFSETS = CliParameter.numbers("[OFFSET...]", "offsets", "");
 
-    private static final TableColumns GROUPS = new TableColumns(
+    private static final TableColumns GROUP_COLUMNS = new TableColumns(
                     "group", "cursor", "lag", "pending", "available", "delayed")
             .column("dead letters", "dead_letters");
-    private static final TableColumns DELIVERIES = CliEventFormatter.addTo(new TableColumns("receipt")
+    private static final TableColumns DELIVERY_COLUMNS = CliEventFormatter.addTo(new TableColumns("receipt")
             .column("delivery", "delivery_count")
             .flag("redelivered")
             .instant("lease until", "lease_ends_at"));
-    private static final TableColumns PENDING = new TableColumns("offset", "receipt", "state", "consumer")
+    private static final TableColumns PENDING_COLUMNS = new TableColumns("offset", "receipt", "state", "consumer")
             .column("deliveries", "delivery_count")
             .instant("delivered", "handed_out_at")
             .instant("until", "deadline")
             .column("error", "last_error");
-    private static final TableColumns DEAD_LETTERS = new TableColumns("offset", "reason")
+    private static final TableColumns DEAD_LETTER_COLUMNS = new TableColumns("offset", "reason")
             .instant("died", "died_at")
             .column("deliveries", "delivery_count")
             .column("error", "last_error");
@@ -55,7 +58,7 @@ final class SharedGroupCliCommands {
 
     private static void addGroups(CliCommandGroup group) {
         group.command("list", "List the shared groups of a room.", RoomCliCommands.ROOM)
-                .lists("stream.groups", GROUPS);
+                .lists("stream.groups", GROUP_COLUMNS);
         group.command("create", "Create a shared group, or change the settings of an existing one.")
                 .with(RoomCliCommands.ROOM, GROUP)
                 .with(CliParameter.text(
@@ -119,14 +122,14 @@ final class SharedGroupCliCommands {
                 .calls("stream.extend", batch("extended"));
         group.command("pending", "List events that were delivered and not acknowledged.", RoomCliCommands.ROOM, GROUP)
                 .with(CliParameter.text("--consumer NAME", "consumer", "Only events of this consumer."))
-                .lists("stream.pending", PENDING);
+                .lists("stream.pending", PENDING_COLUMNS);
     }
 
     private static CliCommandGroup deadLetters() {
         CliCommandGroup dead =
                 new CliCommandGroup("dead", "Manage dead letters: events that were rejected, or delivered too often.");
         dead.command("list", "List dead letters in the order of their offsets.", RoomCliCommands.ROOM, GROUP)
-                .lists("stream.dead", DEAD_LETTERS);
+                .lists("stream.dead", DEAD_LETTER_COLUMNS);
         dead.command("show", "Show the history of a dead letter. 'stream get' shows the event.")
                 .with(RoomCliCommands.ROOM, GROUP, CliParameter.number("OFFSET", "offset", ""))
                 .calls("stream.deadget", result());
@@ -151,18 +154,18 @@ final class SharedGroupCliCommands {
         return dead;
     }
 
-    private static int printReceived(CliInvocation run, Value received) {
+    private static int printReceived(CliInvocation invocation, Value received) {
         List<Value> events = received.get("data").elements();
-        if (!events.isEmpty() || run.output().isJson()) {
-            DELIVERIES.print(run.output(), events);
+        if (!events.isEmpty() || invocation.output().isJson()) {
+            DELIVERY_COLUMNS.print(invocation.output(), events);
         }
         return events.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
     }
 
-    private static int purge(CliInvocation run) {
-        if (run.has(OFFSETS) && DeadLetterCliActions.hasFilter(run)) {
-            throw run.usageError("use either arguments or options to select dead letters");
+    private static int purge(CliInvocation invocation) {
+        if (invocation.has(OFFSETS) && DeadLetterCliActions.hasFilter(invocation)) {
+            throw invocation.usageError("use either arguments or options to select dead letters");
         }
-        return count("purged", "Removed", "dead letter").print(run, run.call("stream.purge"));
+        return count("purged", "Removed", "dead letter").print(invocation, invocation.call("stream.purge"));
     }
 }

@@ -22,7 +22,7 @@ public final class PerformanceCliCommands {
     private static final CliParameter<String> OPERATION =
             CliParameter.text("[OPERATION]", "operation", "Only this operation; default: all.");
     private static final CliParameter<String> NAME = CliParameter.text("NAME", "name", "");
-    private static final CliResultPrinter BASELINES =
+    private static final CliResultPrinter BASELINE_PRINTER =
             CliResultPrinter.rows("baselines", new TableColumns("operation", "mean_ms", "source"));
 
     private PerformanceCliCommands() {}
@@ -37,24 +37,24 @@ public final class PerformanceCliCommands {
                 .runs(PerformanceCliCommands::show);
         performance
                 .command("report", "Print a report with the history, as JSON or HTML.", HTML)
-                .runs(run -> {
-                    String path = PATH + "/report?format=" + (run.has(HTML) ? "html" : "json");
+                .runs(invocation -> {
+                    String path = PATH + "/report?format=" + (invocation.has(HTML) ? "html" : "json");
                     return CliResultPrinter.raw(
-                            run,
-                            CliHttpClient.text(run, "GET", path, "", run.deadline())
+                            invocation,
+                            CliHttpClient.text(invocation, "GET", path, "", invocation.deadline())
                                     .getBytes(StandardCharsets.UTF_8));
                 });
         return performance.add(baselines()).add(metrics());
     }
 
-    private static int show(CliInvocation run) {
-        Value status = CliHttpClient.json(run, "GET", PATH, run.deadline());
-        if (run.output().isJson()) {
-            run.output().result(status);
+    private static int show(CliInvocation invocation) {
+        Value status = CliHttpClient.json(invocation, "GET", PATH, invocation.deadline());
+        if (invocation.output().isJson()) {
+            invocation.output().result(status);
         } else {
-            print(run, status.get("resources"), "name", "percent", "threshold_percent", "level");
-            print(
-                    run,
+            printTableIfNotEmpty(invocation, status.get("resources"), "name", "percent", "threshold_percent", "level");
+            printTableIfNotEmpty(
+                    invocation,
                     status.get("operations"),
                     "operation",
                     "count",
@@ -63,21 +63,21 @@ public final class PerformanceCliCommands {
                     "baseline_ms",
                     "change_percent",
                     "level");
-            print(run, status.get("findings"), "level", "summary");
+            printTableIfNotEmpty(invocation, status.get("findings"), "level", "summary");
         }
         return status.get("findings").elements().isEmpty() ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
-    private static void print(CliInvocation run, Value rows, String... columns) {
+    private static void printTableIfNotEmpty(CliInvocation invocation, Value rows, String... columns) {
         if (!rows.elements().isEmpty()) {
-            run.output().rows(List.of(columns), rows.elements());
-            run.output().raw(new byte[] {'\n'});
+            invocation.output().rows(List.of(columns), rows.elements());
+            invocation.output().raw(new byte[] {'\n'});
         }
     }
 
     private static CliCommandGroup baselines() {
         CliCommandGroup baselines = new CliCommandGroup("baselines", "Manage latency baselines.");
-        baselines.command("list", "List the active baselines.").calls("performance.list_baselines", BASELINES);
+        baselines.command("list", "List the active baselines.").calls("performance.list_baselines", BASELINE_PRINTER);
         baselines
                 .command(
                         "set",
@@ -93,7 +93,8 @@ public final class PerformanceCliCommands {
                         OPERATION)
                 .calls(
                         "performance.capture_baselines",
-                        BASELINES.okIf(done -> !done.get("baselines").elements().isEmpty()));
+                        BASELINE_PRINTER.okIf(
+                                done -> !done.get("baselines").elements().isEmpty()));
         baselines
                 .command("reset", "Remove baselines that were set or captured, and print their number.", OPERATION)
                 .calls("performance.reset_baselines", CliResultPrinter.number("removed"));
@@ -102,8 +103,8 @@ public final class PerformanceCliCommands {
 
     private static CliCommandGroup metrics() {
         CliCommandGroup metrics = new CliCommandGroup("metrics", "Record custom counters, gauges and histograms.");
-        metrics.command("list", "List the series of the custom metrics.").runs(run -> {
-            List<Value> rows = run.call("performance.list_metrics").get("metrics").elements().stream()
+        metrics.command("list", "List the series of the custom metrics.").runs(invocation -> {
+            List<Value> rows = invocation.call("performance.list_metrics").get("metrics").elements().stream()
                     .flatMap(metric -> metric.get("series").elements().stream()
                             .map(series -> new CliResultBuilder()
                                     .value("name", metric.get("name"))
@@ -113,7 +114,7 @@ public final class PerformanceCliCommands {
                                     .value("count", series.get("count"))
                                     .build()))
                     .toList();
-            run.output().rows(List.of("name", "type", "labels", "value", "count"), rows);
+            invocation.output().rows(List.of("name", "type", "labels", "value", "count"), rows);
             return ExitCodes.OK;
         });
         metrics.command(

@@ -50,68 +50,68 @@ final class RebalanceCliCommand {
                 .runs(RebalanceCliCommand::run);
     }
 
-    private static int run(CliInvocation run) {
-        List<Long> drainedGroups = run.find(WITHOUT).orElse(List.of());
-        boolean isDryRun = run.has(DRY_RUN);
-        if (Stream.of(run.has(STATUS), run.has(CANCEL), isDryRun || !drainedGroups.isEmpty())
+    private static int run(CliInvocation invocation) {
+        List<Long> drainedGroups = invocation.find(WITHOUT).orElse(List.of());
+        boolean isDryRun = invocation.has(DRY_RUN);
+        if (Stream.of(invocation.has(STATUS), invocation.has(CANCEL), isDryRun || !drainedGroups.isEmpty())
                         .filter(isSet -> isSet)
                         .count()
                 > 1) {
-            throw run.usageError("--status and --cancel take no other option");
+            throw invocation.usageError("--status and --cancel take no other option");
         }
-        if (run.has(STATUS)) {
-            show(run, request(run, "GET", PATH, ""));
+        if (invocation.has(STATUS)) {
+            show(invocation, request(invocation, "GET", PATH, ""));
             return ExitCodes.OK;
         }
-        if (run.has(CANCEL)) {
-            Value last = request(run, "POST", PATH + "/cancel", "{}");
-            run.output().done(last, summary(last));
+        if (invocation.has(CANCEL)) {
+            Value last = request(invocation, "POST", PATH + "/cancel", "{}");
+            invocation.output().done(last, summary(last));
             return ExitCodes.OK;
         }
-        if (!haveLeaders(run, drainedGroups)) {
+        if (!haveLeaders(invocation, drainedGroups)) {
             return ExitCodes.NEGATIVE;
         }
         Value rebalance =
-                request(run, "POST", PATH, "{\"without\":" + drainedGroups + ",\"dry_run\":" + isDryRun + "}");
+                request(invocation, "POST", PATH, "{\"without\":" + drainedGroups + ",\"dry_run\":" + isDryRun + "}");
         if (isDryRun) {
-            show(run, rebalance);
+            show(invocation, rebalance);
             return exitCode(rebalance);
         }
-        return awaitCompletion(run, rebalance);
+        return awaitCompletion(invocation, rebalance);
     }
 
     /** Returns whether every shard group has a leader. Also validates the group numbers of {@code --without}. */
-    private static boolean haveLeaders(CliInvocation run, List<Long> drainedGroups) {
-        List<Value> groups = ShardingCliCommands.groups(run);
+    private static boolean haveLeaders(CliInvocation invocation, List<Long> drainedGroups) {
+        List<Value> groups = ShardingCliCommands.groups(invocation);
         for (Value group : groups) {
             if (group.get("leader").text().isEmpty()) {
-                run.output().note("group " + group.get("group").integer() + " has no leader; nothing was moved");
+                invocation.output().note("group " + group.get("group").integer() + " has no leader; nothing was moved");
                 return false;
             }
         }
         List<Long> numbers =
                 groups.stream().map(each -> each.get("group").integer()).toList();
         if (!numbers.containsAll(drainedGroups) || drainedGroups.containsAll(numbers)) {
-            throw run.usageError("--without must name some of the groups " + numbers + ", but not all");
+            throw invocation.usageError("--without must name some of the groups " + numbers + ", but not all");
         }
         return true;
     }
 
-    private static void show(CliInvocation run, Value rebalance) {
-        if (!run.output().isJson()) {
+    private static void show(CliInvocation invocation, Value rebalance) {
+        if (!invocation.output().isJson()) {
             List<Value> moves = rebalance.get("moves").elements();
             List<Value> groups = rebalance.get("groups").elements();
             if (!moves.isEmpty()) {
-                run.output().rows(columns(MOVE_COLUMNS, moves, "disk_bytes"), moves);
+                invocation.output().rows(columns(MOVE_COLUMNS, moves, "disk_bytes"), moves);
             }
             if (!groups.isEmpty()) {
-                run.output().rows(columns(GROUP_COLUMNS, groups, "disk_bytes", "planned_disk_bytes"), groups);
+                invocation.output().rows(columns(GROUP_COLUMNS, groups, "disk_bytes", "planned_disk_bytes"), groups);
             }
         }
-        moves(rebalance, "failed")
-                .forEach(each -> run.output().note(each.get("reason").text()));
-        noteObstacles(run, rebalance);
-        run.output().done(rebalance, summary(rebalance));
+        movesInState(rebalance, "failed")
+                .forEach(each -> invocation.output().note(each.get("reason").text()));
+        noteObstacles(invocation, rebalance);
+        invocation.output().done(rebalance, summary(rebalance));
     }
 
     /** Adds the disk columns only if some row has data on disk. */
@@ -131,39 +131,42 @@ final class RebalanceCliCommand {
         String waitsFor = rebalance.get("waits_for").text();
         return switch (state) {
             case "none" -> "the cluster has not been rebalanced";
-            case "planned" -> plan(rebalance) + "; nothing was moved";
+            case "planned" -> describePlan(rebalance) + "; nothing was moved";
             default ->
                 "rebalance " + rebalance.get("id").integer() + " is " + state + ": "
-                        + rebalance.get("moved").integer() + " of " + total(rebalance) + " shards have moved"
+                        + rebalance.get("moved").integer() + " of " + totalMoves(rebalance) + " shards have moved"
                         + (waitsFor.isEmpty() ? "" : "; waiting: " + waitsFor);
         };
     }
 
-    private static String plan(Value rebalance) {
+    private static String describePlan(Value rebalance) {
         long diskBytes = diskBytes(rebalance, "pending_disk_bytes");
         return "shards to move: " + rebalance.get("pending").integer() + ", with "
                 + rebalance.get("pending_bytes").integer() + " bytes"
                 + (diskBytes == 0 ? "" : " in memory and " + diskBytes + " on disk");
     }
 
-    private static int awaitCompletion(CliInvocation run, Value started) {
+    private static int awaitCompletion(CliInvocation invocation, Value started) {
         Value last = started;
         if (isRunning(last)) {
-            run.output().note(plan(last) + "; the cluster continues without this command, until --cancel");
+            invocation
+                    .output()
+                    .note(describePlan(last) + "; the cluster continues without this command, until --cancel");
         }
         while (isRunning(last)) {
-            Value next = poll(run);
+            Value next = poll(invocation);
             if (!next.get("id").equals(started.get("id"))) {
-                run.output().note("another rebalance has replaced this one; --status shows it");
+                invocation.output().note("another rebalance has replaced this one; --status shows it");
                 return ExitCodes.NEGATIVE;
             }
-            noteProgress(run, last, next);
+            noteProgress(invocation, last, next);
             last = next;
         }
-        noteObstacles(run, last);
+        noteObstacles(invocation, last);
         String suffix =
                 last.get("state").text().equals("cancelled") ? "; it was cancelled" : "; other shards cannot be moved";
-        run.output()
+        invocation
+                .output()
                 .done(
                         last,
                         "moved shards: " + last.get("moved").integer()
@@ -171,35 +174,43 @@ final class RebalanceCliCommand {
         return exitCode(last);
     }
 
-    private static void noteProgress(CliInvocation run, Value before, Value after) {
-        List<Value> done = moves(after, "done");
-        for (int index = moves(before, "done").size(); index < done.size(); index++) {
+    /**
+     * Prints the migrations that finished or failed between two polls, and the reason for waiting if it has changed.
+     */
+    private static void noteProgress(CliInvocation invocation, Value before, Value after) {
+        List<Value> done = movesInState(after, "done");
+        for (int index = movesInState(before, "done").size(); index < done.size(); index++) {
             Value move = done.get(index);
-            run.output()
+            invocation
+                    .output()
                     .note("shard " + move.get("shard").integer() + " has moved from group "
                             + move.get("from").integer() + " to "
                             + move.get("to").integer() + " (" + (index + 1)
-                            + " of " + total(after) + ")");
+                            + " of " + totalMoves(after) + ")");
         }
-        moves(after, "failed").stream()
-                .skip(moves(before, "failed").size())
-                .forEach(each -> run.output().note(each.get("reason").text()));
+        movesInState(after, "failed").stream()
+                .skip(movesInState(before, "failed").size())
+                .forEach(each -> invocation.output().note(each.get("reason").text()));
         String waitsFor = after.get("waits_for").text();
         if (!waitsFor.isEmpty() && !waitsFor.equals(before.get("waits_for").text())) {
-            run.output().note("waiting: " + waitsFor);
+            invocation.output().note("waiting: " + waitsFor);
         }
     }
 
-    private static void noteObstacles(CliInvocation run, Value rebalance) {
-        rebalance.get("obstacles").elements().forEach(each -> run.output().note(each.text()));
+    /** Prints the reasons that the server reports for being unable to balance the data further. */
+    private static void noteObstacles(CliInvocation invocation, Value rebalance) {
+        rebalance
+                .get("obstacles")
+                .elements()
+                .forEach(each -> invocation.output().note(each.text()));
     }
 
-    private static Value poll(CliInvocation run) {
+    private static Value poll(CliInvocation invocation) {
         long deadline = System.nanoTime() + UNAVAILABLE_NANOS_MAX;
         while (true) {
             LockSupport.parkNanos(POLL_NANOS);
             try {
-                return request(run, "GET", PATH, "");
+                return request(invocation, "GET", PATH, "");
             } catch (UnavailableException | IndeterminateException e) {
                 if (e.is(ClientFault.INTERRUPTED) || System.nanoTime() - deadline > 0) {
                     throw e;
@@ -209,17 +220,17 @@ final class RebalanceCliCommand {
     }
 
     /** Uses HTTP, which is not interrupted by a leader change in the server's shard group. */
-    private static Value request(CliInvocation run, String method, String path, String body) {
-        return CliHttpClient.json(run, method, path, body, run.deadlineOr(REQUEST_TIME_MAX));
+    private static Value request(CliInvocation invocation, String method, String path, String body) {
+        return CliHttpClient.json(invocation, method, path, body, invocation.deadlineOr(REQUEST_TIME_MAX));
     }
 
-    private static List<Value> moves(Value rebalance, String state) {
+    private static List<Value> movesInState(Value rebalance, String state) {
         return rebalance.get("moves").elements().stream()
                 .filter(each -> each.get("state").text().equals(state))
                 .toList();
     }
 
-    private static long total(Value rebalance) {
+    private static long totalMoves(Value rebalance) {
         return rebalance.get("moved").integer() + rebalance.get("pending").integer();
     }
 

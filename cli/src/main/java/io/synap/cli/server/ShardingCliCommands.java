@@ -14,7 +14,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The {@code cluster} subcommands for shard groups and shard migration. Stateless. */
+/**
+ * The {@code cluster} subcommands for shard groups and shard migration. The keyspace has 64 shards, and a shard group
+ * is a Raft group that serves some of them. {@code take-over} is for disaster recovery, after a group was lost or
+ * restored from a backup. Stateless.
+ */
 final class ShardingCliCommands {
 
     private static final List<String> COLUMNS =
@@ -76,24 +80,25 @@ final class ShardingCliCommands {
                 .runs(ShardingCliCommands::takeOver);
     }
 
-    private static int takeOver(CliInvocation run) throws Exception {
-        TakeOverMode mode = takeOverMode(run);
-        boolean needsConfirmation = mode.scriptsConfirm() || ConfirmationPrompt.canAsk(run);
-        if (needsConfirmation && !ConfirmationPrompt.isConfirmed(run, mode.question())) {
+    private static int takeOver(CliInvocation invocation) throws Exception {
+        TakeOverMode mode = takeOverMode(invocation);
+        boolean needsConfirmation = mode.scriptsConfirm() || ConfirmationPrompt.canAsk(invocation);
+        if (needsConfirmation && !ConfirmationPrompt.isConfirmed(invocation, mode.question())) {
             return ExitCodes.NEGATIVE;
         }
         return done(result -> mode.resultLabel() + ": " + result.get("shards").integer())
-                .print(run, run.call("cluster.take_over"));
+                .print(invocation, invocation.call("cluster.take_over"));
     }
 
-    private static TakeOverMode takeOverMode(CliInvocation run) {
-        if (run.has(DISCARD)) {
+    private static TakeOverMode takeOverMode(CliInvocation invocation) {
+        if (invocation.has(DISCARD)) {
             return new TakeOverMode(
-                    "Remove the data that group " + run.get(GROUP) + " has of shards that others have taken over?",
+                    "Remove the data that group " + invocation.get(GROUP)
+                            + " has of shards that others have taken over?",
                     /* scriptsConfirm= */ true,
                     "shards discarded");
         }
-        if (run.has(DOWN)) {
+        if (invocation.has(DOWN)) {
             return new TakeOverMode(
                     "Serve without these groups? Writes to a shard that had migrated to them are lost when they"
                             + " return.",
@@ -101,25 +106,26 @@ final class ShardingCliCommands {
                     "shards taken over");
         }
         return new TakeOverMode(
-                "Give up the data of all shards that no running group has, and let group " + run.get(GROUP)
+                "Give up the data of all shards that no running group has, and let group " + invocation.get(GROUP)
                         + " serve them?",
                 /* scriptsConfirm= */ false,
                 "shards taken over");
     }
 
     /** Asks over HTTP, because a WebSocket opens only if there is a leader. */
-    static List<Value> groups(CliInvocation run) {
-        return CliHttpClient.json(run, "GET", "/api/v1/cluster/groups", run.deadline())
+    static List<Value> groups(CliInvocation invocation) {
+        return CliHttpClient.json(invocation, "GET", "/api/v1/cluster/groups", invocation.deadline())
                 .get("groups")
                 .elements();
     }
 
-    private static int list(CliInvocation run) {
-        List<Value> groups = groups(run);
-        run.output()
+    private static int list(CliInvocation invocation) {
+        List<Value> groups = groups(invocation);
+        invocation
+                .output()
                 .rows(
                         COLUMNS,
-                        run.output().isJson()
+                        invocation.output().isJson()
                                 ? groups
                                 : groups.stream().map(ShardingCliCommands::row).toList());
         boolean allHaveLeaders =
@@ -144,10 +150,12 @@ final class ShardingCliCommands {
     }
 
     /** Uses HTTP, which is not interrupted by a leader change in the server's shard group. */
-    private static int move(CliInvocation run) {
-        String body = "{\"shard\":" + run.get(SHARD) + ",\"group\":" + run.get(GROUP) + "}";
-        Value result = CliHttpClient.json(run, "POST", "/api/v1/cluster/move", body, run.deadlineOr(MOVE_TIME_MAX));
-        run.output()
+    private static int move(CliInvocation invocation) {
+        String body = "{\"shard\":" + invocation.get(SHARD) + ",\"group\":" + invocation.get(GROUP) + "}";
+        Value result = CliHttpClient.json(
+                invocation, "POST", "/api/v1/cluster/move", body, invocation.deadlineOr(MOVE_TIME_MAX));
+        invocation
+                .output()
                 .done(
                         result,
                         result.get("changed").flag() ? "the shard has moved" : "the group already owns the shard");

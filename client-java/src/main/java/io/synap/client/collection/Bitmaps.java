@@ -27,14 +27,16 @@ public final class Bitmaps {
     public CompletionStage<Boolean> set(String key, long offset, boolean value) {
         return commandSender.call(
                 SETBIT,
-                CollectionCommandSender.key(key).integer("offset", offset).integer("value", value ? 1 : 0),
+                CollectionCommandSender.keyArguments(key)
+                        .integer("offset", offset)
+                        .integer("value", value ? 1 : 0),
                 result -> result.get("old_value").integer() == 1);
     }
 
     public CompletionStage<Boolean> get(String key, long offset) {
         return commandSender.call(
                 GETBIT,
-                CollectionCommandSender.key(key).integer("offset", offset),
+                CollectionCommandSender.keyArguments(key).integer("offset", offset),
                 result -> result.get("value").integer() == 1);
     }
 
@@ -42,16 +44,17 @@ public final class Bitmaps {
     public CompletionStage<Long> count(String key) {
         return commandSender.call(
                 BITCOUNT,
-                CollectionCommandSender.key(key),
+                CollectionCommandSender.keyArguments(key),
                 result -> result.get("count").integer());
     }
 
     /** The offset of the first bit with this value. */
     public CompletionStage<OptionalLong> first(String key, boolean value) {
-        return commandSender.call(BITPOS, CollectionCommandSender.key(key).integer("value", value ? 1 : 0), result -> {
-            Value position = result.get("position");
-            return position.isNull() ? OptionalLong.empty() : OptionalLong.of(position.integer());
-        });
+        return commandSender.call(
+                BITPOS, CollectionCommandSender.keyArguments(key).integer("value", value ? 1 : 0), result -> {
+                    Value position = result.get("position");
+                    return position.isNull() ? OptionalLong.empty() : OptionalLong.of(position.integer());
+                });
     }
 
     /** Stores the bits that are set in all sources. Returns the length in bytes. */

@@ -32,7 +32,7 @@ record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
      */
     private static final int ITEM_OVERHEAD_BYTES = 1100;
 
-    static Arguments key(String key) {
+    static Arguments keyArguments(String key) {
         return Arguments.none().text("key", Objects.requireNonNull(key, "key"));
     }
 
@@ -40,13 +40,14 @@ record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
         return caller.call(command, arguments, payload -> reader.apply(payload.tree()));
     }
 
-    <T> CompletionStage<T> call(Command command, Arguments arguments, Duration wait, Function<Value, T> reader) {
+    <T> CompletionStage<T> callWithWait(
+            Command command, Arguments arguments, Duration wait, Function<Value, T> reader) {
         return caller.call(
                 command, arguments.integer("wait_ms", wait.toMillis()), wait, payload -> reader.apply(payload.tree()));
     }
 
     /** Sends a command that pops items. If the caller has stopped waiting, {@code undo} restores them. */
-    <T> CompletionStage<T> take(
+    <T> CompletionStage<T> pop(
             Command command, Arguments arguments, Duration wait, Function<Value, T> reader, Call.Undo<Value> undo) {
         return caller.takeItems(command, arguments, wait, payload -> decodePopped(payload.tree(), reader), undo);
     }
@@ -63,7 +64,10 @@ record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
         }
     }
 
-    /** The stored bytes of the items in the result of a pop. */
+    /**
+     * Returns the raw items of a pop reply. Depending on the command, they are in "values", in "members" (possibly with
+     * scores), or in a single "value".
+     */
     static List<byte[]> poppedItems(Value result) {
         Value itemList = result.get(result.get("values").isNull() ? "members" : "values");
         List<Value> items = itemList.isNull() ? List.of(result.get("value")) : itemList.elements();
@@ -76,10 +80,13 @@ record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
     /**
      * Restores popped items in order. They are split into several requests, because a reply can exceed the request size
      * limit.
+     *
+     * @param add the command that adds the items back
+     * @param field the request field that carries the items
      */
     CompletionStage<Void> restore(Command add, String key, String field, List<byte[]> items) {
-        Function<List<byte[]>, CompletableFuture<Value>> send =
-                part -> caller.call(add, key(key).bytesList(field, part)).toCompletableFuture();
+        Function<List<byte[]>, CompletableFuture<Value>> send = part ->
+                caller.call(add, keyArguments(key).bytesList(field, part)).toCompletableFuture();
         List<CompletableFuture<Value>> sent = new ArrayList<>();
         int from = 0;
         long bytes = 0;
@@ -118,33 +125,33 @@ record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
         return items.elements().stream().map(this::decode).toList();
     }
 
-    Map<String, V> fields(Value object) {
+    Map<String, V> decodeFields(Value object) {
         Map<String, V> fields = new LinkedHashMap<>();
         object.members().forEach((name, value) -> decodeIfAny(value).ifPresent(item -> fields.put(name, item)));
         return fields;
     }
 
-    List<Arguments> pairs(Map<String, ? extends V> fields) {
+    List<Arguments> encodeFields(Map<String, ? extends V> fields) {
         return fields.entrySet().stream()
                 .map(each -> Arguments.none().text("field", each.getKey()).bytes("value", encode(each.getValue())))
                 .toList();
     }
 
-    List<Scored<V>> scored(Value members) {
+    List<Scored<V>> decodeScoredMembers(Value members) {
         return members.elements().stream()
-                .map(each -> new Scored<>(decode(each.get("member")), score(each.get("score"))))
+                .map(each -> new Scored<>(decode(each.get("member")), parseScore(each.get("score"))))
                 .toList();
     }
 
     /** Parses a score. Infinite scores are encoded as strings. */
-    static double score(Value score) {
+    static double parseScore(Value score) {
         return score instanceof Value.Text
                 ? Double.parseDouble(score.text().replace("inf", "Infinity"))
                 : score.fraction();
     }
 
     static OptionalDouble scoreIfAny(Value score) {
-        return score.isNull() ? OptionalDouble.empty() : OptionalDouble.of(score(score));
+        return score.isNull() ? OptionalDouble.empty() : OptionalDouble.of(parseScore(score));
     }
 
     static String formatScore(double score) {

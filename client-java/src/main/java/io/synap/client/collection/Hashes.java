@@ -33,7 +33,9 @@ public final class Hashes<V> {
     public CompletionStage<Boolean> put(String key, String field, V value) {
         return commandSender.call(
                 SET,
-                CollectionCommandSender.key(key).text("field", field).bytes("value", commandSender.encode(value)),
+                CollectionCommandSender.keyArguments(key)
+                        .text("field", field)
+                        .bytes("value", commandSender.encode(value)),
                 result -> result.get("created").flag());
     }
 
@@ -41,7 +43,9 @@ public final class Hashes<V> {
     public CompletionStage<Boolean> putIfAbsent(String key, String field, V value) {
         return commandSender.call(
                 SETNX,
-                CollectionCommandSender.key(key).text("field", field).bytes("value", commandSender.encode(value)),
+                CollectionCommandSender.keyArguments(key)
+                        .text("field", field)
+                        .bytes("value", commandSender.encode(value)),
                 result -> result.get("created").flag());
     }
 
@@ -49,14 +53,14 @@ public final class Hashes<V> {
     public CompletionStage<Long> putAll(String key, Map<String, ? extends V> fields) {
         return commandSender.call(
                 MSET,
-                CollectionCommandSender.key(key).objects("fields", commandSender.pairs(fields)),
+                CollectionCommandSender.keyArguments(key).objects("fields", commandSender.encodeFields(fields)),
                 result -> result.get("added").integer());
     }
 
     public CompletionStage<Optional<V>> get(String key, String field) {
         return commandSender.call(
                 GET,
-                CollectionCommandSender.key(key).text("field", field),
+                CollectionCommandSender.keyArguments(key).text("field", field),
                 result -> commandSender.decodeIfAny(result.get("value")));
     }
 
@@ -64,21 +68,23 @@ public final class Hashes<V> {
     public CompletionStage<Map<String, V>> get(String key, Collection<String> fields) {
         return commandSender.call(
                 MGET,
-                CollectionCommandSender.key(key).texts("fields", fields),
-                result -> commandSender.fields(result.get("values")));
+                CollectionCommandSender.keyArguments(key).texts("fields", fields),
+                result -> commandSender.decodeFields(result.get("values")));
     }
 
     /** All fields whose names are text; empty if the key does not exist. */
     public CompletionStage<Map<String, V>> getAll(String key) {
         return commandSender.call(
-                GETALL, CollectionCommandSender.key(key), result -> commandSender.fields(result.get("fields")));
+                GETALL,
+                CollectionCommandSender.keyArguments(key),
+                result -> commandSender.decodeFields(result.get("fields")));
     }
 
     /** Returns how many of the fields existed. */
     public CompletionStage<Long> remove(String key, Collection<String> fields) {
         return commandSender.call(
                 DEL,
-                CollectionCommandSender.key(key).texts("fields", fields),
+                CollectionCommandSender.keyArguments(key).texts("fields", fields),
                 result -> result.get("deleted").integer());
     }
 
@@ -86,7 +92,7 @@ public final class Hashes<V> {
     public CompletionStage<Long> increment(String key, String field, long amount) {
         return commandSender.call(
                 INCRBY,
-                CollectionCommandSender.key(key).text("field", field).integer("increment", amount),
+                CollectionCommandSender.keyArguments(key).text("field", field).integer("increment", amount),
                 result -> result.get("value").integer());
     }
 
@@ -94,14 +100,16 @@ public final class Hashes<V> {
     public CompletionStage<Boolean> expire(String key, String field, Duration ttl) {
         return commandSender.call(
                 PEXPIRE,
-                CollectionCommandSender.key(key).texts("fields", List.of(field)).integer("ttl_ms", ttl.toMillis()),
+                CollectionCommandSender.keyArguments(key)
+                        .texts("fields", List.of(field))
+                        .integer("ttl_ms", ttl.toMillis()),
                 result -> result.get("results").elements().getFirst().integer() > 0);
     }
 
     public CompletionStage<Long> size(String key) {
         return commandSender.call(
                 LEN,
-                CollectionCommandSender.key(key),
+                CollectionCommandSender.keyArguments(key),
                 result -> result.get("length").integer());
     }
 }

@@ -23,14 +23,14 @@ public final class HyperLogLogs<V> {
     public CompletionStage<Boolean> add(String key, Collection<? extends V> elements) {
         return commandSender.call(
                 PFADD,
-                CollectionCommandSender.key(key).bytesList("elements", commandSender.encodeAll(elements)),
+                CollectionCommandSender.keyArguments(key).bytesList("elements", commandSender.encodeAll(elements)),
                 result -> result.get("added").integer() > 0);
     }
 
     public CompletionStage<Long> count(String key) {
         return commandSender.call(
                 PFCOUNT,
-                CollectionCommandSender.key(key),
+                CollectionCommandSender.keyArguments(key),
                 result -> result.get("count").integer());
     }
 

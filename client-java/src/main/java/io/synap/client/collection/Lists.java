@@ -35,7 +35,7 @@ public final class Lists<V> {
     public CompletionStage<Long> addFirst(String key, Collection<? extends V> items) {
         return commandSender.call(
                 LPUSH,
-                CollectionCommandSender.key(key).bytesList("values", commandSender.encodeAll(items)),
+                CollectionCommandSender.keyArguments(key).bytesList("values", commandSender.encodeAll(items)),
                 result -> result.get("length").integer());
     }
 
@@ -43,7 +43,7 @@ public final class Lists<V> {
     public CompletionStage<Long> addLast(String key, Collection<? extends V> items) {
         return commandSender.call(
                 RPUSH,
-                CollectionCommandSender.key(key).bytesList("values", commandSender.encodeAll(items)),
+                CollectionCommandSender.keyArguments(key).bytesList("values", commandSender.encodeAll(items)),
                 result -> result.get("length").integer());
     }
 
@@ -58,9 +58,9 @@ public final class Lists<V> {
     }
 
     private CompletionStage<List<V>> remove(Command pop, String key, int count, Command push) {
-        return commandSender.take(
+        return commandSender.pop(
                 pop,
-                CollectionCommandSender.key(key).integer("count", count),
+                CollectionCommandSender.keyArguments(key).integer("count", count),
                 Duration.ZERO,
                 result -> commandSender.decodeAll(result.get("values")),
                 restoreWith(push, key));
@@ -79,7 +79,7 @@ public final class Lists<V> {
      * that arrives nevertheless is added at the start again.
      */
     public CompletionStage<Optional<V>> takeFirst(String key, Duration wait) {
-        return commandSender.take(
+        return commandSender.pop(
                 BLPOP,
                 Arguments.none().texts("keys", List.of(key)).integer("wait_ms", wait.toMillis()),
                 wait,
@@ -92,7 +92,7 @@ public final class Lists<V> {
      * empty.
      */
     public CompletionStage<Optional<V>> move(String source, String destination, Duration wait) {
-        return commandSender.call(
+        return commandSender.callWithWait(
                 BMOVE,
                 Arguments.none().text("source", source).text("destination", destination),
                 wait,
@@ -103,7 +103,9 @@ public final class Lists<V> {
     public CompletionStage<List<V>> range(String key, long start, long stop) {
         return commandSender.call(
                 RANGE,
-                CollectionCommandSender.key(key).integer("start", start).integer("stop", stop),
+                CollectionCommandSender.keyArguments(key)
+                        .integer("start", start)
+                        .integer("stop", stop),
                 result -> commandSender.decodeAll(result.get("values")));
     }
 
@@ -111,7 +113,9 @@ public final class Lists<V> {
     public CompletionStage<Boolean> trim(String key, long start, long stop) {
         return commandSender.call(
                 TRIM,
-                CollectionCommandSender.key(key).integer("start", start).integer("stop", stop),
+                CollectionCommandSender.keyArguments(key)
+                        .integer("start", start)
+                        .integer("stop", stop),
                 result -> result.get("success").flag());
     }
 
@@ -119,14 +123,14 @@ public final class Lists<V> {
     public CompletionStage<Long> remove(String key, V item) {
         return commandSender.call(
                 REM,
-                CollectionCommandSender.key(key).bytes("value", commandSender.encode(item)),
+                CollectionCommandSender.keyArguments(key).bytes("value", commandSender.encode(item)),
                 result -> result.get("removed").integer());
     }
 
     public CompletionStage<Long> size(String key) {
         return commandSender.call(
                 LEN,
-                CollectionCommandSender.key(key),
+                CollectionCommandSender.keyArguments(key),
                 result -> result.get("length").integer());
     }
 }

@@ -40,14 +40,14 @@ public final class Places<V> {
                 .fraction("lat", position.latitude());
         return commandSender.call(
                 GEOADD,
-                CollectionCommandSender.key(key).objects("locations", List.of(location)),
+                CollectionCommandSender.keyArguments(key).objects("locations", List.of(location)),
                 result -> result.get("added").integer() > 0);
     }
 
     public CompletionStage<Optional<Position>> position(String key, V member) {
         return commandSender.call(
                 GEOPOS,
-                CollectionCommandSender.key(key).bytesList("members", List.of(commandSender.encode(member))),
+                CollectionCommandSender.keyArguments(key).bytesList("members", List.of(commandSender.encode(member))),
                 result -> {
                     Value point = result.get("coordinates").elements().getFirst();
                     return point.isNull() ? Optional.empty() : Optional.of(positionOf(point));
@@ -58,7 +58,7 @@ public final class Places<V> {
     public CompletionStage<OptionalDouble> distance(String key, V one, V other) {
         return commandSender.call(
                 GEODIST,
-                CollectionCommandSender.key(key)
+                CollectionCommandSender.keyArguments(key)
                         .bytes("member1", commandSender.encode(one))
                         .bytes("member2", commandSender.encode(other)),
                 result -> CollectionCommandSender.scoreIfAny(result.get("distance")));
@@ -66,7 +66,7 @@ public final class Places<V> {
 
     /** Returns up to {@code count} members within the radius, nearest first. */
     public CompletionStage<List<Found<V>>> near(String key, Position center, double meters, int count) {
-        Arguments search = CollectionCommandSender.key(key)
+        Arguments search = CollectionCommandSender.keyArguments(key)
                 .fraction("center_lon", center.longitude())
                 .fraction("center_lat", center.latitude())
                 .fraction("radius", meters)

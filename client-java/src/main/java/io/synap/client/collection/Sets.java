@@ -31,7 +31,7 @@ public final class Sets<V> {
     public CompletionStage<Long> add(String key, Collection<? extends V> members) {
         return commandSender.call(
                 ADD,
-                CollectionCommandSender.key(key).bytesList("members", commandSender.encodeAll(members)),
+                CollectionCommandSender.keyArguments(key).bytesList("members", commandSender.encodeAll(members)),
                 result -> result.get("added").integer());
     }
 
@@ -39,28 +39,30 @@ public final class Sets<V> {
     public CompletionStage<Long> remove(String key, Collection<? extends V> members) {
         return commandSender.call(
                 REM,
-                CollectionCommandSender.key(key).bytesList("members", commandSender.encodeAll(members)),
+                CollectionCommandSender.keyArguments(key).bytesList("members", commandSender.encodeAll(members)),
                 result -> result.get("removed").integer());
     }
 
     public CompletionStage<Boolean> contains(String key, V member) {
         return commandSender.call(
                 ISMEMBER,
-                CollectionCommandSender.key(key).bytes("member", commandSender.encode(member)),
+                CollectionCommandSender.keyArguments(key).bytes("member", commandSender.encode(member)),
                 result -> result.get("is_member").flag());
     }
 
     /** Returns all members, in no particular order. */
     public CompletionStage<List<V>> members(String key) {
         return commandSender.call(
-                MEMBERS, CollectionCommandSender.key(key), result -> commandSender.decodeAll(result.get("members")));
+                MEMBERS,
+                CollectionCommandSender.keyArguments(key),
+                result -> commandSender.decodeAll(result.get("members")));
     }
 
     /** Removes and returns at most this many random members. */
     public CompletionStage<List<V>> pop(String key, int count) {
-        return commandSender.take(
+        return commandSender.pop(
                 POP,
-                CollectionCommandSender.key(key).integer("count", count),
+                CollectionCommandSender.keyArguments(key).integer("count", count),
                 Duration.ZERO,
                 result -> commandSender.decodeAll(result.get("members")),
                 lateResult ->
@@ -86,7 +88,7 @@ public final class Sets<V> {
     public CompletionStage<Long> size(String key) {
         return commandSender.call(
                 CARD,
-                CollectionCommandSender.key(key),
+                CollectionCommandSender.keyArguments(key),
                 result -> result.get("size").integer());
     }
 }

@@ -13,7 +13,12 @@ import java.util.concurrent.CompletionStage;
 
 /** Sorted sets. A rank counts from 0 at the lowest score, and a negative one from the highest. Ranges are inclusive. Thread-safe, immutable. */
 public final class SortedSets<V> {
+    /**
+     * After a reconnect, "inSession" commands are resent and deduplicated by the server; "repeatable" commands are
+     * simply resent.
+     */
     private static final Command ZADD = Command.inSession("sortedset.zadd");
+
     private static final Command ZINCRBY = Command.inSession("sortedset.zincrby");
     private static final Command ZREM = Command.inSession("sortedset.zrem");
     private static final Command ZREMRANGEBYSCORE = Command.inSession("sortedset.zremrangebyscore");
@@ -40,7 +45,7 @@ public final class SortedSets<V> {
     private CompletionStage<Boolean> add(String key, byte[] member, double score, boolean ifAbsent) {
         return commandSender.call(
                 ZADD,
-                CollectionCommandSender.key(key)
+                CollectionCommandSender.keyArguments(key)
                         .flag("nx", ifAbsent)
                         .bytes("member", member)
                         .text("score", CollectionCommandSender.formatScore(score)),
@@ -51,17 +56,17 @@ public final class SortedSets<V> {
     public CompletionStage<Double> increment(String key, V member, double amount) {
         return commandSender.call(
                 ZINCRBY,
-                CollectionCommandSender.key(key)
+                CollectionCommandSender.keyArguments(key)
                         .bytes("member", commandSender.encode(member))
                         .text("increment", CollectionCommandSender.formatScore(amount)),
-                result -> CollectionCommandSender.score(result.get("score")));
+                result -> CollectionCommandSender.parseScore(result.get("score")));
     }
 
     /** Returns how many were removed. */
     public CompletionStage<Long> remove(String key, Collection<? extends V> members) {
         return commandSender.call(
                 ZREM,
-                CollectionCommandSender.key(key).bytesList("members", commandSender.encodeAll(members)),
+                CollectionCommandSender.keyArguments(key).bytesList("members", commandSender.encodeAll(members)),
                 result -> result.get("removed").integer());
     }
 
@@ -69,7 +74,7 @@ public final class SortedSets<V> {
     public CompletionStage<Long> removeByScore(String key, double min, double max) {
         return commandSender.call(
                 ZREMRANGEBYSCORE,
-                CollectionCommandSender.key(key)
+                CollectionCommandSender.keyArguments(key)
                         .text("min", CollectionCommandSender.formatScore(min))
                         .text("max", CollectionCommandSender.formatScore(max)),
                 result -> result.get("removed").integer());
@@ -78,41 +83,45 @@ public final class SortedSets<V> {
     public CompletionStage<OptionalDouble> score(String key, V member) {
         return commandSender.call(
                 ZSCORE,
-                CollectionCommandSender.key(key).bytes("member", commandSender.encode(member)),
+                CollectionCommandSender.keyArguments(key).bytes("member", commandSender.encode(member)),
                 result -> CollectionCommandSender.scoreIfAny(result.get("score")));
     }
 
     public CompletionStage<OptionalLong> rank(String key, V member) {
         return commandSender.call(
                 ZRANK,
-                CollectionCommandSender.key(key).bytes("member", commandSender.encode(member)),
+                CollectionCommandSender.keyArguments(key).bytes("member", commandSender.encode(member)),
                 result -> result.get("rank").integerIfAny());
     }
 
     public CompletionStage<List<Scored<V>>> range(String key, long start, long stop) {
         return commandSender.call(
                 ZRANGE,
-                CollectionCommandSender.key(key).integer("start", start).integer("stop", stop),
-                result -> commandSender.scored(result.get("members")));
+                CollectionCommandSender.keyArguments(key)
+                        .integer("start", start)
+                        .integer("stop", stop),
+                result -> commandSender.decodeScoredMembers(result.get("members")));
     }
 
-    /** As {@link #range}, with ranks that count from the highest score. */
+    /** Returns the members from rank {@code start} to {@code stop}, with ranks that count from the highest score. */
     public CompletionStage<List<Scored<V>>> descendingRange(String key, long start, long stop) {
         return commandSender.call(
                 ZREVRANGE,
-                CollectionCommandSender.key(key).integer("start", start).integer("stop", stop),
-                result -> commandSender.scored(result.get("members")));
+                CollectionCommandSender.keyArguments(key)
+                        .integer("start", start)
+                        .integer("stop", stop),
+                result -> commandSender.decodeScoredMembers(result.get("members")));
     }
 
     /** Returns up to {@code count} members in the score range, lowest score first. */
     public CompletionStage<List<Scored<V>>> rangeByScore(String key, double min, double max, int count) {
         return commandSender.call(
                 ZRANGEBYSCORE,
-                CollectionCommandSender.key(key)
+                CollectionCommandSender.keyArguments(key)
                         .text("min", CollectionCommandSender.formatScore(min))
                         .text("max", CollectionCommandSender.formatScore(max))
                         .integer("count", count),
-                result -> commandSender.scored(result.get("members")));
+                result -> commandSender.decodeScoredMembers(result.get("members")));
     }
 
     /** Removes and returns at most this many members with the lowest scores. */
@@ -127,16 +136,16 @@ public final class SortedSets<V> {
 
     /** Pops members. If the reply arrives after the caller has stopped waiting, they are added back with ZADD NX. */
     private CompletionStage<List<Scored<V>>> pop(Command pop, String key, int count) {
-        return commandSender.take(
+        return commandSender.pop(
                 pop,
-                CollectionCommandSender.key(key).integer("count", count),
+                CollectionCommandSender.keyArguments(key).integer("count", count),
                 Duration.ZERO,
-                result -> commandSender.scored(result.get("members")),
+                result -> commandSender.decodeScoredMembers(result.get("members")),
                 lateResult -> CompletableFuture.allOf(lateResult.get("members").elements().stream()
                         .map(each -> add(
                                         key,
                                         each.get("member").bytes(),
-                                        CollectionCommandSender.score(each.get("score")),
+                                        CollectionCommandSender.parseScore(each.get("score")),
                                         /* ifAbsent= */ true)
                                 .toCompletableFuture())
                         .toArray(CompletableFuture[]::new)));
@@ -145,7 +154,7 @@ public final class SortedSets<V> {
     public CompletionStage<Long> size(String key) {
         return commandSender.call(
                 ZCARD,
-                CollectionCommandSender.key(key),
+                CollectionCommandSender.keyArguments(key),
                 result -> result.get("count").integer());
     }
 }

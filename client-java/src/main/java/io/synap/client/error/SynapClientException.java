@@ -20,7 +20,9 @@ public abstract sealed class SynapClientException extends RuntimeException
     private final String detail;
     private final String hint;
 
-    /** Set before the exception is thrown; null if the call has removed nothing. */
+    /**
+     * The raw items that the failed call removed from the server, or null if none. Set before the exception is thrown.
+     */
     private transient @Nullable List<byte[]> taken;
 
     SynapClientException(String code, String message, String hint, @Nullable Throwable cause) {

@@ -26,197 +26,197 @@ public final class BlockingKv<V> {
         return kv;
     }
 
-    /** See {@link Kv#get}. */
+    /** Returns the value of a key; empty if the key does not exist. */
     public Optional<V> get(String key) {
         return Caller.await(kv.get(key));
     }
 
-    /** See {@link Kv#getWithVersion}. */
+    /** Returns the value with its version and TTL; empty if the key does not exist. */
     public Optional<Versioned<V>> getWithVersion(String key) {
         return Caller.await(kv.getWithVersion(key));
     }
 
-    /** See {@link Kv#getAll}. */
+    /** Returns the values of the keys that exist. Large requests are not atomic; see {@link Kv#getAll}. */
     public Map<String, V> getAll(Collection<String> keys) {
         return Caller.await(kv.getAll(keys));
     }
 
-    /** See {@link Kv#set(String, Object)}. */
+    /** Sets a key unconditionally, without a TTL. */
     public void set(String key, V value) {
         Caller.await(kv.set(key, value));
     }
 
-    /** See {@link Kv#set(String, Object, Duration)}. */
+    /** Sets a key with a TTL of at least a millisecond. */
     public void set(String key, V value, Duration ttl) {
         Caller.await(kv.set(key, value, ttl));
     }
 
-    /** See {@link Kv#set(String, Object, SetOptions)}. */
+    /** Sets a key if the condition in the options is met. The result tells whether it was set. */
     public SetResult<V> set(String key, V value, SetOptions options) {
         return Caller.await(kv.set(key, value, options));
     }
 
-    /** See {@link Kv#setAll}. */
+    /** Sets several keys atomically, up to the server's limit (default: 1,000). */
     public void setAll(Map<String, V> pairs) {
         Caller.await(kv.setAll(pairs));
     }
 
-    /** See {@link Kv#setAllIfAbsent}. */
+    /** Sets several keys atomically if none of them exists; returns whether they were set. */
     public boolean setAllIfAbsent(Map<String, V> pairs) {
         return Caller.await(kv.setAllIfAbsent(pairs));
     }
 
-    /** See {@link Kv#getSet}. */
+    /** Sets a key and returns its previous value. */
     public Optional<V> getSet(String key, V value) {
         return Caller.await(kv.getSet(key, value));
     }
 
-    /** See {@link Kv#getDelete}. */
+    /** Deletes a key and returns its value. It is not retried after a lost connection. */
     public Optional<V> getDelete(String key) {
         return Caller.await(kv.getDelete(key));
     }
 
-    /** See {@link Kv#getAndExpire}. */
+    /** Returns the value of a key and sets its TTL. */
     public Optional<V> getAndExpire(String key, Duration ttl) {
         return Caller.await(kv.getAndExpire(key, ttl));
     }
 
-    /** See {@link Kv#delete}. */
+    /** Deletes a key; returns whether it existed. */
     public boolean delete(String key) {
         return Caller.await(kv.delete(key));
     }
 
-    /** See {@link Kv#deleteIfVersion}. */
+    /** Deletes a key if it has this version; returns whether it was deleted. */
     public boolean deleteIfVersion(String key, long version) {
         return Caller.await(kv.deleteIfVersion(key, version));
     }
 
-    /** See {@link Kv#deleteAll}. */
+    /** Deletes keys in atomic batches of 500; returns how many existed. */
     public long deleteAll(Collection<String> keys) {
         return Caller.await(kv.deleteAll(keys));
     }
 
-    /** See {@link Kv#exists}. */
+    /** Returns whether a key exists. */
     public boolean exists(String key) {
         return Caller.await(kv.exists(key));
     }
 
-    /** See {@link Kv#expire}. */
+    /** Sets the TTL of a key; returns false if the key does not exist. */
     public boolean expire(String key, Duration ttl) {
         return Caller.await(kv.expire(key, ttl));
     }
 
-    /** See {@link Kv#expireAt}. */
+    /** Sets the expiry time of a key; returns false if the key does not exist. */
     public boolean expireAt(String key, Instant deadline) {
         return Caller.await(kv.expireAt(key, deadline));
     }
 
-    /** See {@link Kv#persist}. */
+    /** Removes the TTL of a key; returns false if the key does not exist or has no TTL. */
     public boolean persist(String key) {
         return Caller.await(kv.persist(key));
     }
 
-    /** See {@link Kv#ttl}. */
+    /** Returns when a key expires. */
     public Expiry ttl(String key) {
         return Caller.await(kv.ttl(key));
     }
 
-    /** See {@link Kv#increment(String)}. */
+    /** Adds 1 and returns the result. A missing key counts as 0. Fails with NOT_INTEGER or OVERFLOW. */
     public long increment(String key) {
         return Caller.await(kv.increment(key));
     }
 
-    /** See {@link Kv#increment(String, long)}. */
+    /** Adds the amount to an integer and returns the result. */
     public long increment(String key, long amount) {
         return Caller.await(kv.increment(key, amount));
     }
 
-    /** See {@link Kv#decrement(String)}. */
+    /** Subtracts 1 from an integer and returns the result. */
     public long decrement(String key) {
         return Caller.await(kv.decrement(key));
     }
 
-    /** See {@link Kv#decrement(String, long)}. */
+    /** Subtracts the amount from an integer and returns the result. */
     public long decrement(String key, long amount) {
         return Caller.await(kv.decrement(key, amount));
     }
 
-    /** See {@link Kv#incrementFloat(String, BigDecimal)}. */
+    /** Adds to a decimal number and returns the result. A missing key counts as 0. Fails with NOT_FLOAT. */
     public BigDecimal incrementFloat(String key, BigDecimal amount) {
         return Caller.await(kv.incrementFloat(key, amount));
     }
 
-    /** See {@link Kv#incrementFloat(String, double)}. */
+    /** Adds to a decimal number and returns the {@code double} nearest to the result. */
     public double incrementFloat(String key, double amount) {
         return Caller.await(kv.incrementFloat(key, amount));
     }
 
-    /** See {@link Kv#append}. */
-    public long append(String key, V more) {
-        return Caller.await(kv.append(key, more));
+    /** Appends to a value, or sets a missing key. Returns the resulting length in bytes. */
+    public long append(String key, V suffix) {
+        return Caller.await(kv.append(key, suffix));
     }
 
-    /** See {@link Kv#length}. */
+    /** Returns the length of a value in bytes; 0 if the key does not exist. */
     public long length(String key) {
         return Caller.await(kv.length(key));
     }
 
-    /** See {@link Kv#getRange}. */
+    /** Returns an inclusive byte range of a value. Negative positions count from the end. */
     public byte[] getRange(String key, long first, long last) {
         return Caller.await(kv.getRange(key, first, last));
     }
 
-    /** See {@link Kv#setRange}. */
+    /** Overwrites bytes at an offset, padding with zero bytes. Returns the resulting length. */
     public long setRange(String key, long offset, byte[] part) {
         return Caller.await(kv.setRange(key, offset, part));
     }
 
-    /** See {@link Kv#rename}. */
+    /** Renames a key, replacing the target. Fails with KEY_NOT_FOUND if the key does not exist. */
     public void rename(String from, String to) {
         Caller.await(kv.rename(from, to));
     }
 
-    /** See {@link Kv#renameIfAbsent}. */
+    /** Renames a key if the target does not exist; returns whether it was renamed. */
     public boolean renameIfAbsent(String from, String to) {
         return Caller.await(kv.renameIfAbsent(from, to));
     }
 
-    /** See {@link Kv#copy}. */
+    /** Copies a key if the target does not exist; returns whether it was copied. */
     public boolean copy(String from, String to) {
         return Caller.await(kv.copy(from, to));
     }
 
-    /** See {@link Kv#copyOver}. */
+    /** Copies a key, replacing the target. Fails with KEY_NOT_FOUND if the key does not exist. */
     public void copyOver(String from, String to) {
         Caller.await(kv.copyOver(from, to));
     }
 
-    /** See {@link Kv#type}. */
+    /** Returns the type of a value, such as "string"; empty if the key does not exist. */
     public Optional<String> type(String key) {
         return Caller.await(kv.type(key));
     }
 
-    /** See {@link Kv#memoryUsage}. */
+    /** Returns the memory usage of a key in bytes; 0 if the key does not exist. */
     public long memoryUsage(String key) {
         return Caller.await(kv.memoryUsage(key));
     }
 
-    /** See {@link Kv#randomKey}. */
+    /** Returns a random key; empty if there are no keys. */
     public Optional<String> randomKey() {
         return Caller.await(kv.randomKey());
     }
 
-    /** See {@link Kv#size}. */
+    /** Returns the number of keys. */
     public long size() {
         return Caller.await(kv.size());
     }
 
-    /** See {@link Kv#flush}. */
+    /** Deletes all keys; returns how many existed. */
     public long flush() {
         return Caller.await(kv.flush());
     }
 
-    /** See {@link Kv#stats}. */
+    /** Returns the key counts, memory usage and operation counters. */
     public KvStats stats() {
         return Caller.await(kv.stats());
     }
@@ -226,17 +226,17 @@ public final class BlockingKv<V> {
         return kv.scan(query).stream();
     }
 
-    /** See {@link Kv#watch(String...)}. */
+    /** Publishes subsequent changes of the keys that match any of these patterns. */
     public Flow.Publisher<KeyEvent<V>> watch(String... patterns) {
         return kv.watch(patterns);
     }
 
-    /** See {@link Kv#watch(KeyWatch)}. */
+    /** Publishes key changes, and resumes after a lost connection; see {@link Kv#watch(KeyWatch)}. */
     public Flow.Publisher<KeyEvent<V>> watch(KeyWatch watch) {
         return kv.watch(watch);
     }
 
-    /** See {@link Kv#within}. */
+    /** Returns a view of this API with a different call deadline. */
     public BlockingKv<V> within(Duration deadline) {
         return new BlockingKv<>(kv.within(deadline));
     }

@@ -21,19 +21,22 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Calls on keys that need several commands, or return several values. Immutable and thread-safe. */
+/**
+ * Helpers of {@link Kv}: splits multi-key calls into batches, turns expected errors of conditional writes into results,
+ * and decodes compound responses. Immutable and thread-safe.
+ */
 final class ClientKvBatchRequests<V> {
     /** The number of keys in one command: half of the server's default limit. */
     static final int KEYS_PER_COMMAND = 500;
 
     private final Caller caller;
     private final Codec<V> codec;
-    private final KvValueDecoder<V> values;
+    private final KvValueDecoder<V> valueDecoder;
 
-    ClientKvBatchRequests(Caller caller, Codec<V> codec, KvValueDecoder<V> values) {
+    ClientKvBatchRequests(Caller caller, Codec<V> codec, KvValueDecoder<V> valueDecoder) {
         this.caller = caller;
         this.codec = codec;
-        this.values = values;
+        this.valueDecoder = valueDecoder;
     }
 
     CompletionStage<Map<String, V>> getAll(Collection<String> keys) {
@@ -101,12 +104,12 @@ final class ClientKvBatchRequests<V> {
         Map<String, V> valuesByKey = new LinkedHashMap<>();
         for (int i = 0; i < keys.size() && i < read.size(); i++) {
             String key = keys.get(i);
-            values.valueIfAny(key, read.get(i)).ifPresent(value -> valuesByKey.put(key, value));
+            valueDecoder.valueIfAny(key, read.get(i)).ifPresent(value -> valuesByKey.put(key, value));
         }
         return valuesByKey;
     }
 
-    Arguments pairs(Map<String, V> pairs) {
+    Arguments encodePairs(Map<String, V> pairs) {
         if (pairs.isEmpty()) {
             throw new IllegalArgumentException("pairs must not be empty");
         }
@@ -121,15 +124,15 @@ final class ClientKvBatchRequests<V> {
         options.addTo(arguments);
         return recoverFromVersionMismatch(
                 new SetResult<>(/* written= */ false, OptionalLong.empty(), Optional.empty()),
-                caller.call(ClientKvCommands.SET, arguments, payload -> setResult(key, payload)));
+                caller.call(ClientKvCommands.SET, arguments, payload -> decodeSetResult(key, payload)));
     }
 
-    private SetResult<V> setResult(String key, WireValue payload) {
+    private SetResult<V> decodeSetResult(String key, WireValue payload) {
         boolean written = payload.get("written").tree().flag();
         return new SetResult<>(
                 written,
                 written ? OptionalLong.of(payload.get("version").tree().integer()) : OptionalLong.empty(),
-                values.valueIfAny(key, payload.get("old_value")));
+                valueDecoder.valueIfAny(key, payload.get("old_value")));
     }
 
     static CompletionStage<Boolean> falseOnVersionMismatch(CompletionStage<Boolean> call) {
@@ -159,7 +162,7 @@ final class ClientKvBatchRequests<V> {
         return result;
     }
 
-    static Expiry expiry(Value response) {
+    static Expiry decodeExpiry(Value response) {
         if (!response.get("exists").flag()) {
             return new Expiry.NoKey();
         }
@@ -171,7 +174,7 @@ final class ClientKvBatchRequests<V> {
                         Duration.ofMillis(response.get("ttl_ms").integer()));
     }
 
-    static KvStats stats(Value response) {
+    static KvStats decodeStats(Value response) {
         Value operations = response.get("operations");
         return new KvStats(
                 response.get("total_keys").integer(),

@@ -39,24 +39,24 @@ import java.util.concurrent.Flow;
  * }
  */
 public final class Kv<V> {
-    private static final Call.Decoder<Void> DONE = new Call.Decoder<>() {
+    private static final Call.Decoder<Void> VOID_DECODER = new Call.Decoder<>() {
         @Override
         @SuppressWarnings("NullAway") // Void has no other value.
         public Void decode(WireValue payload) {
             return null;
         }
     };
-    private static final Call.Decoder<Boolean> SUCCESS = payload -> flag(payload, "success");
-    private static final Call.Decoder<Boolean> RESULT = payload -> flag(payload, "result");
-    private static final Call.Decoder<Boolean> DELETED = payload -> flag(payload, "deleted");
-    private static final Call.Decoder<Boolean> EXISTS = payload -> flag(payload, "exists");
-    private static final Call.Decoder<Long> LENGTH = payload -> number(payload, "length");
-    private static final Call.Decoder<Long> SUM = payload -> number(payload, "value");
+    private static final Call.Decoder<Boolean> SUCCESS_FLAG_DECODER = payload -> flag(payload, "success");
+    private static final Call.Decoder<Boolean> RESULT_FLAG_DECODER = payload -> flag(payload, "result");
+    private static final Call.Decoder<Boolean> DELETED_FLAG_DECODER = payload -> flag(payload, "deleted");
+    private static final Call.Decoder<Boolean> EXISTS_FLAG_DECODER = payload -> flag(payload, "exists");
+    private static final Call.Decoder<Long> LENGTH_DECODER = payload -> number(payload, "length");
+    private static final Call.Decoder<Long> COUNTER_DECODER = payload -> number(payload, "value");
 
     private final Caller caller;
     private final Executor executor;
     private final Codec<V> codec;
-    private final KvValueDecoder<V> values;
+    private final KvValueDecoder<V> valueDecoder;
     private final ClientKvBatchRequests<V> batches;
 
     /** @param executor runs subscribers */
@@ -64,8 +64,8 @@ public final class Kv<V> {
         this.caller = caller;
         this.executor = executor;
         this.codec = Objects.requireNonNull(codec, "codec");
-        this.values = new KvValueDecoder<>(codec);
-        this.batches = new ClientKvBatchRequests<>(caller, codec, values);
+        this.valueDecoder = new KvValueDecoder<>(codec);
+        this.batches = new ClientKvBatchRequests<>(caller, codec, valueDecoder);
     }
 
     /** The blocking version. */
@@ -75,7 +75,7 @@ public final class Kv<V> {
 
     /** Returns the value of a key; empty if the key does not exist. */
     public CompletionStage<Optional<V>> get(String key) {
-        return caller.call(ClientKvCommands.GET, keyArguments(key), payload -> values.valueIfAny(key, payload));
+        return caller.call(ClientKvCommands.GET, keyArguments(key), payload -> valueDecoder.valueIfAny(key, payload));
     }
 
     /** Returns the value with its version and its time to live; empty if the key does not exist. */
@@ -96,7 +96,7 @@ public final class Kv<V> {
 
     /** Sets a key unconditionally, without a TTL. */
     public CompletionStage<Void> set(String key, V value) {
-        return caller.call(ClientKvCommands.SET, keyArguments(key).bytes("value", encode(value)), DONE);
+        return caller.call(ClientKvCommands.SET, keyArguments(key).bytes("value", encode(value)), VOID_DECODER);
     }
 
     /** Sets a key that expires after this time, at least a millisecond. */
@@ -105,7 +105,7 @@ public final class Kv<V> {
         return caller.call(
                 ClientKvCommands.SET,
                 keyArguments(key).bytes("value", encode(value)).integer("ttl_ms", millis),
-                DONE);
+                VOID_DECODER);
     }
 
     /** Sets a key if the condition in the options is met. The result tells whether the key was set. */
@@ -115,12 +115,12 @@ public final class Kv<V> {
 
     /** Sets several keys atomically. The server limits their number; default: 1,000. */
     public CompletionStage<Void> setAll(Map<String, V> pairs) {
-        return caller.call(ClientKvCommands.SET_ALL, batches.pairs(pairs), DONE);
+        return caller.call(ClientKvCommands.SET_ALL, batches.encodePairs(pairs), VOID_DECODER);
     }
 
     /** Sets several keys atomically if none of them exists; returns whether they were set. */
     public CompletionStage<Boolean> setAllIfAbsent(Map<String, V> pairs) {
-        return caller.call(ClientKvCommands.SET_ALL_IF_ABSENT, batches.pairs(pairs), SUCCESS);
+        return caller.call(ClientKvCommands.SET_ALL_IF_ABSENT, batches.encodePairs(pairs), SUCCESS_FLAG_DECODER);
     }
 
     /** Sets a key and returns its previous value. */
@@ -128,7 +128,7 @@ public final class Kv<V> {
         return caller.call(
                 ClientKvCommands.GET_SET,
                 keyArguments(key).bytes("value", encode(value)),
-                payload -> values.valueIfAny(key, payload));
+                payload -> valueDecoder.valueIfAny(key, payload));
     }
 
     /**
@@ -136,7 +136,9 @@ public final class Kv<V> {
      */
     public CompletionStage<Optional<V>> getDelete(String key) {
         return caller.call(
-                ClientKvCommands.GET_DELETE, keyArguments(key), payload -> values.removedValueIfAny(key, payload));
+                ClientKvCommands.GET_DELETE,
+                keyArguments(key),
+                payload -> valueDecoder.removedValueIfAny(key, payload));
     }
 
     /** Returns the value of a key and sets its time to live. */
@@ -144,12 +146,12 @@ public final class Kv<V> {
         return caller.call(
                 ClientKvCommands.GET_EXPIRE,
                 keyArguments(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)),
-                payload -> values.valueIfAny(key, payload));
+                payload -> valueDecoder.valueIfAny(key, payload));
     }
 
     /** Deletes a key; returns whether it existed. */
     public CompletionStage<Boolean> delete(String key) {
-        return caller.call(ClientKvCommands.DELETE, keyArguments(key), DELETED);
+        return caller.call(ClientKvCommands.DELETE, keyArguments(key), DELETED_FLAG_DECODER);
     }
 
     /** Deletes a key if it has this version; returns whether it was deleted. */
@@ -157,8 +159,8 @@ public final class Kv<V> {
         if (version < 1) {
             throw new IllegalArgumentException("version must be at least 1, but is " + version);
         }
-        return ClientKvBatchRequests.falseOnVersionMismatch(
-                caller.call(ClientKvCommands.DELETE, keyArguments(key).integer("if_version", version), DELETED));
+        return ClientKvBatchRequests.falseOnVersionMismatch(caller.call(
+                ClientKvCommands.DELETE, keyArguments(key).integer("if_version", version), DELETED_FLAG_DECODER));
     }
 
     /** Deletes keys in batches of 500, each of which is atomic. Returns how many existed. */
@@ -167,13 +169,15 @@ public final class Kv<V> {
     }
 
     public CompletionStage<Boolean> exists(String key) {
-        return caller.call(ClientKvCommands.EXISTS, keyArguments(key), EXISTS);
+        return caller.call(ClientKvCommands.EXISTS, keyArguments(key), EXISTS_FLAG_DECODER);
     }
 
     /** Sets the time to live of a key; false if the key does not exist. */
     public CompletionStage<Boolean> expire(String key, Duration ttl) {
         return caller.call(
-                ClientKvCommands.EXPIRE, keyArguments(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)), RESULT);
+                ClientKvCommands.EXPIRE,
+                keyArguments(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)),
+                RESULT_FLAG_DECODER);
     }
 
     /** Sets the time when a key expires; false if the key does not exist. */
@@ -181,18 +185,18 @@ public final class Kv<V> {
         return caller.call(
                 ClientKvCommands.EXPIRE,
                 keyArguments(key).integer("expire_at_ms", KvArgumentChecks.deadlineMillis(deadline)),
-                RESULT);
+                RESULT_FLAG_DECODER);
     }
 
     /** Removes the TTL of a key; false if the key does not exist or has no TTL. */
     public CompletionStage<Boolean> persist(String key) {
-        return caller.call(ClientKvCommands.PERSIST, keyArguments(key), RESULT);
+        return caller.call(ClientKvCommands.PERSIST, keyArguments(key), RESULT_FLAG_DECODER);
     }
 
     /** Returns when a key expires. */
     public CompletionStage<Expiry> ttl(String key) {
         return caller.call(
-                ClientKvCommands.TTL, keyArguments(key), payload -> ClientKvBatchRequests.expiry(payload.tree()));
+                ClientKvCommands.TTL, keyArguments(key), payload -> ClientKvBatchRequests.decodeExpiry(payload.tree()));
     }
 
     /** Adds 1 to an integer and returns the result. A missing key counts as 0. Fails with NOT_INTEGER or OVERFLOW. */
@@ -201,7 +205,7 @@ public final class Kv<V> {
     }
 
     public CompletionStage<Long> increment(String key, long amount) {
-        return caller.call(ClientKvCommands.INCREMENT, keyArguments(key).integer("amount", amount), SUM);
+        return caller.call(ClientKvCommands.INCREMENT, keyArguments(key).integer("amount", amount), COUNTER_DECODER);
     }
 
     /** Subtracts 1, like {@link #increment(String)}. */
@@ -210,7 +214,7 @@ public final class Kv<V> {
     }
 
     public CompletionStage<Long> decrement(String key, long amount) {
-        return caller.call(ClientKvCommands.DECREMENT, keyArguments(key).integer("amount", amount), SUM);
+        return caller.call(ClientKvCommands.DECREMENT, keyArguments(key).integer("amount", amount), COUNTER_DECODER);
     }
 
     /**
@@ -238,12 +242,12 @@ public final class Kv<V> {
 
     /** Appends to the value of a key, or sets a missing key. Returns the new length in bytes. */
     public CompletionStage<Long> append(String key, V suffix) {
-        return caller.call(ClientKvCommands.APPEND, keyArguments(key).bytes("value", encode(suffix)), LENGTH);
+        return caller.call(ClientKvCommands.APPEND, keyArguments(key).bytes("value", encode(suffix)), LENGTH_DECODER);
     }
 
     /** Returns the length of a value in bytes; 0 if the key does not exist. */
     public CompletionStage<Long> length(String key) {
-        return caller.call(ClientKvCommands.LENGTH, keyArguments(key), LENGTH);
+        return caller.call(ClientKvCommands.LENGTH, keyArguments(key), LENGTH_DECODER);
     }
 
     /**
@@ -268,14 +272,14 @@ public final class Kv<V> {
         return caller.call(
                 ClientKvCommands.SET_RANGE,
                 keyArguments(key).integer("offset", offset).bytes("value", Objects.requireNonNull(part, "part")),
-                LENGTH);
+                LENGTH_DECODER);
     }
 
     /**
      * Renames a key and replaces an existing key with the new name. Fails with KEY_NOT_FOUND if the key does not exist.
      */
     public CompletionStage<Void> rename(String from, String to) {
-        return caller.call(ClientKvCommands.RENAME, moveArguments(from, to), DONE);
+        return caller.call(ClientKvCommands.RENAME, moveArguments(from, to), VOID_DECODER);
     }
 
     /**
@@ -284,7 +288,7 @@ public final class Kv<V> {
      */
     public CompletionStage<Boolean> renameIfAbsent(String from, String to) {
         return ClientKvBatchRequests.falseIfKeyExists(
-                caller.call(ClientKvCommands.RENAME_IF_ABSENT, moveArguments(from, to), SUCCESS));
+                caller.call(ClientKvCommands.RENAME_IF_ABSENT, moveArguments(from, to), SUCCESS_FLAG_DECODER));
     }
 
     /**
@@ -293,12 +297,12 @@ public final class Kv<V> {
      */
     public CompletionStage<Boolean> copy(String from, String to) {
         return ClientKvBatchRequests.falseIfKeyExists(
-                caller.call(ClientKvCommands.COPY, moveArguments(from, to), SUCCESS));
+                caller.call(ClientKvCommands.COPY, moveArguments(from, to), SUCCESS_FLAG_DECODER));
     }
 
     /** Copies a key and replaces an existing target. Fails with KEY_NOT_FOUND if the key does not exist. */
     public CompletionStage<Void> copyOver(String from, String to) {
-        return caller.call(ClientKvCommands.COPY, moveArguments(from, to).flag("replace", true), DONE);
+        return caller.call(ClientKvCommands.COPY, moveArguments(from, to).flag("replace", true), VOID_DECODER);
     }
 
     /** Returns the type of a key's value, such as "string"; empty if the key does not exist. */
@@ -360,7 +364,7 @@ public final class Kv<V> {
 
     public CompletionStage<KvStats> stats() {
         return caller.call(
-                ClientKvCommands.STATS, Arguments.none(), payload -> ClientKvBatchRequests.stats(payload.tree()));
+                ClientKvCommands.STATS, Arguments.none(), payload -> ClientKvBatchRequests.decodeStats(payload.tree()));
     }
 
     /** Returns a view of this API with a different call deadline. */
@@ -371,7 +375,7 @@ public final class Kv<V> {
     private Versioned<V> versioned(String key, WireValue payload) {
         WireValue ttl = payload.get("ttl_ms");
         return new Versioned<>(
-                values.value(key, payload.get("value")),
+                valueDecoder.value(key, payload.get("value")),
                 number(payload, "version"),
                 ttl.isNull()
                         ? Optional.empty()

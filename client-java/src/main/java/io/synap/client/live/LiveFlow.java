@@ -29,28 +29,32 @@ import org.jspecify.annotations.Nullable;
  */
 final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     /** An item with the credit that it used up. */
-    private record Waiting<T>(T item, int credit) {}
+    private record BufferedItem<T>(T item, int credit) {}
 
     /** The next signal to the subscriber. */
-    private sealed interface Step<T> {
-        record Give<T>(Flow.Subscriber<? super T> to, Waiting<T> waited) implements Step<T> {}
+    private sealed interface Signal<T> {
+        record Give<T>(Flow.Subscriber<? super T> to, BufferedItem<T> waited) implements Signal<T> {}
 
-        record Complete<T>(Flow.Subscriber<? super T> to) implements Step<T> {}
+        record Complete<T>(Flow.Subscriber<? super T> to) implements Signal<T> {}
 
-        record Fail<T>(Flow.Subscriber<? super T> to, Throwable reason) implements Step<T> {}
+        record Fail<T>(Flow.Subscriber<? super T> to, Throwable reason) implements Signal<T> {}
     }
 
     /** The maximum items delivered before yielding to other tasks of the executor. */
     private static final int DRAIN_ITEMS_MAX = 256;
 
+    /** Runs the drain task, which is the only code that calls the subscriber. */
     private final PatientExecutor executor;
+
+    /** Decodes a server event into zero or more items, and tells how much credit the event used. */
     private final ItemReader<T> reader;
+
     private final int bufferSize;
     private final Runnable drainTask = this::drain;
     private final Consumer<RejectedExecutionException> onExecutorRejected = this::onExecutorRejected;
 
-    // Guarded by this.
-    private final ArrayDeque<Waiting<T>> bufferedItems = new ArrayDeque<>();
+    // The items that wait for demand. This field and all following ones are guarded by this.
+    private final ArrayDeque<BufferedItem<T>> bufferedItems = new ArrayDeque<>();
     /** The subscriber; null after a terminal signal or cancellation. */
     private Flow.@Nullable Subscriber<? super T> subscriber;
 
@@ -63,13 +67,17 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     /** The credit of processed items that has not yet been returned to the server. */
     private int returnableCredit;
     /** Whether credit can be granted to the server. */
-    private boolean open;
+    private boolean isFeedOpen;
     /** Whether a task of the executor is running or submitted. */
     private boolean isDrainScheduled;
 
     private boolean isOnSubscribeSignalled;
+
+    /** Whether no more signals may be sent: the subscriber has cancelled, or its terminal signal was issued. */
     private boolean cancelled;
-    private boolean terminated;
+
+    /** Whether no more items will be buffered. The terminal signal follows once the buffer is empty. */
+    private boolean upstreamEnded;
     /** The reason for the end; null if the subscription ended normally. */
     private @Nullable Throwable reason;
 
@@ -93,11 +101,11 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             }
         } catch (RuntimeException e) {
             synchronized (this) {
-                end(e);
+                markUpstreamEnded(e);
                 isDrainScheduled = true;
             }
         }
-        submit();
+        submitDrainTask();
     }
 
     @Override
@@ -109,10 +117,11 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             }
             if (count <= 0) {
                 bufferedItems.clear();
-                terminated = true;
+                upstreamEnded = true;
                 reason = new IllegalArgumentException("request " + count + ": must be positive (rule 3.9)");
                 feedToClose = feed;
             } else {
+                // Saturates on overflow; Long.MAX_VALUE means unbounded demand.
                 demand = demand + count < 0 ? Long.MAX_VALUE : demand + count;
             }
         }
@@ -143,6 +152,8 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
 
     @Override
     public synchronized int credit(int initialCredit) {
+        // The transport calls this on each (re)open. The result covers all free buffer space, including the credit that
+        // was not returned yet.
         returnableCredit = 0;
         return Math.max(0, initialCredit - bufferedCredit);
     }
@@ -151,11 +162,12 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     public void opened(Value description) {
         Optional<T> item = reader.opened(description);
         synchronized (this) {
-            open = true;
-            if (item.isPresent() && !cancelled && !terminated) {
-                bufferedItems.add(new Waiting<>(item.get(), 0));
+            isFeedOpen = true;
+            if (item.isPresent() && !cancelled && !upstreamEnded) {
+                bufferedItems.add(new BufferedItem<>(item.get(), 0));
             }
         }
+        // Grants the credit that accumulated while the subscription was opening.
         replenishCredit(0);
         scheduleDrain();
     }
@@ -163,7 +175,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     @Override
     public void event(WireEvent event) {
         synchronized (this) {
-            if (cancelled || terminated) {
+            if (cancelled || upstreamEnded) {
                 return;
             }
         }
@@ -173,7 +185,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             reader.items(event, items::add);
             credit = reader.credit(event);
         } catch (Throwable e) {
-            fail(e);
+            onDecodeFailure(e);
             return;
         }
         if (items.isEmpty()) {
@@ -181,7 +193,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             return;
         }
         synchronized (this) {
-            if (cancelled || terminated) {
+            if (cancelled || upstreamEnded) {
                 return;
             }
             bufferedCredit += credit;
@@ -189,30 +201,34 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             int creditPerItem = credit / items.size();
             int remainder = credit - creditPerItem * items.size();
             for (T item : items) {
-                bufferedItems.add(new Waiting<>(item, creditPerItem + remainder));
+                bufferedItems.add(new BufferedItem<>(item, creditPerItem + remainder));
                 remainder = 0;
             }
         }
         scheduleDrain();
     }
 
-    private void fail(Throwable decodeError) {
+    private void onDecodeFailure(Throwable decodeError) {
         SynapClientException failure = decodeError instanceof SynapClientException clientError
                 ? clientError
                 : SynapClientException.of(
                         ClientFault.CODEC_FAILED, String.valueOf(decodeError.getMessage()), decodeError);
         Feed feedToClose;
         synchronized (this) {
-            end(failure);
+            markUpstreamEnded(failure);
             feedToClose = feed;
         }
         close(feedToClose);
         scheduleDrain();
     }
 
+    /**
+     * Called when the connection is lost. Buffered items are dropped if they are invalid after a reconnect, as leased
+     * queue messages are.
+     */
     @Override
     public synchronized void interrupted() {
-        open = false;
+        isFeedOpen = false;
         if (reader.dropsWhenInterrupted()) {
             dropBuffered();
         }
@@ -229,14 +245,14 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             if (failure.isPresent() && reader.dropsWhenInterrupted()) {
                 dropBuffered();
             }
-            end(failure.orElse(null));
+            markUpstreamEnded(failure.orElse(null));
         }
         scheduleDrain();
     }
 
-    private synchronized void end(@Nullable Throwable failure) {
-        if (!terminated) {
-            terminated = true;
+    private synchronized void markUpstreamEnded(@Nullable Throwable failure) {
+        if (!upstreamEnded) {
+            upstreamEnded = true;
             reason = failure;
         }
     }
@@ -248,10 +264,10 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             }
             isDrainScheduled = true;
         }
-        submit();
+        submitDrainTask();
     }
 
-    private void submit() {
+    private void submitDrainTask() {
         executor.execute(drainTask, onExecutorRejected);
     }
 
@@ -259,7 +275,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         Feed feedToClose;
         synchronized (this) {
             bufferedItems.clear();
-            terminated = true;
+            upstreamEnded = true;
             reason = SynapClientException.of(
                     ClientFault.CLIENT_CLOSED, "the executor takes no more tasks, so the subscription ends", refused);
             feedToClose = feed;
@@ -274,14 +290,15 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             return;
         }
         for (int i = 0; i < DRAIN_ITEMS_MAX; i++) {
-            Step<T> step = next();
-            if (step == null || !deliver(step)) {
+            Signal<T> signal = nextSignal();
+            if (signal == null || !deliver(signal)) {
                 return;
             }
         }
-        submit();
+        submitDrainTask();
     }
 
+    /** Calls {@code onSubscribe} unless that was done before. Returns false if the subscriber threw an exception. */
     private boolean signalOnSubscribe() {
         Flow.Subscriber<? super T> target;
         synchronized (this) {
@@ -305,43 +322,43 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     }
 
     /** Returns the next signal. If there is none, marks the drain task as stopped and returns null. */
-    private synchronized @Nullable Step<T> next() {
+    private synchronized @Nullable Signal<T> nextSignal() {
         Flow.Subscriber<? super T> target = subscriber;
         if (cancelled || target == null) {
             isDrainScheduled = false;
             subscriber = null;
             return null;
         }
-        Waiting<T> first = bufferedItems.peek();
+        BufferedItem<T> first = bufferedItems.peek();
         if (first != null && demand > 0) {
             bufferedItems.remove();
             demand -= demand == Long.MAX_VALUE ? 0 : 1;
             processingCredit = first.credit();
-            return new Step.Give<>(target, first);
+            return new Signal.Give<>(target, first);
         }
-        if (first == null && terminated) {
+        if (first == null && upstreamEnded) {
             cancelled = true;
             subscriber = null;
             feed = null;
             Throwable failure = reason;
-            return failure == null ? new Step.Complete<>(target) : new Step.Fail<>(target, failure);
+            return failure == null ? new Signal.Complete<>(target) : new Signal.Fail<>(target, failure);
         }
         isDrainScheduled = false;
         return null;
     }
 
     /** Delivers a signal. Returns false if it was terminal or the subscriber threw an exception. */
-    private boolean deliver(Step<T> step) {
+    private boolean deliver(Signal<T> signal) {
         try {
-            switch (step) {
-                case Step.Give<T>(var to, var bufferedItem) -> {
+            switch (signal) {
+                case Signal.Give<T>(var to, var bufferedItem) -> {
                     to.onNext(bufferedItem.item());
                     finishItem();
                     replenishCredit(bufferedItem.credit());
                     return true;
                 }
-                case Step.Complete<T>(var to) -> to.onComplete();
-                case Step.Fail<T>(var to, var failure) -> to.onError(failure);
+                case Signal.Complete<T>(var to) -> to.onComplete();
+                case Signal.Fail<T>(var to, var failure) -> to.onError(failure);
             }
         } catch (Throwable e) {
             onSubscriberFailure("its subscriber", e);
@@ -370,7 +387,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         Feed to;
         synchronized (this) {
             returnableCredit += consumedCredit;
-            if (!open || returnableCredit < Math.max(1, bufferSize / 2)) {
+            if (!isFeedOpen || returnableCredit < Math.max(1, bufferSize / 2)) {
                 return;
             }
             credit = returnableCredit;

@@ -19,13 +19,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscriber of a {@link PullPublisher}. Thread-safe. At most one request is in progress, and it asks for no more
- * items than the subscriber requested, so all of them can be emitted at once. The subscriber's methods are called one
- * after another: {@code running} is true while a task is active that may do so.
+ * A Reactive Streams subscription that turns the subscriber's demand into pull requests to a {@link PullSource}.
+ * Thread-safe. At most one pull is in flight, and it asks for no more items than the subscriber requested, so all of
+ * them can be emitted at once. Only the drain task calls the subscriber, and at most one such task is scheduled at a
+ * time.
  */
 final class PullSubscription<T> implements RevocableSubscription {
-    private static final long PAUSE_MILLIS_MIN = 50;
-    private static final long PAUSE_MILLIS_MAX = 2000;
+    private static final long BACKOFF_MILLIS_MIN = 50;
+    private static final long BACKOFF_MILLIS_MAX = 2000;
 
     /** Returned by {@code finishTask} if signals must be delivered before the next pull. */
     private static final int DRAIN_AGAIN = -1;
@@ -34,15 +35,20 @@ final class PullSubscription<T> implements RevocableSubscription {
     private final PullSource<T> source;
     private final int pullMax;
 
-    // Guarded by this.
+    // The pulled items that are not delivered yet. This field and all following ones are guarded by this.
     private final ArrayDeque<T> buffered = new ArrayDeque<>();
     private Flow.@Nullable Subscriber<? super T> subscriber;
     private long demand;
     private long backoffMillis;
-    private boolean started;
-    private boolean running = true;
+    private boolean isOnSubscribeSignalled;
+
+    /** Whether a drain task is submitted or running. Initially true, because {@link #start} submits the first. */
+    private boolean isDrainScheduled = true;
+
+    /** Blocks further pulls while one is in flight, and during the backoff after a failed pull. */
     private boolean pulling;
-    private @Nullable CompletionStage<List<T>> pull;
+
+    private @Nullable CompletionStage<List<T>> inFlightPull;
     private boolean cancelled;
     private @Nullable Throwable failure;
 
@@ -79,7 +85,7 @@ final class PullSubscription<T> implements RevocableSubscription {
             cancelled = true;
             undelivered = List.copyOf(buffered);
             buffered.clear();
-            if (!running) {
+            if (!isDrainScheduled) {
                 subscriber = null;
             }
         }
@@ -87,6 +93,10 @@ final class PullSubscription<T> implements RevocableSubscription {
         release(undelivered);
     }
 
+    /**
+     * Resets the demand to 0 without ending the subscription, cancels the pull, and returns buffered items to the
+     * source.
+     */
     @Override
     public void revokeDemand() {
         List<T> undelivered;
@@ -102,7 +112,7 @@ final class PullSubscription<T> implements RevocableSubscription {
     private void abandonUnwantedPull() {
         CompletionStage<List<T>> obsoletePull;
         synchronized (this) {
-            obsoletePull = cancelled || demand == 0 ? pull : null;
+            obsoletePull = cancelled || demand == 0 ? inFlightPull : null;
         }
         if (obsoletePull != null) {
             source.abandon(obsoletePull);
@@ -118,16 +128,16 @@ final class PullSubscription<T> implements RevocableSubscription {
 
     private void scheduleIfIdle() {
         synchronized (this) {
-            if (running || !started || cancelled) {
+            if (isDrainScheduled || !isOnSubscribeSignalled || cancelled) {
                 return;
             }
-            running = true;
+            isDrainScheduled = true;
         }
         submit();
     }
 
     private void submit() {
-        executor.execute(this::run, refused -> {
+        executor.execute(this::drain, refused -> {
             synchronized (this) {
                 failure = SynapClientException.of(
                         ClientFault.CLIENT_CLOSED,
@@ -135,11 +145,11 @@ final class PullSubscription<T> implements RevocableSubscription {
                         refused);
             }
             // Delivers the terminal signal on an internal thread.
-            OwnThreads.BACKGROUND.execute(this::run);
+            OwnThreads.BACKGROUND.execute(this::drain);
         });
     }
 
-    private void run() {
+    private void drain() {
         Flow.Subscriber<? super T> target = currentSubscriber();
         try {
             if (target != null && !isStarted()) {
@@ -177,11 +187,11 @@ final class PullSubscription<T> implements RevocableSubscription {
     }
 
     private synchronized boolean isStarted() {
-        return started;
+        return isOnSubscribeSignalled;
     }
 
     private synchronized void markStarted() {
-        started = true;
+        isOnSubscribeSignalled = true;
     }
 
     private synchronized @Nullable T next() {
@@ -214,10 +224,13 @@ final class PullSubscription<T> implements RevocableSubscription {
         return cause;
     }
 
-    /** Marks the task as finished. Returns how many items to pull, 0 for none, or DRAIN_AGAIN. */
+    /**
+     * Decides what follows a drain. Returns DRAIN_AGAIN if signals are pending. Otherwise ends the task, and returns
+     * the number of items that the caller must pull (setting {@link #pulling}), or 0 for none.
+     */
     private synchronized int finishTask() {
         if (cancelled) {
-            running = false;
+            isDrainScheduled = false;
             subscriber = null;
             return 0;
         }
@@ -225,7 +238,7 @@ final class PullSubscription<T> implements RevocableSubscription {
             // Something arrived since the last check.
             return DRAIN_AGAIN;
         }
-        running = false;
+        isDrainScheduled = false;
         if (demand == 0 || pulling) {
             return 0;
         }
@@ -241,7 +254,7 @@ final class PullSubscription<T> implements RevocableSubscription {
             pullFuture = CompletableFuture.failedStage(e);
         }
         synchronized (this) {
-            pull = pullFuture;
+            inFlightPull = pullFuture;
         }
         var _ = pullFuture.whenComplete(this::onPullCompleted);
         abandonUnwantedPull();
@@ -249,7 +262,7 @@ final class PullSubscription<T> implements RevocableSubscription {
 
     private void onPullCompleted(@Nullable List<T> items, @Nullable Throwable failed) {
         synchronized (this) {
-            pull = null;
+            inFlightPull = null;
         }
         if (failed instanceof CancellationException) {
             pullAgain();
@@ -263,6 +276,7 @@ final class PullSubscription<T> implements RevocableSubscription {
         synchronized (this) {
             pulling = false;
             backoffMillis = 0;
+            // The result exceeds the demand if the demand was revoked during the pull.
             isUnwanted = cancelled || items.size() > demand;
             if (!isUnwanted) {
                 buffered.addAll(items);
@@ -290,7 +304,7 @@ final class PullSubscription<T> implements RevocableSubscription {
                         : cause;
                 pause = 0;
             } else {
-                backoffMillis = Math.clamp(2 * backoffMillis, PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);
+                backoffMillis = Math.clamp(2 * backoffMillis, BACKOFF_MILLIS_MIN, BACKOFF_MILLIS_MAX);
                 pause = backoffMillis;
             }
         }

@@ -23,132 +23,135 @@ public final class BlockingLogs {
         return logs;
     }
 
-    /** See {@link Logs#createProject}. */
+    /** Creates a project with the default settings. Fails with PROJECT_EXISTS if it exists. */
     public LogProject createProject(String id) {
         return Caller.await(logs.createProject(id));
     }
 
-    /** See {@link Logs#project}. */
+    /** Returns a project by its id. */
     public LogProject project(String id) {
         return Caller.await(logs.project(id));
     }
 
-    /** See {@link Logs#projects}. */
+    /** Lists the projects that the client may read. */
     public Stream<LogProject> projects(LogFilter filter) {
         return logs.projects(filter).stream();
     }
 
-    /** See {@link Logs#deleteProject}. */
+    /** Deletes a project: permanently if {@code hard} is true, otherwise so that it can be restored. */
     public void deleteProject(String id, boolean hard) {
         Caller.await(logs.deleteProject(id, hard));
     }
 
-    /** See {@link Logs#send}. */
+    /** Ingests log lines in any format, and returns when they are on disk. Their records follow a moment later. */
     public LogReceipt send(String project, String source, Collection<String> lines) {
         return Caller.await(logs.send(project, source, lines));
     }
 
-    /** See {@link Logs#records}. */
+    /** Lists the log records of a project, newest first. */
     public Stream<LogRecord> records(String project, LogFilter filter) {
         return logs.records(project, filter).stream();
     }
 
-    /** See {@link Logs#search}. */
+    /** Returns up to {@code limit} matching records, newest first. {@link Logs#search} shows the query syntax. */
     public SearchPage search(String project, String query, LogFilter filter, int limit) {
         return Caller.await(logs.search(project, query, filter, limit));
     }
 
-    /** See {@link Logs#patterns}. */
+    /** Lists the message patterns (templates) that were mined from a project's logs. */
     public Stream<LogPattern> patterns(String project, LogFilter filter) {
         return logs.patterns(project, filter).stream();
     }
 
-    /** See {@link Logs#startAnalysis}. */
+    /** Starts an analysis of the ingested lines, or returns an existing analysis of the same records. */
     public Analysis startAnalysis(String project, String name, LogFilter filter) {
         return Caller.await(logs.startAnalysis(project, name, filter));
     }
 
-    /** See {@link Logs#analysis}. */
+    /** Returns an analysis by its id. */
     public Analysis analysis(String project, String id) {
         return Caller.await(logs.analysis(project, id));
     }
 
-    /** See {@link Logs#awaitAnalysis}. */
+    /** Waits until an analysis ends. After {@code wait}, fails with DEADLINE_PASSED while the analysis continues. */
     public Analysis awaitAnalysis(String project, String id, Duration wait) {
         return Caller.await(logs.awaitAnalysis(project, id, wait));
     }
 
-    /** See {@link Logs#analyses}. */
+    /** Lists analyses, newest first, without their results. */
     public Stream<Analysis> analyses(String project, LogFilter filter) {
         return logs.analyses(project, filter).stream();
     }
 
-    /** See {@link Logs#addSolution}. */
+    /** Adds a knowledge base entry that applies to log messages like {@code example}. */
     public Solution addSolution(String project, String title, String example, String cause, String solution) {
         return Caller.await(logs.addSolution(project, title, example, cause, solution));
     }
 
-    /** See {@link Logs#solutions}. */
+    /** Lists the knowledge base entries of a project. */
     public Stream<Solution> solutions(String project, LogFilter filter) {
         return logs.solutions(project, filter).stream();
     }
 
-    /** See {@link Logs#suggest}. */
+    /** Finds the knowledge base entries that match a message or question, best match first. */
     public List<Solution> suggest(String project, String text, int limit) {
         return Caller.await(logs.suggest(project, text, limit));
     }
 
-    /** See {@link Logs#vote}. */
+    /** Rates a knowledge base entry as helpful or not, which adjusts its score. */
     public void vote(String project, String solutionId, boolean helpful) {
         Caller.await(logs.vote(project, solutionId, helpful));
     }
 
-    /** See {@link Logs#explain}. */
+    /** Explains a log message or a stack trace. */
     public Explanation explain(String project, String text) {
         return Caller.await(logs.explain(project, text));
     }
 
-    /** See {@link Logs#explainPattern}. */
+    /** Explains a message pattern. */
     public Explanation explainPattern(String project, String patternId) {
         return Caller.await(logs.explainPattern(project, patternId));
     }
 
-    /** See {@link Logs#chat}. */
+    /**
+     * Answers a question about an analysis. The conversation alternates questions and answers, and ends with the
+     * question.
+     */
     public Explanation chat(String project, String analysisId, List<String> conversation) {
         return Caller.await(logs.chat(project, analysisId, conversation));
     }
 
-    /** See {@link Logs#context}. */
+    /** Summarizes an analysis for an AI model within a token budget. The cursor is empty for the first page. */
     public Evidence context(String project, String analysisId, Evidence.Tier tier, Optional<String> cursor) {
         return Caller.await(logs.context(project, analysisId, tier, cursor));
     }
 
-    /** See {@link Logs#createTicket}. */
+    /** Creates an issue ticket, which keeps these patterns as its evidence. */
     public Ticket createTicket(String project, String title, String description, Collection<String> patternIds) {
         return Caller.await(logs.createTicket(project, title, description, patternIds));
     }
 
-    /** See {@link Logs#tickets}. */
+    /** Lists the issue tickets of a project. */
     public Stream<Ticket> tickets(String project, LogFilter filter) {
         return logs.tickets(project, filter).stream();
     }
 
-    /** See {@link Logs#updateTicket}. */
+    /** Changes the status of a ticket, for example to {@code resolved}. */
     public Ticket updateTicket(String project, String id, String status) {
         return Caller.await(logs.updateTicket(project, id, status));
     }
 
-    /** See {@link Logs#share}. */
+    /** Creates a link that shows a completed analysis without a login until its TTL expires. */
     public Share share(String project, String analysisId, Duration ttl, Optional<String> password) {
         return Caller.await(logs.share(project, analysisId, ttl, password));
     }
 
-    /** See {@link Logs#shares}. */
+    /** Lists the share links of a project. */
     public Stream<Share> shares(String project, LogFilter filter) {
         return logs.shares(project, filter).stream();
     }
 
-    /** See {@link Logs#revokeShare}. */
+    /** Revokes a share link. */
     public Share revokeShare(String project, String id) {
         return Caller.await(logs.revokeShare(project, id));
     }

@@ -41,7 +41,9 @@ public final class Logs {
     /** The number of progress events buffered while waiting for an analysis. */
     private static final int ANALYSIS_EVENTS_BUFFER = 16;
 
+    /** After a lost connection, "repeatable" commands are resent, and "once" commands are not. */
     private static final Command CREATE_PROJECT = Command.once("logs.create_project");
+
     private static final Command GET_PROJECT = Command.repeatable("logs.get_project");
     private static final Command LIST_PROJECTS = Command.repeatable("logs.list_projects");
     private static final Command DELETE_PROJECT = Command.once("logs.delete_project");
@@ -134,6 +136,7 @@ public final class Logs {
         return call(SEARCH, withCursor(filter.cursor(), arguments), SearchPage::read);
     }
 
+    /** Lists the message patterns (templates) that were mined from a project's logs. */
     public PagePublisher<LogPattern> patterns(String project, LogFilter filter) {
         return list(LIST_PATTERNS, projectArguments(project), filter, LogPattern::read);
     }
@@ -164,7 +167,7 @@ public final class Logs {
 
     /** Waits until an analysis is completed, has failed or was cancelled. After this time it fails with DEADLINE_PASSED, and the analysis goes on. */
     public CompletionStage<Analysis> awaitAnalysis(String project, String id, Duration wait) {
-        CompletableFuture<Void> end = new CompletableFuture<>();
+        CompletableFuture<Void> analysisEnded = new CompletableFuture<>();
         Arguments selector = projectArguments(project).text("analysis_id", id);
         Listening listening = Live.forEach(
                 new LivePublisher<>(
@@ -176,14 +179,15 @@ public final class Logs {
                         PlainEvents.INSTANCE),
                 event -> {
                     if (event.type().equals("completed") || event.type().equals("error")) {
-                        end.complete(null);
+                        analysisEnded.complete(null);
                     }
                 });
         var _ = listening.ended().exceptionally(failure -> {
-            end.completeExceptionally(Caller.cause(failure));
+            analysisEnded.completeExceptionally(Caller.cause(failure));
             return null;
         });
-        return end.orTimeout(wait.toMillis(), TimeUnit.MILLISECONDS)
+        return analysisEnded
+                .orTimeout(wait.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((_, _) -> listening.close())
                 .exceptionallyCompose(failure -> CompletableFuture.failedStage(
                         Caller.cause(failure) instanceof TimeoutException
@@ -208,6 +212,7 @@ public final class Logs {
         return call(KNOWLEDGE_CREATE, entry.text("cause", cause).text("solution", solution), Solution::read);
     }
 
+    /** Lists the knowledge base entries of a project. */
     public PagePublisher<Solution> solutions(String project, LogFilter filter) {
         return list(KNOWLEDGE_LIST, projectArguments(project), filter, Solution::read);
     }

@@ -48,13 +48,13 @@ public final class MicrometerObserver implements CallObserver {
     private final Map<String, Meters> byCommand = new ConcurrentHashMap<>();
     private final AtomicInteger activeCalls = new AtomicInteger();
     private final AtomicInteger activeFeeds = new AtomicInteger();
-    private final Counter opened;
-    private final Counter lost;
+    private final Counter connectionsOpened;
+    private final Counter connectionsLost;
 
     public MicrometerObserver(MeterRegistry registry) {
         this.registry = registry;
-        this.opened = connections("opened");
-        this.lost = connections("lost");
+        this.connectionsOpened = connections("opened");
+        this.connectionsLost = connections("lost");
         Gauge.builder("synap.client.calls.active", activeCalls, AtomicInteger::get)
                 .description("In-flight calls")
                 .register(registry);
@@ -72,22 +72,22 @@ public final class MicrometerObserver implements CallObserver {
 
     @Override
     public void connected(URI endpoint) {
-        opened.increment();
+        connectionsOpened.increment();
     }
 
     @Override
     public void disconnected(URI endpoint) {
-        lost.increment();
+        connectionsLost.increment();
     }
 
     @Override
     public Ending began(Command command) {
         Meters meters = metersFor(command);
         activeCalls.incrementAndGet();
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         return failure -> {
             activeCalls.decrementAndGet();
-            meters.timer(outcome(failure)).record(System.nanoTime() - began, TimeUnit.NANOSECONDS);
+            meters.timer(outcome(failure)).record(System.nanoTime() - startNanos, TimeUnit.NANOSECONDS);
         };
     }
 

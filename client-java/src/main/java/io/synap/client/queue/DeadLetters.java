@@ -22,7 +22,9 @@ import java.util.concurrent.CompletionStage;
  * }
  */
 public final class DeadLetters<T> {
+    /** After a lost connection, "repeatable" and "idempotent" commands are resent, and "once" commands are not. */
     private static final Command LIST = Command.repeatable("queue.dead");
+
     private static final Command GET = Command.repeatable("queue.deadget");
     private static final Command REDRIVE = Command.once("queue.redrive");
     private static final Command REDRIVE_STATE = Command.repeatable("queue.redrivestate");
@@ -70,7 +72,7 @@ public final class DeadLetters<T> {
                 payload -> MessageDetail.of(payload.tree(), codec));
     }
 
-    /** Returns the specified dead letters to their queue. */
+    /** Returns the specified dead letters to their queue. The result lists the ids that the server refused. */
     public CompletionStage<Settlement> redrive(String queue, Collection<Long> messageIds) {
         return caller.call(REDRIVE, queueArguments(queue, messageIds), QueueResponseDecoder.SETTLEMENT);
     }

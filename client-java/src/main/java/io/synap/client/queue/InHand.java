@@ -26,7 +26,8 @@ final class InHand<T> {
 
     private final long leaseMaxNanos;
 
-    // Guarded by this.
+    // The tracked messages by ID. A message goes from WAITING (for a handler) through RUNNING and DONE (ack pending) to
+    // OVER (removed or replaced). All mutable state, including that of the messages, is guarded by this.
     private final Map<Long, Held<T>> inFlight = new HashMap<>();
     /** The publish times of processed messages whose ack was refused, by message ID. */
     private final Map<Long, Long> processedUnacked = new LinkedHashMap<>() {
@@ -36,7 +37,9 @@ final class InHand<T> {
         }
     };
 
+    /** Set by a disconnect, and cleared once the leases were checked with the server or are all lost. */
     private boolean hasUnverifiedLeases;
+
     private boolean closed;
 
     /** @param leaseMax the running time after which a handler is considered hung */
@@ -48,36 +51,42 @@ final class InHand<T> {
      * The result of {@link #register}: whether a delivery needs a handler, or duplicates a message that is being
      * processed or was processed.
      */
-    sealed interface Arrival<T> {
-        record New<T>(Held<T> item) implements Arrival<T> {}
+    sealed interface Registration<T> {
+        record New<T>(Held<T> item) implements Registration<T> {}
 
         /** A handler is processing the message. */
-        record AtWork<T>() implements Arrival<T> {}
+        record AtWork<T>() implements Registration<T> {}
 
         /** The message was already processed. */
-        record Handled<T>() implements Arrival<T> {}
+        record Handled<T>() implements Registration<T> {}
     }
 
-    synchronized Arrival<T> register(Delivery<T> delivery, long leaseEndsNanos) {
+    /**
+     * Registers a delivery, and tells whether it needs a handler.
+     *
+     * @param leaseEndsNanos the end of its lease, by {@link System#nanoTime}
+     */
+    synchronized Registration<T> register(Delivery<T> delivery, long leaseEndsNanos) {
         long id = delivery.messageId();
         Held<T> existing = inFlight.get(id);
         if (existing != null) {
-            boolean hangs =
+            boolean isHandlerHung =
                     existing.state == Held.State.RUNNING && System.nanoTime() - existing.startedNanos > leaseMaxNanos;
-            if (isSameMessage(existing.delivery, delivery) && existing.state != Held.State.WAITING && !hangs) {
+            if (isSameMessage(existing.delivery, delivery) && existing.state != Held.State.WAITING && !isHandlerHung) {
                 adoptRedelivery(existing, delivery.receipt(), leaseEndsNanos);
+                // A higher delivery count shows that the server has already counted the running attempt as failed.
                 existing.isFailureCounted = delivery.deliveryCount() > existing.delivery.deliveryCount();
-                return new Arrival.AtWork<>();
+                return new Registration.AtWork<>();
             }
             existing.state = Held.State.OVER;
         }
         Long publishedMillis = processedUnacked.remove(id);
         if (publishedMillis != null && publishedMillis == delivery.received().publishedMillis) {
-            return new Arrival.Handled<>();
+            return new Registration.Handled<>();
         }
         Held<T> item = new Held<>(delivery, leaseEndsNanos);
         inFlight.put(id, item);
-        return new Arrival.New<>(item);
+        return new Registration.New<>(item);
     }
 
     /**
@@ -127,8 +136,8 @@ final class InHand<T> {
     }
 
     /**
-     * The ack with this receipt was refused. Returns the receipt of a later delivery for another attempt, if there is
-     * one.
+     * Handles a refused ack. Returns the receipt of a later delivery for a retry, if there is one. Otherwise removes
+     * the message and remembers it as processed, so that its redelivery is only acknowledged.
      */
     synchronized Optional<String> onAckRefused(Held<T> item, String receipt) {
         if (!item.receipt.equals(receipt)) {
@@ -213,10 +222,12 @@ final class InHand<T> {
         return item.receipt;
     }
 
+    /** Whether the server has already counted the running attempt as failed, so that a nack would count it twice. */
     synchronized boolean isFailureCounted(Held<T> item) {
         return item.isFailureCounted;
     }
 
+    /** Whether the message was removed or replaced by a redelivery, so that it must not be acked or nacked. */
     synchronized boolean isFinished(Held<T> item) {
         return item.state == Held.State.OVER;
     }

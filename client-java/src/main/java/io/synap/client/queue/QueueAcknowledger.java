@@ -23,10 +23,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /**
- * Acks, nacks and rejects (dead-letters) a queue worker's messages, and extends their leases. Thread-safe. A receipt is
- * the token that identifies one delivery of a message. A release is a nack that does not count as a failed delivery.
+ * Settles a queue worker's messages, that is, acks, nacks or rejects (dead-letters) them, and extends their leases.
+ * Thread-safe. A receipt is the token that identifies one delivery of a message. A release is a nack that does not
+ * count as a failed delivery.
+ *
+ * <p>A {@link Held} is an in-flight message, and {@link InHand} tracks all of them. A message is "finished" once it was
+ * removed there or replaced by a redelivery, and is then skipped.
  */
 final class QueueAcknowledger<T> implements Settling<Held<T>> {
+    private static final int NANOS_PER_MILLI = 1_000_000;
     private static final Command ACK = Command.inSession("queue.ack");
     private static final Command NACK = Command.inSession("queue.nack");
     private static final Command REJECT = Command.inSession("queue.reject");
@@ -40,6 +45,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
 
     /** The maximum number of concurrent nack and reject requests. */
     private static final int FAILURE_CALLS_MAX = 64;
+
     /** The maximum length of an error text. The server truncates it to the same number of bytes. */
     private static final int ERROR_CHARS_MAX = 1024;
 
@@ -54,44 +60,46 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     /** An ack in progress. */
     private record Ack<T>(Held<T> item, String receipt) {}
 
-    /** The command that settles failed messages. */
-    private record Failure<T>(List<Held<T>> items, Command command, Arguments more) {}
+    /** A pending nack, release or reject. @param more the request arguments besides the queue and the receipts */
+    private record NackOrReject<T>(List<Held<T>> items, Command command, Arguments more) {}
 
     private final QueueWorkerDependencies workerDependencies;
     private final String queue;
-    private final InHand<T> heldMessages;
+    private final InHand<T> inFlightTracker;
     private final Policy policy;
     private final Batches<Ack<T>> acks;
-    private final Batches<Failure<T>> failures;
+    private final Batches<NackOrReject<T>> nacksAndRejects;
 
-    QueueAcknowledger(QueueWorkerDependencies workerDependencies, String queue, InHand<T> heldMessages, Policy policy) {
+    QueueAcknowledger(
+            QueueWorkerDependencies workerDependencies, String queue, InHand<T> inFlightTracker, Policy policy) {
         this.workerDependencies = workerDependencies;
         this.queue = queue;
-        this.heldMessages = heldMessages;
+        this.inFlightTracker = inFlightTracker;
         this.policy = policy;
         this.acks = new Batches<>(BATCH_MESSAGES_MAX, ACK_CALLS_MAX, OwnThreads.BACKGROUND, this::sendAcks);
-        this.failures =
-                new Batches<>(1, FAILURE_CALLS_MAX, OwnThreads.BACKGROUND, failed -> sendFailure(failed.getFirst()));
+        this.nacksAndRejects = new Batches<>(
+                1, FAILURE_CALLS_MAX, OwnThreads.BACKGROUND, failed -> sendNackOrReject(failed.getFirst()));
     }
 
     /** The end of a lease that starts now, by {@link System#nanoTime}. */
     long nextLeaseDeadlineNanos() {
-        return System.nanoTime() + policy.leaseMillis * 1_000_000;
+        return System.nanoTime() + policy.leaseMillis * NANOS_PER_MILLI;
     }
 
+    /** Queues acks for messages whose handler has succeeded. */
     @Override
     public void succeeded(List<Held<T>> items) {
         if (items.size() == 1) {
             Held<T> item = items.getFirst();
-            if (!heldMessages.isFinished(item)) {
-                acks.add(new Ack<>(item, heldMessages.markProcessed(item)));
+            if (!inFlightTracker.isFinished(item)) {
+                acks.add(new Ack<>(item, inFlightTracker.markProcessed(item)));
             }
             return;
         }
         List<Ack<T>> done = new ArrayList<>(items.size());
         for (Held<T> item : items) {
-            if (!heldMessages.isFinished(item)) {
-                done.add(new Ack<>(item, heldMessages.markProcessed(item)));
+            if (!inFlightTracker.isFinished(item)) {
+                done.add(new Ack<>(item, inFlightTracker.markProcessed(item)));
             }
         }
         acks.addAll(done);
@@ -102,11 +110,11 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         batch.forEach(each -> receipts.add(each.receipt));
         return call(ACK, Arguments.none(), receipts).handle((settlement, failure) -> {
             if (failure != null) {
-                boolean ended = failure instanceof SynapClientException clientError
+                boolean isClientClosed = failure instanceof SynapClientException clientError
                         && clientError.is(ClientFault.CLIENT_CLOSED);
-                batch.forEach(each -> onAckRefused(each, failure, !ended));
+                batch.forEach(each -> onAckRefused(each, failure, !isClientClosed));
             } else if (settlement.isComplete()) {
-                heldMessages.removeAll(items(batch));
+                inFlightTracker.removeAll(items(batch));
             } else {
                 onPartialAck(batch, settlement);
             }
@@ -126,7 +134,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         for (Ack<T> each : batch) {
             SynapClientException reason = reasons.get(each.receipt);
             if (reason == null) {
-                heldMessages.remove(each.item);
+                inFlightTracker.remove(each.item);
             } else {
                 onAckRefused(each, reason, /* mayRetry= */ true);
             }
@@ -138,7 +146,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
      * there is one.
      */
     private void onAckRefused(Ack<T> ack, Throwable reason, boolean mayRetry) {
-        Optional<String> laterReceipt = heldMessages.onAckRefused(ack.item, ack.receipt);
+        Optional<String> laterReceipt = inFlightTracker.onAckRefused(ack.item, ack.receipt);
         if (laterReceipt.isPresent() && mayRetry) {
             acks.add(new Ack<>(ack.item, laterReceipt.get()));
         } else {
@@ -152,6 +160,10 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
         acks.add(new Ack<>(item, item.receipt));
     }
 
+    /**
+     * Nacks or rejects messages whose handler has thrown. A {@link BatchFailureException} names the failed ones, and
+     * the rest are acked.
+     */
     @Override
     public void failed(List<Held<T>> items, Throwable reason) {
         if (reason instanceof BatchFailureException batchFailure) {
@@ -172,7 +184,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
 
     private void nackOrRejectAll(List<Held<T>> items, Throwable reason) {
         List<Held<T>> inFlight =
-                items.stream().filter(each -> !heldMessages.isFinished(each)).toList();
+                items.stream().filter(each -> !inFlightTracker.isFinished(each)).toList();
         if (inFlight.isEmpty()) {
             return;
         }
@@ -183,18 +195,18 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
                 || isPermanentFailure(reason);
         Arguments extraArguments = Arguments.none();
         if (isPermanent) {
-            failures.add(
-                    new Failure<>(inFlight, REJECT, extraArguments.text("error", Utf8Text.wellFormed(truncatedError))));
+            nacksAndRejects.add(new NackOrReject<>(
+                    inFlight, REJECT, extraArguments.text("error", Utf8Text.wellFormed(truncatedError))));
             return;
         }
         List<Held<T>> alreadyCounted = new ArrayList<>();
         List<Held<T>> uncounted = new ArrayList<>();
-        inFlight.forEach(each -> (heldMessages.isFailureCounted(each) ? alreadyCounted : uncounted).add(each));
+        inFlight.forEach(each -> (inFlightTracker.isFailureCounted(each) ? alreadyCounted : uncounted).add(each));
         // The server has already counted a failure for these messages, and redelivered them while the handler ran. They
         // are released, because a nack would count a second failure.
         unused(alreadyCounted);
         if (!uncounted.isEmpty()) {
-            failures.add(new Failure<>(
+            nacksAndRejects.add(new NackOrReject<>(
                     uncounted, NACK, policy.retry.because(truncatedError).writeTo(extraArguments)));
         }
     }
@@ -213,15 +225,15 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     void rejectUndecodable(Held<T> item, SynapClientException reason) {
         policy.listener.handlerFailed(List.of(item.delivery), reason);
         nackOrRejectAll(List.of(item), reason);
-        heldMessages.remove(item);
+        inFlightTracker.remove(item);
     }
 
-    private CompletionStage<?> sendFailure(Failure<T> failure) {
+    private CompletionStage<?> sendNackOrReject(NackOrReject<T> failure) {
         List<String> receipts = new ArrayList<>(failure.items.size());
-        failure.items.forEach(each -> receipts.add(heldMessages.receipt(each)));
+        failure.items.forEach(each -> receipts.add(inFlightTracker.receipt(each)));
         // This must happen first: the server may deliver the messages again at once, and then they must count as
         // new.
-        heldMessages.removeAll(failure.items);
+        inFlightTracker.removeAll(failure.items);
         return call(failure.command, failure.more, receipts).whenComplete((settlement, refusal) -> {
             if (refusal != null) {
                 failure.items.forEach(each -> policy.listener.notSettled(each.delivery, refusal));
@@ -233,9 +245,9 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     @Override
     public void unused(List<Held<T>> items) {
         List<Held<T>> inFlight =
-                items.stream().filter(each -> !heldMessages.isFinished(each)).toList();
+                items.stream().filter(each -> !inFlightTracker.isFinished(each)).toList();
         for (List<Held<T>> batch : splitIntoBatches(inFlight)) {
-            failures.add(new Failure<>(batch, NACK, Nack.released().writeTo(Arguments.none())));
+            nacksAndRejects.add(new NackOrReject<>(batch, NACK, Nack.released().writeTo(Arguments.none())));
         }
     }
 
@@ -245,19 +257,19 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
      */
     @Override
     public void keep(List<Held<T>> items) {
-        long renewBeforeNanos = System.nanoTime() + policy.leaseMillis * 1_000_000 / 3 * 2;
-        var _ = extend(heldMessages.leasesExpiringBefore(renewBeforeNanos, items));
+        long renewBeforeNanos = System.nanoTime() + policy.leaseMillis * NANOS_PER_MILLI / 3 * 2;
+        var _ = extend(inFlightTracker.leasesExpiringBefore(renewBeforeNanos, items));
     }
 
     /** Checks after a reconnect which leases are still valid. */
     void verifyLeases() {
-        List<Held<T>> items = heldMessages.unverifiedLeases();
+        List<Held<T>> items = inFlightTracker.unverifiedLeases();
         if (items.isEmpty()) {
-            heldMessages.markLeasesVerified();
+            inFlightTracker.markLeasesVerified();
             return;
         }
         // Processing continues whatever the responses are: at worst an ack is refused.
-        var _ = extend(items).whenComplete((nothing, never) -> heldMessages.markLeasesVerified());
+        var _ = extend(items).whenComplete((nothing, never) -> inFlightTracker.markLeasesVerified());
     }
 
     /** Extends leases. Completes when all responses have arrived; never fails. */
@@ -271,7 +283,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
 
     private CompletionStage<?> extendBatch(List<Held<T>> items) {
         Map<String, Held<T>> byReceipt = new HashMap<>();
-        items.forEach(each -> byReceipt.put(heldMessages.receipt(each), each));
+        items.forEach(each -> byReceipt.put(inFlightTracker.receipt(each), each));
         long leaseDeadlineNanos = nextLeaseDeadlineNanos();
         Arguments lease = Arguments.none().integer("lease_ms", policy.leaseMillis);
         return call(EXTEND, lease, List.copyOf(byReceipt.keySet())).handle((settlement, failure) -> {
@@ -285,16 +297,17 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     private void onLeasesExtended(Map<String, Held<T>> byReceipt, Settlement settlement, long leaseDeadlineNanos) {
         for (Settlement.Refusal refusal : settlement.refused()) {
             Held<T> item = byReceipt.remove(refusal.receipt());
-            if (item != null && heldMessages.markLeaseLost(item, refusal.receipt())) {
+            if (item != null && inFlightTracker.markLeaseLost(item, refusal.receipt())) {
                 policy.listener.notSettled(item.delivery, refusal.reason());
             }
         }
-        byReceipt.forEach((receipt, item) -> heldMessages.onLeaseExtended(item, receipt, leaseDeadlineNanos));
+        byReceipt.forEach((receipt, item) -> inFlightTracker.onLeaseExtended(item, receipt, leaseDeadlineNanos));
     }
 
+    /** Completes when all queued acks, nacks and rejects have been answered. */
     @Override
     public CompletionStage<Void> settled() {
-        return acks.idle().thenCompose(done -> failures.idle());
+        return acks.idle().thenCompose(done -> nacksAndRejects.idle());
     }
 
     private CompletionStage<Settlement> call(Command command, Arguments extraArguments, List<String> receipts) {

@@ -14,6 +14,7 @@ import java.util.OptionalLong;
  * Immutable: methods with an argument return a changed copy, methods without an argument return the value.
  */
 public final class QueueSettings {
+    private static final int DELIVERIES_UPPER_BOUND = 0xffff;
     private static final QueueSettings NONE = new QueueSettings(Map.of(), Optional.empty(), Optional.empty());
 
     private static final String MAX_DEPTH = "max_depth";
@@ -32,12 +33,12 @@ public final class QueueSettings {
     private static final String DEAD_LETTER_RETENTION = "dead_letter_retention_ms";
     private static final String PAUSED = "paused";
 
-    private final Map<String, Long> numbers;
+    private final Map<String, Long> numericSettings;
     private final Optional<Overflow> overflow;
     private final Optional<Boolean> paused;
 
-    private QueueSettings(Map<String, Long> numbers, Optional<Overflow> overflow, Optional<Boolean> paused) {
-        this.numbers = numbers;
+    private QueueSettings(Map<String, Long> numericSettings, Optional<Overflow> overflow, Optional<Boolean> paused) {
+        this.numericSettings = numericSettings;
         this.overflow = overflow;
         this.paused = paused;
     }
@@ -67,7 +68,7 @@ public final class QueueSettings {
 
     /** The policy for a full queue. Default: {@link Overflow#REJECT}. */
     public QueueSettings overflow(Overflow value) {
-        return new QueueSettings(numbers, Optional.of(value), paused);
+        return new QueueSettings(numericSettings, Optional.of(value), paused);
     }
 
     public Optional<Overflow> overflow() {
@@ -85,7 +86,9 @@ public final class QueueSettings {
 
     /** After this many failed deliveries a message becomes a dead letter. Default: 4. */
     public QueueSettings maxDeliveries(int value) {
-        return with(MAX_DELIVERIES, ClientQueueArgumentChecks.requireInRange("maxDeliveries", value, 1, 0xffff));
+        return with(
+                MAX_DELIVERIES,
+                ClientQueueArgumentChecks.requireInRange("maxDeliveries", value, 1, DELIVERIES_UPPER_BOUND));
     }
 
     public OptionalInt maxDeliveries() {
@@ -174,7 +177,7 @@ public final class QueueSettings {
 
     /** Whether the queue is paused and delivers no messages. */
     public QueueSettings paused(boolean value) {
-        return new QueueSettings(numbers, overflow, Optional.of(value));
+        return new QueueSettings(numericSettings, overflow, Optional.of(value));
     }
 
     public Optional<Boolean> paused() {
@@ -182,27 +185,27 @@ public final class QueueSettings {
     }
 
     private QueueSettings with(String name, long value) {
-        Map<String, Long> updated = new LinkedHashMap<>(numbers);
+        Map<String, Long> updated = new LinkedHashMap<>(numericSettings);
         updated.put(name, value);
         return new QueueSettings(updated, overflow, paused);
     }
 
     private OptionalLong longSetting(String name) {
-        Long value = numbers.get(name);
+        Long value = numericSettings.get(name);
         return value == null ? OptionalLong.empty() : OptionalLong.of(value);
     }
 
     private OptionalInt intSetting(String name) {
-        Long value = numbers.get(name);
+        Long value = numericSettings.get(name);
         return value == null ? OptionalInt.empty() : OptionalInt.of(Math.toIntExact(value));
     }
 
     private Optional<Duration> durationSetting(String name) {
-        return Optional.ofNullable(numbers.get(name)).map(Duration::ofMillis);
+        return Optional.ofNullable(numericSettings.get(name)).map(Duration::ofMillis);
     }
 
     Arguments writeTo(Arguments arguments) {
-        numbers.forEach(arguments::integer);
+        numericSettings.forEach(arguments::integer);
         overflow.ifPresent(value -> arguments.text(OVERFLOW, value.text()));
         paused.ifPresent(value -> arguments.flag(PAUSED, value));
         return arguments;
@@ -210,14 +213,14 @@ public final class QueueSettings {
 
     /** Decodes the settings in a response. Unknown settings are ignored. */
     static QueueSettings of(Value response) {
-        Map<String, Long> numbers = new LinkedHashMap<>();
+        Map<String, Long> numericSettings = new LinkedHashMap<>();
         response.members().forEach((name, value) -> {
             if (value instanceof Value.Whole(long number)) {
-                numbers.put(name, number);
+                numericSettings.put(name, number);
             }
         });
         return new QueueSettings(
-                numbers,
+                numericSettings,
                 response.get(OVERFLOW).textIfAny().map(Overflow::ofText),
                 response.get(PAUSED).isNull()
                         ? Optional.empty()
@@ -227,19 +230,19 @@ public final class QueueSettings {
     @Override
     public boolean equals(Object other) {
         return other instanceof QueueSettings that
-                && numbers.equals(that.numbers)
+                && numericSettings.equals(that.numericSettings)
                 && overflow.equals(that.overflow)
                 && paused.equals(that.paused);
     }
 
     @Override
     public int hashCode() {
-        return numbers.hashCode() + 31 * overflow.hashCode();
+        return numericSettings.hashCode() + 31 * overflow.hashCode();
     }
 
     @Override
     public String toString() {
-        return "QueueSettings" + numbers
+        return "QueueSettings" + numericSettings
                 + overflow.map(value -> " " + value.text()).orElse("") + (paused.orElse(false) ? " paused" : "");
     }
 }

@@ -43,7 +43,15 @@ import java.util.concurrent.Flow;
  * and MESSAGE_NOT_FOUND when settling.
  */
 public final class Queues<T> {
+    /** The batch size of a {@code consume} subscription. */
+    private static final int MESSAGES_PER_EVENT = 1;
+
+    /**
+     * The factory method sets the retry policy after a lost connection: "repeatable" and "idempotent" commands are
+     * resent, "inSession" commands are resent and deduplicated by the server, and "once" commands are not resent.
+     */
     private static final Command CREATE = Command.idempotent("queue.create");
+
     private static final Command CREATE_NEW = Command.once("queue.create");
     private static final Command DELETE = Command.once("queue.delete");
     private static final Command LIST = Command.repeatable("queue.list");
@@ -105,14 +113,14 @@ public final class Queues<T> {
         return caller.call(DELETE, argumentsFor(queue), QueueResponseDecoder.number("messages"));
     }
 
-    /** As {@link #delete}, also for an internal queue of the server. */
+    /** Removes a queue even if the server uses it internally; returns how many messages it had. */
     public CompletionStage<Long> forceDelete(String queue) {
         return caller.call(DELETE, argumentsFor(queue).flag("force", true), QueueResponseDecoder.number("messages"));
     }
 
     /** Lists the first queue names, up to the server's limit for one page. */
     public CompletionStage<QueuePage> list() {
-        return caller.call(LIST, Arguments.none(), Queues::page);
+        return caller.call(LIST, Arguments.none(), Queues::decodeQueuePage);
     }
 
     /** Lists queue names. */
@@ -120,10 +128,10 @@ public final class Queues<T> {
         ClientQueueArgumentChecks.requireInRange("limit", limit, 1, Integer.MAX_VALUE);
         Arguments arguments = Arguments.none().integer("limit", limit);
         cursor.ifPresent(from -> arguments.text("cursor", from));
-        return caller.call(LIST, arguments, Queues::page);
+        return caller.call(LIST, arguments, Queues::decodeQueuePage);
     }
 
-    private static QueuePage page(WireValue payload) {
+    private static QueuePage decodeQueuePage(WireValue payload) {
         Value response = payload.tree();
         List<String> names = response.get("queues").elements().stream()
                 .filter(each -> each instanceof Value.Text)
@@ -182,7 +190,7 @@ public final class Queues<T> {
     public CompletionStage<Published> publish(String queue, T payload, PublishOptions options) {
         return caller.call(
                 PUBLISH,
-                message(argumentsFor(queue), payload, options),
+                encodeMessage(argumentsFor(queue), payload, options),
                 each -> QueueResponseDecoder.published(each.tree()));
     }
 
@@ -195,14 +203,14 @@ public final class Queues<T> {
     public CompletionStage<List<Published>> publishAll(
             String queue, Collection<? extends T> payloads, PublishOptions options) {
         List<Arguments> messages = new ArrayList<>(payloads.size());
-        payloads.forEach(payload -> messages.add(message(Arguments.none(), payload, options)));
+        payloads.forEach(payload -> messages.add(encodeMessage(Arguments.none(), payload, options)));
         return publishMessages(argumentsFor(queue), messages);
     }
 
     /** Publishes several messages, each with its options, all or none. */
     public CompletionStage<List<Published>> publishEach(String queue, Collection<Outgoing<T>> outgoing) {
         List<Arguments> messages = new ArrayList<>(outgoing.size());
-        outgoing.forEach(each -> messages.add(message(Arguments.none(), each.payload(), each.options())));
+        outgoing.forEach(each -> messages.add(encodeMessage(Arguments.none(), each.payload(), each.options())));
         return publishMessages(argumentsFor(queue), messages);
     }
 
@@ -218,7 +226,7 @@ public final class Queues<T> {
                         .toList());
     }
 
-    private Arguments message(Arguments target, T payload, PublishOptions options) {
+    private Arguments encodeMessage(Arguments target, T payload, PublishOptions options) {
         return options.writeTo(target.bytes("payload", codec.encode(Objects.requireNonNull(payload, "payload"))));
     }
 
@@ -255,6 +263,7 @@ public final class Queues<T> {
                 this::release);
     }
 
+    /** Requeues messages that arrived after the caller stopped waiting, without counting a failed delivery. */
     private CompletionStage<?> release(List<Delivery<T>> lateDeliveries) {
         return lateDeliveries.isEmpty() ? Caller.NOTHING_TAKEN : nackAll(lateDeliveries, Nack.released());
     }
@@ -270,14 +279,14 @@ public final class Queues<T> {
         return caller.call(ACK, argumentsFor(delivery), QueueResponseDecoder.DONE);
     }
 
-    /** Acknowledges several messages of one queue. */
+    /** Acknowledges several messages of one queue. The result lists the acks that the server refused. */
     public CompletionStage<Settlement> ackAll(Collection<Delivery<T>> deliveries) {
         return caller.call(ACK, argumentsFor(deliveries), QueueResponseDecoder.SETTLEMENT);
     }
 
     /**
-     * Like {@link #ackAll(Collection)}, with receipts. A message id without a delivery number stands for the current
-     * delivery.
+     * Acknowledges messages by their receipts, which have the form {@code messageId-deliveryNumber}. A message id alone
+     * stands for the current delivery.
      */
     public CompletionStage<Settlement> ackAll(String queue, Collection<String> receipts) {
         return caller.call(ACK, argumentsFor(queue, receipts), QueueResponseDecoder.SETTLEMENT);
@@ -318,18 +327,18 @@ public final class Queues<T> {
 
     /** Extends the lease: it ends this long from now. */
     public CompletionStage<Void> extend(Delivery<T> delivery, Duration lease) {
-        return caller.call(EXTEND, lease(argumentsFor(delivery), lease), QueueResponseDecoder.DONE);
+        return caller.call(EXTEND, withLease(argumentsFor(delivery), lease), QueueResponseDecoder.DONE);
     }
 
     public CompletionStage<Settlement> extendAll(Collection<Delivery<T>> deliveries, Duration lease) {
-        return caller.call(EXTEND, lease(argumentsFor(deliveries), lease), QueueResponseDecoder.SETTLEMENT);
+        return caller.call(EXTEND, withLease(argumentsFor(deliveries), lease), QueueResponseDecoder.SETTLEMENT);
     }
 
     public CompletionStage<Settlement> extendAll(String queue, Collection<String> receipts, Duration lease) {
-        return caller.call(EXTEND, lease(argumentsFor(queue, receipts), lease), QueueResponseDecoder.SETTLEMENT);
+        return caller.call(EXTEND, withLease(argumentsFor(queue, receipts), lease), QueueResponseDecoder.SETTLEMENT);
     }
 
-    private static Arguments lease(Arguments arguments, Duration lease) {
+    private static Arguments withLease(Arguments arguments, Duration lease) {
         return arguments.integer("lease_ms", ClientQueueArgumentChecks.positiveMillis("lease", lease));
     }
 
@@ -352,7 +361,7 @@ public final class Queues<T> {
                 caller.transport(),
                 executor,
                 SUBSCRIBE,
-                options.writeTo(argumentsFor(queue), 1),
+                options.writeTo(argumentsFor(queue), MESSAGES_PER_EVENT),
                 options.prefetch(),
                 new MessageReader<>(queue, codec));
     }
@@ -365,6 +374,7 @@ public final class Queues<T> {
                     : Optional.empty();
         }
 
+        /** Buffered deliveries are dropped after a disconnect, because their leases are lost. */
         @Override
         public boolean dropsWhenInterrupted() {
             return true;

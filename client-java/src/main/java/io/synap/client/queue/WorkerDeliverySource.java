@@ -33,7 +33,13 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
     private final String queue;
     private final Codec<T> codec;
     private final ConsumeOptions options;
-    private final InHand<T> heldMessages;
+
+    /**
+     * Tracks the worker's in-flight messages ({@link Held}) across reconnects, and detects redeliveries. A "finished"
+     * message was removed or replaced by a redelivery.
+     */
+    private final InHand<T> inFlightTracker;
+
     private final QueueAcknowledger<T> acknowledger;
 
     WorkerDeliverySource(
@@ -41,21 +47,21 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
             String queue,
             Codec<T> codec,
             ConsumeOptions options,
-            InHand<T> heldMessages,
+            InHand<T> inFlightTracker,
             QueueAcknowledger<T> acknowledger) {
         this.workerDependencies = workerDependencies;
         this.queue = queue;
         this.codec = codec;
         this.options = options;
-        this.heldMessages = heldMessages;
+        this.inFlightTracker = inFlightTracker;
         this.acknowledger = acknowledger;
     }
 
     @Override
     public void subscribe(Flow.Subscriber<? super Held<T>> subscriber) {
-        Stream stream = new Stream(subscriber);
-        subscriber.onSubscribe(stream);
-        stream.open();
+        QueueSubscription subscription = new QueueSubscription(subscriber);
+        subscriber.onSubscribe(subscription);
+        subscription.open();
     }
 
     private Arguments arguments() {
@@ -66,12 +72,15 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
     }
 
     /** One subscription. Thread-safe. */
-    private final class Stream implements RevocableSubscription, Feed.Listener {
+    private final class QueueSubscription implements RevocableSubscription, Feed.Listener {
         private final Flow.Subscriber<? super Held<T>> subscriber;
 
         // Received messages that wait for demand. This field and the following ones are guarded by this.
-        private final ArrayDeque<Held<T>> beyondDemand = new ArrayDeque<>();
+        private final ArrayDeque<Held<T>> buffered = new ArrayDeque<>();
+
+        /** The server-side subscription; null until it is opened. */
         private @Nullable Feed feed;
+
         private boolean connected;
         private boolean terminated;
         private long demand;
@@ -80,7 +89,7 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
         /** The server's remaining credit, in messages. */
         private long serverCredit;
 
-        Stream(Flow.Subscriber<? super Held<T>> subscriber) {
+        QueueSubscription(Flow.Subscriber<? super Held<T>> subscriber) {
             this.subscriber = subscriber;
         }
 
@@ -108,8 +117,8 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
          */
         @Override
         public synchronized int credit(int initialCredit) {
-            beyondDemand.removeIf(heldMessages::isFinished);
-            serverCredit = revoked ? 0 : Math.max(0, initialCredit - beyondDemand.size());
+            buffered.removeIf(inFlightTracker::isFinished);
+            serverCredit = revoked ? 0 : Math.max(0, initialCredit - buffered.size());
             return (int) serverCredit;
         }
 
@@ -125,47 +134,52 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
             grantCredit();
         }
 
+        /**
+         * Pauses delivery until the next {@code request}: withdraws the server's credit, and releases the buffered
+         * messages to the queue.
+         */
         @Override
         public void revokeDemand() {
-            Feed open;
+            Feed currentFeed;
             List<Held<T>> undelivered;
             synchronized (this) {
                 revoked = true;
                 demand = 0;
                 serverCredit = 0;
-                open = feed;
-                undelivered = List.copyOf(beyondDemand);
-                beyondDemand.clear();
+                currentFeed = feed;
+                undelivered = List.copyOf(buffered);
+                buffered.clear();
             }
-            if (open != null) {
-                open.revokeCredit();
+            if (currentFeed != null) {
+                currentFeed.revokeCredit();
             }
             acknowledger.unused(undelivered);
         }
 
+        /** Grants credit for the demand that neither the server's remaining credit nor buffered messages cover. */
         private void grantCredit() {
-            Feed open;
+            Feed currentFeed;
             long additionalCredit;
             synchronized (this) {
-                open = feed;
-                additionalCredit = demand - serverCredit - beyondDemand.size();
-                if (terminated || open == null || !connected || additionalCredit <= 0) {
+                currentFeed = feed;
+                additionalCredit = demand - serverCredit - buffered.size();
+                if (terminated || currentFeed == null || !connected || additionalCredit <= 0) {
                     return;
                 }
                 serverCredit += additionalCredit;
             }
-            open.credit(additionalCredit);
+            currentFeed.credit(additionalCredit);
         }
 
         /** Removes and returns the buffered messages that the current demand allows. */
         private List<Held<T>> takeDeliverable() {
-            if (beyondDemand.isEmpty() || demand == 0) {
+            if (buffered.isEmpty() || demand == 0) {
                 return List.of();
             }
             List<Held<T>> items = new ArrayList<>();
-            while (demand > 0 && !beyondDemand.isEmpty()) {
-                Held<T> item = beyondDemand.remove();
-                if (!heldMessages.isFinished(item)) {
+            while (demand > 0 && !buffered.isEmpty()) {
+                Held<T> item = buffered.remove();
+                if (!inFlightTracker.isFinished(item)) {
                     items.add(item);
                     demand--;
                 }
@@ -175,7 +189,7 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
 
         @Override
         public void cancel() {
-            var _ = end();
+            var _ = terminate();
         }
 
         @Override
@@ -187,9 +201,10 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
             grantCredit();
         }
 
+        /** Called when the connection is lost. No handler starts until the leases are verified after the reconnect. */
         @Override
         public void interrupted() {
-            heldMessages.markLeasesUnverified();
+            inFlightTracker.markLeasesUnverified();
             synchronized (this) {
                 connected = false;
             }
@@ -206,7 +221,7 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
             } catch (BadFrameException | NumberFormatException e) {
                 SynapClientException broken = SynapClientException.of(
                         ClientFault.PROTOCOL_BROKEN, "invalid message of a queue: " + e.getMessage(), e);
-                if (end()) {
+                if (terminate()) {
                     subscriber.onError(broken);
                 }
             }
@@ -216,12 +231,12 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
             List<Held<T>> items = new ArrayList<>(messages.size());
             for (ReceivedMessage each : messages) {
                 Delivery<T> delivery = new Delivery<>(queue, each, codec);
-                switch (heldMessages.register(delivery, acknowledger.nextLeaseDeadlineNanos())) {
-                    case InHand.Arrival.New<T>(Held<T> item) -> items.add(item);
+                switch (inFlightTracker.register(delivery, acknowledger.nextLeaseDeadlineNanos())) {
+                    case InHand.Registration.New<T>(Held<T> item) -> items.add(item);
                     // This is a redelivery of a message that a handler already has.
-                    case InHand.Arrival.AtWork<T> _ -> {}
+                    case InHand.Registration.AtWork<T> _ -> {}
                     // This is a redelivery of a message that was processed, so only the ack is missing.
-                    case InHand.Arrival.Handled<T> _ -> acknowledger.acknowledge(delivery);
+                    case InHand.Registration.Handled<T> _ -> acknowledger.acknowledge(delivery);
                 }
             }
             boolean shouldRelease;
@@ -229,7 +244,7 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
                 shouldRelease = revoked;
                 if (!shouldRelease) {
                     serverCredit -= messages.size();
-                    beyondDemand.addAll(items);
+                    buffered.addAll(items);
                     items = takeDeliverable();
                 }
             }
@@ -243,28 +258,28 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
 
         @Override
         public void ended(Optional<SynapClientException> reason) {
-            heldMessages.markAllLeasesLost();
-            if (end()) {
+            inFlightTracker.markAllLeasesLost();
+            if (terminate()) {
                 reason.ifPresentOrElse(subscriber::onError, subscriber::onComplete);
             }
         }
 
         /** Ends the subscription; returns whether it was still open. */
-        private boolean end() {
-            Feed open;
+        private boolean terminate() {
+            Feed currentFeed;
             List<Held<T>> undelivered;
             synchronized (this) {
                 if (terminated) {
                     return false;
                 }
                 terminated = true;
-                open = feed;
-                undelivered = List.copyOf(beyondDemand);
-                beyondDemand.clear();
+                currentFeed = feed;
+                undelivered = List.copyOf(buffered);
+                buffered.clear();
             }
-            heldMessages.removeAll(undelivered);
-            if (open != null) {
-                var _ = open.close();
+            inFlightTracker.removeAll(undelivered);
+            if (currentFeed != null) {
+                var _ = currentFeed.close();
             }
             return true;
         }

@@ -38,7 +38,7 @@ public final class WorkerSetup<T> {
     private static final int CONCURRENCY_MAX = 10_000;
     private static final int PREFETCH_MIN = 32;
     private static final int PREFETCH_PER_HANDLER = 4;
-    private static final int HEARTBEATS_PER_LEASE = 4;
+    private static final int RENEWAL_CHECKS_PER_LEASE = 4;
     private static final int PREFETCH_BATCHES = 2;
 
     private final QueueWorkerDependencies workerDependencies;
@@ -113,8 +113,8 @@ public final class WorkerSetup<T> {
     }
 
     /** The nack for a message whose handler failed. Default: with the queue's backoff. */
-    public WorkerSetup<T> retry(Nack how) {
-        retry = Objects.requireNonNull(how, "how");
+    public WorkerSetup<T> retry(Nack nack) {
+        retry = Objects.requireNonNull(nack, "how");
         return this;
     }
 
@@ -163,17 +163,19 @@ public final class WorkerSetup<T> {
         int effectivePrefetch = prefetch > 0 ? prefetch : defaultPrefetch(batchMax);
         ConsumeOptions consumeOptions =
                 ConsumeOptions.none().prefetch(effectivePrefetch).lease(lease);
-        InHand<T> heldMessages = new InHand<>(leaseMax);
+        InHand<T> inFlightTracker = new InHand<>(leaseMax);
         QueueAcknowledger<T> acknowledger = new QueueAcknowledger<>(
                 workerDependencies,
                 queue,
-                heldMessages,
+                inFlightTracker,
                 new QueueAcknowledger.Policy(lease.toMillis(), retry, isPermanentFailure, listener));
+        // withAhead sets the prefetch. withBeat sets how often leases are checked for renewal, and for how long at
+        // most.
         WorkOptions options = WorkOptions.of(concurrency)
                 .withBatches(batchMax, batchWait)
                 .withAhead(effectivePrefetch)
                 .withGrace(grace)
-                .withBeat(lease.dividedBy(HEARTBEATS_PER_LEASE), leaseMax);
+                .withBeat(lease.dividedBy(RENEWAL_CHECKS_PER_LEASE), leaseMax);
         Handler<Delivery<T>> observed =
                 ObservedHandler.of(workerDependencies.caller(), queue, Delivery::headers, handler);
         Worker work = Work.start(
@@ -182,14 +184,14 @@ public final class WorkerSetup<T> {
                         queue,
                         codec,
                         consumer.isEmpty() ? consumeOptions : consumeOptions.consumer(consumer),
-                        heldMessages,
+                        inFlightTracker,
                         acknowledger),
-                new QueueHandlerAdapter<>(observed, heldMessages, acknowledger),
+                new QueueHandlerAdapter<>(observed, inFlightTracker, acknowledger),
                 acknowledger,
                 options,
                 workerDependencies.executor(),
                 listener);
-        return new QueueWorker(work, heldMessages);
+        return new QueueWorker(work, inFlightTracker);
     }
 
     private int defaultPrefetch(int batchMax) {

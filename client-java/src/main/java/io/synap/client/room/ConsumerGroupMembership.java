@@ -9,14 +9,19 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A worker's membership in a group, from the latest response of the server. Thread-safe. The worker's thread joins,
- * sends heartbeats and releases partitions; handlers check whether the member still owns a partition.
+ * A worker's membership in a Kafka-style consumer group, with the partition assignment that the server last reported.
+ * Thread-safe. The worker's thread joins, sends heartbeats and releases partitions; handlers check whether the member
+ * still owns a partition.
  */
 final class ConsumerGroupMembership {
+    /** Joining with this generation replaces an existing member of the same name. */
+    private static final int INITIAL_JOIN_GENERATION = 0;
+
     /** How long handlers may use the cached assignment without asking the server. */
     private static final long ASSIGNMENT_CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /** The number of heartbeats per session timeout. */
     private static final int HEARTBEATS_PER_SESSION = 3;
+
     /** The assignment poll interval; a poll costs the server one read. */
     private static final Duration ASSIGNMENT_POLL_INTERVAL = Duration.ofMillis(500);
 
@@ -39,7 +44,8 @@ final class ConsumerGroupMembership {
         this.member = member;
         this.sessionTimeout = sessionTimeout;
         long now = System.nanoTime();
-        this.memberAssignment = Caller.await(groups.joinCooperatively(group, member, sessionTimeout, 0));
+        this.memberAssignment =
+                Caller.await(groups.joinCooperatively(group, member, sessionTimeout, INITIAL_JOIN_GENERATION));
         this.refreshedNanos = now;
         this.heartbeatNanos = now;
     }

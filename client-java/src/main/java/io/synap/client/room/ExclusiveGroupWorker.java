@@ -34,25 +34,29 @@ import org.jspecify.annotations.Nullable;
 /**
  * A worker that is a member of an exclusive consumer group, in which each partition has one owner, as in Kafka.
  * Thread-safe. Its thread joins the group, sends heartbeats, and starts a {@link PartitionProcessor} for each assigned
- * partition. A processor survives a rebalance if its partition stays assigned.
+ * partition. A processor survives a rebalance if its partition stays assigned. Each partition is stored as a room (a
+ * stream).
  *
  * <p>A partition's events are processed sequentially and at least once, from the committed offset. Rebalancing is
  * cooperative: a revoked partition's processor stops, its offset is committed, and only then is the partition released.
  * The next owner reprocesses events that were processed but not committed, for example after a crash.
+ *
+ * <p>If a partition has no committed offset and starts at its end, that position is resolved to a "start offset", which
+ * is committed before processing begins. An "abandoned" processor does not commit its event in progress.
  */
 final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     private static final System.Logger LOG = System.getLogger(Worker.class.getName());
-    private static final Duration PAUSE_MIN = Duration.ofMillis(100);
-    private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
+    private static final Duration BACKOFF_MIN = Duration.ofMillis(100);
+    private static final Duration BACKOFF_MAX = Duration.ofSeconds(5);
 
     private final OrderedWorkerBuilder<T> options;
     private final Handler.OfOne<? super RoomEvent<T>> handler;
     private final WorkerListener listener;
     private final OffsetCommitter committer;
     private final Semaphore handlerPermits;
-    private final Backoff backoff = new Backoff(PAUSE_MIN, PAUSE_MAX, new SplittableRandom(System.nanoTime()));
-    private final LongAdder handled = new LongAdder();
-    private final LongAdder failed = new LongAdder();
+    private final Backoff backoff = new Backoff(BACKOFF_MIN, BACKOFF_MAX, new SplittableRandom(System.nanoTime()));
+    private final LongAdder handledCount = new LongAdder();
+    private final LongAdder failedCount = new LongAdder();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     // Confined to the worker's thread.
@@ -69,7 +73,10 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     /** Stopped processors whose handler is still running. */
     private final Map<Integer, PartitionProcessor<T>> stopping = new HashMap<>();
 
+    /** Set once by a close, a stop, an interrupt or a fatal error. No further event is processed afterwards. */
     private boolean closing;
+
+    /** Set by {@link #stop()}: running handlers get no grace period. */
     private boolean forceStop;
     /** Whether the worker's thread must check the state at once. */
     private boolean woken;
@@ -95,19 +102,21 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
                 runMembership();
             } catch (SynapClientException e) {
                 listener.sourceLost(e);
+                // After an expired session (MEMBER_NOT_FOUND) the worker rejoins at once; after other non-fatal errors
+                // it backs off first.
                 if (e.is(ClientFault.CLIENT_CLOSED)
                         || e.is(ClientFault.MEMBER_REPLACED)
                         || e instanceof InvalidRequestException) {
                     fatalError = e;
                 } else if (!e.is(ErrorCode.MEMBER_NOT_FOUND)) {
-                    await(backoff.next());
+                    awaitWakeUp(backoff.next());
                 }
             } catch (RuntimeException | Error e) {
                 Guard.log("an ordered worker restarts after an error", e);
-                await(backoff.next());
+                awaitWakeUp(backoff.next());
             }
         }
-        end(fatalError);
+        shutDown(fatalError);
     }
 
     /**
@@ -123,7 +132,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         try {
             applyAssignment(currentMembership);
             while (isRunning() || hasProcessors()) {
-                await(currentMembership.pollInterval());
+                awaitWakeUp(currentMembership.pollInterval());
                 try {
                     currentMembership.heartbeatAndRefresh();
                     committer.send();
@@ -134,7 +143,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
                             || !isRunning()) {
                         throw e;
                     }
-                    await(backoff.next());
+                    awaitWakeUp(backoff.next());
                 }
             }
         } finally {
@@ -149,7 +158,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             // Commits of earlier generations are refused, so hold them back.
             committer.suspend();
             awaitCommits(currentMembership);
-            Map<Integer, Long> committed = committed(offsets());
+            Map<Integer, Long> committed = offsetsByPartition(fetchCommittedOffsets());
             // A server that sends no member epoch moves partitions without waiting for their release. So if a
             // generation was skipped, another member may have owned any partition in between.
             boolean missedGeneration = memberAssignment.epoch().isEmpty()
@@ -162,18 +171,19 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             stale.addAll(committer.partitionsWithUncommittedStart());
             allProcessors().forEach(processor -> stale.add(processor.partition()));
             stale.removeIf(partition -> !missedGeneration && !committer.isReset(partition, committed.get(partition)));
-            stop(processor -> stale.contains(processor.partition()), /* discards= */ true);
+            stopProcessors(processor -> stale.contains(processor.partition()), /* discards= */ true);
             allProcessors().stream()
                     .filter(processor -> stale.contains(processor.partition()))
                     .forEach(PartitionProcessor::abandon);
-            stop(processor -> !memberAssignment.has(processor.partition()), /* discards= */ false);
-            Set<Integer> continuing = retainedPartitions(memberAssignment);
-            continuing.removeAll(stale);
-            committer.beginGeneration(memberAssignment.assignment(), continuing);
+            stopProcessors(processor -> !memberAssignment.has(processor.partition()), /* discards= */ false);
+            Set<Integer> retained = retainedPartitions(memberAssignment);
+            retained.removeAll(stale);
+            committer.beginGeneration(memberAssignment.assignment(), retained);
             appliedGeneration = memberAssignment.generation();
         }
-        stop(processor -> !isRunning() || processor.isTerminated(), /* discards= */ false);
-        if (!memberAssignment.revoked().isEmpty() && !hasStoppingProcessors()) {
+        stopProcessors(processor -> !isRunning() || processor.isTerminated(), /* discards= */ false);
+        // Revoked partitions are released only after their handlers have ended and their offsets were sent.
+        if (!memberAssignment.revoked().isEmpty() && !reapAndCheckStopping()) {
             awaitCommits(currentMembership);
             currentMembership.releaseRevokedPartitions();
             wakeUp();
@@ -183,7 +193,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     }
 
     /** Stops the matching processors. @param discards whether the events in progress are left uncommitted */
-    private synchronized void stop(Predicate<PartitionProcessor<T>> filter, boolean discards) {
+    private synchronized void stopProcessors(Predicate<PartitionProcessor<T>> filter, boolean discards) {
         for (PartitionProcessor<T> processor : List.copyOf(processors.values())) {
             if (filter.test(processor)) {
                 if (processor.hasFailed()) {
@@ -202,30 +212,30 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
      * uncommitted or their handler is finishing.
      */
     private synchronized Set<Integer> retainedPartitions(MemberAssignment memberAssignment) {
-        Set<Integer> continuing = new HashSet<>(processors.keySet());
-        continuing.addAll(memberAssignment.revoked());
+        Set<Integer> retained = new HashSet<>(processors.keySet());
+        retained.addAll(memberAssignment.revoked());
         if (appliedGeneration != 0) {
             committer.partitionsWithUncommittedStart().stream()
                     .filter(memberAssignment::has)
-                    .forEach(continuing::add);
+                    .forEach(retained::add);
         }
         stopping.values().stream()
                 .filter(processor -> memberAssignment.has(processor.partition()) && !processor.isAbandoned())
-                .forEach(processor -> continuing.add(processor.partition()));
-        return continuing;
+                .forEach(processor -> retained.add(processor.partition()));
+        return retained;
     }
 
     /**
-     * Forgets the stopped processors that have ended, and returns whether any handler of a stopped processor is still
-     * running.
+     * Forgets the stopped processors that have ended, and interrupts handlers whose grace period is over. Returns
+     * whether the worker must still wait for any stopped processor.
      */
-    private synchronized boolean hasStoppingProcessors() {
-        stopping.values().removeIf(processor -> processor.hasEnded(forceStop));
+    private synchronized boolean reapAndCheckStopping() {
+        stopping.values().removeIf(processor -> processor.enforceGraceAndCheckEnded(forceStop));
         return !stopping.isEmpty();
     }
 
     private synchronized boolean hasProcessors() {
-        return !processors.isEmpty() || hasStoppingProcessors();
+        return !processors.isEmpty() || reapAndCheckStopping();
     }
 
     /** Starts a processor at the committed offset for each assigned partition that has none. */
@@ -233,7 +243,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         Set<Integer> unstarted = new HashSet<>(memberAssignment.assignment().partitions());
         synchronized (this) {
             // Called only to remove the processors that have ended.
-            var _ = hasStoppingProcessors();
+            var _ = reapAndCheckStopping();
             unstarted.removeAll(processors.keySet());
             unstarted.removeAll(stopping.keySet());
             if (closing || unstarted.isEmpty() || restartNanos - System.nanoTime() > 0) {
@@ -273,11 +283,14 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         }
     }
 
-    /** Returns the start offsets by partition. A partition without an entry starts at the configured position. */
+    /**
+     * Returns the start offsets by partition, and registers them with the committer. A partition without an entry
+     * starts at the configured position.
+     */
     private Map<Integer, From> startPositions(Assignment assignment, Set<Integer> partitions) {
         Map<Integer, From> starts = new HashMap<>();
-        List<CommittedOffset> offsets = offsets();
-        Map<Integer, Long> committed = committed(offsets);
+        List<CommittedOffset> offsets = fetchCommittedOffsets();
+        Map<Integer, Long> committed = offsetsByPartition(offsets);
         for (CommittedOffset each : offsets) {
             int partition = each.partition();
             if (!partitions.contains(partition)) {
@@ -298,22 +311,22 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
      * Resolves the start position {@code last} or {@code next} to an offset; empty for other positions and for a
      * deleted room. The offset must be committed, or a later processor would resolve it again and skip events.
      */
-    private OptionalLong resolveRelativeStart(String room, OptionalLong end) {
-        if (end.isPresent() && options.start.equals(From.last())) {
+    private OptionalLong resolveRelativeStart(String room, OptionalLong endOffset) {
+        if (endOffset.isPresent() && options.start.equals(From.last())) {
             EventPage<byte[]> page = Caller.await(
                     options.rooms.read(room, ReadOptions.from(From.last()).limit(1)));
             return page.events().isEmpty()
-                    ? end
+                    ? endOffset
                     : OptionalLong.of(page.events().getFirst().offset());
         }
-        return options.start.equals(From.next()) ? end : OptionalLong.empty();
+        return options.start.equals(From.next()) ? endOffset : OptionalLong.empty();
     }
 
-    private List<CommittedOffset> offsets() {
+    private List<CommittedOffset> fetchCommittedOffsets() {
         return Caller.await(options.groups.offsets(options.group));
     }
 
-    private static Map<Integer, Long> committed(List<CommittedOffset> offsets) {
+    private static Map<Integer, Long> offsetsByPartition(List<CommittedOffset> offsets) {
         Map<Integer, Long> committed = new HashMap<>();
         for (CommittedOffset each : offsets) {
             each.committedOffset().ifPresent(offset -> committed.put(each.partition(), offset));
@@ -341,13 +354,14 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
 
     /** Stops all processors after the membership has ended. Running handlers get the grace period to finish. */
     private void stopAll() {
-        stop(processor -> true, /* discards= */ true);
-        while (hasStoppingProcessors()) {
-            await(PAUSE_MIN);
+        stopProcessors(processor -> true, /* discards= */ true);
+        while (reapAndCheckStopping()) {
+            awaitWakeUp(BACKOFF_MIN);
         }
     }
 
-    private void end(@Nullable Throwable fatalError) {
+    /** Commits and leaves the group, unless there is a fatal error (null for none), and completes {@link #ended}. */
+    private void shutDown(@Nullable Throwable fatalError) {
         synchronized (this) {
             closing = true;
         }
@@ -368,7 +382,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         ended.complete(null);
     }
 
-    private synchronized void await(Duration length) {
+    private synchronized void awaitWakeUp(Duration length) {
         long end = System.nanoTime() + length.toNanos();
         long remainingNanos = length.toNanos();
         try {
@@ -403,24 +417,25 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         return current != null && current.owns(partition) && isRunning();
     }
 
-    void handled(int partition, long nextOffset) {
-        handled.increment();
+    void onEventHandled(int partition, long nextOffset) {
+        handledCount.increment();
         committer.markProcessed(partition, nextOffset);
     }
 
-    void failed(RoomEvent<?> event, Throwable failure) {
-        failed.increment();
+    void onHandlerFailed(RoomEvent<?> event, Throwable failure) {
+        failedCount.increment();
         listener.handlerFailed(List.of(event), failure);
     }
 
     /** Called when a partition's subscription has ended. */
-    void ended(Throwable failure) {
+    void onSubscriptionEnded(Throwable failure) {
         if (isRunning()) {
             listener.sourceLost(failure);
         }
         wakeUp();
     }
 
+    /** Called when the server rejects a commit. Wakes the worker's thread to refresh the assignment. */
     @Override
     public void refused(Throwable reason) {
         wakeUp();
@@ -441,7 +456,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     public WorkerFigures figures() {
         int busy = (int)
                 allProcessors().stream().filter(PartitionProcessor::isBusy).count();
-        return new WorkerFigures(handled.sum(), failed.sum(), 0, busy, 0);
+        return new WorkerFigures(handledCount.sum(), failedCount.sum(), 0, busy, 0);
     }
 
     @Override

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletionStage;
  * }
  */
 public final class Groups {
-    private static final Call.Decoder<Assignment> ASSIGNMENT = payload -> Assignment.read(payload.tree());
+    private static final Call.Decoder<Assignment> ASSIGNMENT_DECODER = payload -> Assignment.read(payload.tree());
 
     private final Caller caller;
 
@@ -78,14 +78,12 @@ public final class Groups {
         return join(group, member, Optional.empty());
     }
 
-    /**
-     * @param sessionTimeout overrides the group's timeout
-     */
+    /** Joins a group, or renews the session of a member. @param sessionTimeout overrides the group's timeout */
     public CompletionStage<Assignment> join(String group, String member, Optional<Duration> sessionTimeout) {
         Arguments arguments = groupArguments(group, member);
         sessionTimeout.ifPresent(timeout ->
                 arguments.integer("session_timeout_ms", RoomArgumentChecks.positiveMillis("sessionTimeout", timeout)));
-        return caller.call(ClientRoomCommands.GROUP_JOIN, arguments, ASSIGNMENT);
+        return caller.call(ClientRoomCommands.GROUP_JOIN, arguments, ASSIGNMENT_DECODER);
     }
 
     /**
@@ -114,7 +112,7 @@ public final class Groups {
 
     /** The member's partitions in the current generation. Fails with MEMBER_NOT_FOUND if it is no longer a member. */
     public CompletionStage<Assignment> assignment(String group, String member) {
-        return caller.call(ClientRoomCommands.GROUP_ASSIGNMENT, groupArguments(group, member), ASSIGNMENT);
+        return caller.call(ClientRoomCommands.GROUP_ASSIGNMENT, groupArguments(group, member), ASSIGNMENT_DECODER);
     }
 
     /**
@@ -143,7 +141,7 @@ public final class Groups {
                 ClientRoomCommands.GROUP_COMMIT,
                 groupArguments(assignment.group(), assignment.member())
                         .integer("generation", assignment.generation())
-                        .objects("offsets", offsets(nextOffsets)),
+                        .objects("offsets", encodeOffsets(nextOffsets)),
                 ClientRoomCommands.DONE);
     }
 
@@ -158,7 +156,7 @@ public final class Groups {
     public CompletionStage<Void> reset(String group, Map<Integer, Long> nextOffsets) {
         return caller.call(
                 ClientRoomCommands.GROUP_RESET,
-                groupArguments(group).objects("offsets", offsets(nextOffsets)),
+                groupArguments(group).objects("offsets", encodeOffsets(nextOffsets)),
                 ClientRoomCommands.DONE);
     }
 
@@ -174,7 +172,7 @@ public final class Groups {
                 ClientRoomCommands.GROUP_RESET, groupArguments(group).text("to", "latest"), ClientRoomCommands.DONE);
     }
 
-    private static List<Arguments> offsets(Map<Integer, Long> nextOffsets) {
+    private static List<Arguments> encodeOffsets(Map<Integer, Long> nextOffsets) {
         if (Objects.requireNonNull(nextOffsets, "nextOffsets").isEmpty()) {
             throw new IllegalArgumentException("the list of offsets is empty");
         }

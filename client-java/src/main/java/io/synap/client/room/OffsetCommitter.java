@@ -25,7 +25,7 @@ final class OffsetCommitter {
     private final Groups groups;
     private final Owner owner;
 
-    // Guarded by this.
+    // The offsets that wait to be committed, by partition. This field and all following ones are guarded by this.
     private final Map<Integer, Long> pendingOffsets = new HashMap<>();
     /** The last known committed offsets, by partition. */
     private final Map<Integer, @Nullable Long> committed = new HashMap<>();
@@ -38,7 +38,10 @@ final class OffsetCommitter {
     private final Set<Integer> uncommittedStarts = new HashSet<>();
 
     private long lastOwnershipEpoch;
+
+    /** The assignment whose generation is sent with commits; null before the first generation and while suspended. */
     private @Nullable Assignment currentAssignment;
+
     private boolean committing;
     /** Completes when the response to the last sent commit arrives. */
     private CompletableFuture<Void> commitFuture = CompletableFuture.completedFuture(null);
@@ -75,7 +78,7 @@ final class OffsetCommitter {
         send();
     }
 
-    /** Records the committed offset at which processing of a partition starts. */
+    /** Records the committed offset at which processing of a partition starts; null if it has none. */
     synchronized void recordCommittedOffset(int partition, @Nullable Long offset) {
         committed.put(partition, offset);
     }
@@ -100,6 +103,10 @@ final class OffsetCommitter {
         return committed.containsKey(partition) && !Objects.equals(committed.get(partition), offset);
     }
 
+    /**
+     * Queues the offset after a processed event, and commits it unless a commit is in flight. Ignores partitions that
+     * this member does not own.
+     */
     void markProcessed(int partition, long nextOffset) {
         synchronized (this) {
             if (!ownershipEpochs.containsKey(partition)) {
@@ -127,8 +134,8 @@ final class OffsetCommitter {
             pendingOffsets.clear();
             epochsAtSend = Map.copyOf(ownershipEpochs);
         }
-        CompletionStage<Void> commitFuture = groups.commit(assignment, offsets);
-        var _ = commitFuture.whenComplete((done, failure) -> {
+        CompletionStage<Void> response = groups.commit(assignment, offsets);
+        var _ = response.whenComplete((done, failure) -> {
             OwnThreads.BACKGROUND.execute(() -> onCommitResponse(offsets, epochsAtSend, failure));
         });
     }
@@ -136,11 +143,11 @@ final class OffsetCommitter {
     private void onCommitResponse(
             Map<Integer, Long> offsets, Map<Integer, Long> epochsAtSend, @Nullable Throwable failure) {
         Throwable reason = failure == null ? null : Caller.cause(failure);
-        CompletableFuture<Void> complete;
+        CompletableFuture<Void> finishedCommit;
         boolean hasPending;
         synchronized (this) {
             committing = false;
-            complete = commitFuture;
+            finishedCommit = commitFuture;
             offsets.forEach((partition, offset) -> {
                 Long epoch = ownershipEpochs.get(partition);
                 if (epoch == null || !epoch.equals(epochsAtSend.get(partition))) {
@@ -156,7 +163,7 @@ final class OffsetCommitter {
             });
             hasPending = reason == null && !pendingOffsets.isEmpty();
         }
-        complete.complete(null);
+        finishedCommit.complete(null);
         if (reason instanceof RejectedException) {
             owner.refused(reason);
         } else if (hasPending) {

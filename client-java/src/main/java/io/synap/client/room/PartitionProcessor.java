@@ -37,17 +37,23 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     private final Backoff backoff;
     private final int attemptsMax;
 
-    // Guarded by this.
+    // The subscription to the partition's stream (a "room"). This field and all following ones are guarded by this.
     private Flow.@Nullable Subscription subscription;
+
+    /** The thread that is processing an event, including its retries; null between events. */
     private @Nullable Thread handlerThread;
+
+    /** Whether further events and retries are suppressed. Set by {@link #stop} and {@link #abort}. */
     private boolean stopped;
     /** The end of the grace period after a stop, when the handler is interrupted. */
-    private long deadlineNanos;
+    private long graceDeadlineNanos;
     /**
-     * The worker no longer waits for the handler. The partition may belong to another member, so nothing is committed.
+     * Whether the event in progress must not be committed, because the partition may belong to another member. It is
+     * never cleared.
      */
     private boolean abandoned;
 
+    /** The reason why the subscription ended or was aborted; null otherwise. */
     private @Nullable Throwable terminationCause;
 
     PartitionProcessor(
@@ -89,8 +95,8 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
             return;
         }
         try {
-            if (handle(event) && !isAbandoned()) {
-                worker.handled(partition, event.offset() + 1);
+            if (handleWithRetries(event) && !isAbandoned()) {
+                worker.onEventHandled(partition, event.offset() + 1);
             }
         } finally {
             exitHandler();
@@ -118,17 +124,17 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     }
 
     /** Retries an event until it succeeds or is skipped. Returns false if the processor stopped first. */
-    private boolean handle(RoomEvent<byte[]> raw) {
+    private boolean handleWithRetries(RoomEvent<byte[]> raw) {
         RoomEvent<T> event;
         try {
             event = decoder.read(raw);
         } catch (SynapClientException e) {
             // Skips the undecodable event, which would otherwise block the partition forever.
-            worker.failed(raw, e);
+            worker.onHandlerFailed(raw, e);
             return true;
         }
         for (int attempt = 1; ; attempt++) {
-            Throwable failure = attempt(event);
+            Throwable failure = runHandlerOnce(event);
             if (failure == null) {
                 backoff.reset();
                 return true;
@@ -140,20 +146,22 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
             if (isStopped()) {
                 return false;
             }
-            worker.failed(event, failure);
+            worker.onHandlerFailed(event, failure);
+            // Skips the event: its offset is committed as if it had succeeded.
             if (failure instanceof PermanentFailureException || attempt >= attemptsMax) {
                 backoff.reset();
                 return true;
             }
-            if (!pause(backoff.next())) {
+            if (!awaitBackoff(backoff.next())) {
                 return false;
             }
         }
     }
 
     /** Runs the handler once. Returns its failure, or null on success. */
-    private @Nullable Throwable attempt(RoomEvent<T> event) {
+    private @Nullable Throwable runHandlerOnce(RoomEvent<T> event) {
         try {
+            // The permits limit the concurrent handlers across all partitions.
             worker.acquireHandlerPermit();
             try {
                 if (!worker.owns(partition)) {
@@ -171,7 +179,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     }
 
     /** Waits for the backoff. Returns false if the processor was stopped. */
-    private synchronized boolean pause(Duration length) {
+    private synchronized boolean awaitBackoff(Duration length) {
         long end = System.nanoTime() + length.toNanos();
         long remainingNanos = length.toNanos();
         try {
@@ -190,14 +198,14 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
      * Aborts this processor. If the member still owns the partition, another processor starts at the committed offset.
      */
     private void abort(Throwable cause) {
-        Flow.Subscription open;
+        Flow.Subscription currentSubscription;
         synchronized (this) {
             stopped = true;
             terminationCause = cause;
-            open = subscription;
+            currentSubscription = subscription;
         }
-        if (open != null) {
-            open.cancel();
+        if (currentSubscription != null) {
+            currentSubscription.cancel();
         }
     }
 
@@ -210,7 +218,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         synchronized (this) {
             terminationCause = failure;
         }
-        worker.ended(failure);
+        worker.onSubscriptionEnded(failure);
     }
 
     @Override
@@ -243,16 +251,16 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
      * @param discards whether the event in progress is not committed
      */
     void stop(Duration grace, boolean discards) {
-        Flow.Subscription open;
+        Flow.Subscription currentSubscription;
         synchronized (this) {
             stopped = true;
             abandoned |= discards;
-            deadlineNanos = System.nanoTime() + grace.toNanos();
-            open = subscription;
+            graceDeadlineNanos = System.nanoTime() + grace.toNanos();
+            currentSubscription = subscription;
             notifyAll();
         }
-        if (open != null) {
-            open.cancel();
+        if (currentSubscription != null) {
+            currentSubscription.cancel();
         }
     }
 
@@ -260,12 +268,12 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
      * Returns whether the worker can stop waiting for this stopped processor. If the grace period has expired or the
      * stop is forced, a running handler is interrupted and its event is not committed.
      */
-    synchronized boolean hasEnded(boolean forceStop) {
-        if (handlerThread != null && (forceStop || deadlineNanos - System.nanoTime() <= 0)) {
+    synchronized boolean enforceGraceAndCheckEnded(boolean forceStop) {
+        if (handlerThread != null && (forceStop || graceDeadlineNanos - System.nanoTime() <= 0)) {
             abandoned = true;
             interrupt();
         }
-        return handlerThread == null || (abandoned && deadlineNanos - System.nanoTime() <= 0) || forceStop;
+        return handlerThread == null || (abandoned && graceDeadlineNanos - System.nanoTime() <= 0) || forceStop;
     }
 
     /** Prevents the event in progress from being committed. */

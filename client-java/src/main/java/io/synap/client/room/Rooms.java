@@ -37,19 +37,19 @@ import java.util.concurrent.Flow;
  * }
  */
 public final class Rooms<T> {
-    private static final int LIST_LIMIT = 100;
+    private static final int PAGE_SIZE = 100;
 
     private final Caller caller;
     private final Executor executor;
     private final Codec<T> codec;
-    private final RoomEventDecoder<T> events;
+    private final RoomEventDecoder<T> eventDecoder;
 
     /** @param executor runs subscribers and handlers */
     public Rooms(Caller caller, Executor executor, Codec<T> codec) {
         this.caller = caller;
         this.executor = executor;
         this.codec = Objects.requireNonNull(codec, "codec");
-        this.events = new RoomEventDecoder<>(codec);
+        this.eventDecoder = new RoomEventDecoder<>(codec);
     }
 
     /** The blocking version. */
@@ -71,7 +71,7 @@ public final class Rooms<T> {
 
     /** The shared groups of a room, ordered by name, read page by page. */
     public PagePublisher<SharedGroupInfo> groups(String room) {
-        Arguments baseArguments = roomArguments(room).integer("limit", LIST_LIMIT);
+        Arguments baseArguments = roomArguments(room).integer("limit", PAGE_SIZE);
         return new PagePublisher<>(executor, from -> {
             Arguments arguments = baseArguments.copy();
             from.ifPresent(cursor -> arguments.text("cursor", cursor));
@@ -94,7 +94,7 @@ public final class Rooms<T> {
         return new OrderedWorkerBuilder<>(
                 new Groups(caller),
                 new Rooms<>(caller, executor, Codec.bytes()),
-                events,
+                eventDecoder,
                 RoomArgumentChecks.requireNonEmpty("group", group));
     }
 
@@ -110,7 +110,7 @@ public final class Rooms<T> {
     /**
      * Creates a room with history on disk.
      *
-     * @param memoryBytes see {@link #getOrCreate(String, RoomSettings, long)}
+     * @param memoryBytes the size of the newest events, which stay in memory; older ones move to disk
      */
     public CompletionStage<Void> create(String room, RoomSettings settings, long memoryBytes) {
         return caller.call(
@@ -128,10 +128,11 @@ public final class Rooms<T> {
     }
 
     /**
-     * As {@link #getOrCreate(String, RoomSettings)}, with history on disk. The server needs persistence.
+     * Creates a room with history on disk, or changes an existing one; returns whether it was created. The server needs
+     * persistence.
      *
-     * @param memoryBytes the size of the newest events, which stay in memory; older ones are sealed to disk. With 0, no further
-     *     events are sealed.
+     * @param memoryBytes the size of the newest events, which stay in memory; older ones move to disk. With 0, no
+     *     further events move to disk.
      */
     public CompletionStage<Boolean> getOrCreate(String room, RoomSettings settings, long memoryBytes) {
         return getOrCreate(settings.addTo(roomArguments(room), memoryBytes));
@@ -154,7 +155,7 @@ public final class Rooms<T> {
         return caller.call(ClientRoomCommands.DELETE, roomArguments(room), ClientRoomCommands.DONE);
     }
 
-    /** As {@link #delete}, also for an internal room of the server. */
+    /** Deletes a room with its events and groups, even if the server uses it internally. */
     public CompletionStage<Void> forceDelete(String room) {
         return caller.call(ClientRoomCommands.DELETE, roomArguments(room).flag("force", true), ClientRoomCommands.DONE);
     }
@@ -163,7 +164,7 @@ public final class Rooms<T> {
     public PagePublisher<RoomInfo> list(String prefix) {
         Objects.requireNonNull(prefix, "prefix");
         return new PagePublisher<>(executor, from -> {
-            Arguments arguments = Arguments.none().text("prefix", prefix).integer("limit", LIST_LIMIT);
+            Arguments arguments = Arguments.none().text("prefix", prefix).integer("limit", PAGE_SIZE);
             from.ifPresent(cursor -> arguments.text("cursor", cursor));
             return caller.call(ClientRoomCommands.ROOMS, arguments, payload -> {
                 Value page = payload.tree();
@@ -238,7 +239,7 @@ public final class Rooms<T> {
             Value metadata = page.get("metadata");
             OptionalLong next = metadata.get("next_offset").integerIfAny();
             return new EventPage<>(
-                    RoomResponseDecoder.list(page.get("data"), events::read),
+                    RoomResponseDecoder.list(page.get("data"), eventDecoder::read),
                     next,
                     metadata.get("more").flag());
         });
@@ -249,7 +250,7 @@ public final class Rooms<T> {
         return caller.call(
                 ClientRoomCommands.GET,
                 roomArguments(room).integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
-                payload -> events.read(payload.tree()));
+                payload -> eventDecoder.read(payload.tree()));
     }
 
     /** Removes one event. Fails with EVENT_NOT_FOUND if it does not exist. */
@@ -282,12 +283,12 @@ public final class Rooms<T> {
 
     private PagePublisher<RoomEvent<T>> pagedEvents(Command command, String name, String value) {
         return new PagePublisher<>(executor, from -> {
-            Arguments arguments = Arguments.none().text(name, value).integer("limit", LIST_LIMIT);
+            Arguments arguments = Arguments.none().text(name, value).integer("limit", PAGE_SIZE);
             from.ifPresent(cursor -> arguments.text("cursor", cursor));
             return caller.call(command, arguments, payload -> {
                 Value page = payload.tree();
                 return new PageReader.Page<>(
-                        RoomResponseDecoder.list(page.get("data"), events::read),
+                        RoomResponseDecoder.list(page.get("data"), eventDecoder::read),
                         page.get("metadata").get("cursor").textIfAny());
             });
         });
@@ -309,7 +310,7 @@ public final class Rooms<T> {
                 options.arguments(RoomArgumentChecks.requireNonEmpty("room", room)),
                 options.buffer(),
                 options.from().cursor(),
-                new RoomItemDecoder<>(events));
+                new RoomItemDecoder<>(eventDecoder));
     }
 
     private static Arguments roomArguments(String room) {

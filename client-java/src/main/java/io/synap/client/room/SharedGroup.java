@@ -36,24 +36,25 @@ import java.util.concurrent.Flow;
  * }
  */
 public final class SharedGroup<T> {
-    private static final int LIST_LIMIT = 100;
+    private static final int PAGE_SIZE = 100;
+
     /** The maximum number of events per request of {@link #consume}, and how long the request waits at the server. */
     private static final int PULL_MAX = 512;
 
     private static final Duration PULL_WAIT = Duration.ofSeconds(5);
-    private static final Call.Decoder<List<Settled>> RESULTS = SharedGroup::results;
+    private static final Call.Decoder<List<Settled>> SETTLE_RESULTS_DECODER = SharedGroup::decodeSettleResults;
     private static final System.Logger LOG = System.getLogger(SharedGroup.class.getName());
-    private static final RoomEventDecoder<byte[]> RAW = new RoomEventDecoder<>(Codec.bytes());
+    private static final RoomEventDecoder<byte[]> RAW_EVENT_DECODER = new RoomEventDecoder<>(Codec.bytes());
 
     private final Caller caller;
     private final Executor executor;
-    private final RoomEventDecoder<T> events;
+    private final RoomEventDecoder<T> eventDecoder;
     private final Arguments groupArguments;
 
     SharedGroup(Caller caller, Executor executor, Codec<T> codec, Arguments groupArguments) {
         this.caller = caller;
         this.executor = executor;
-        this.events = new RoomEventDecoder<>(codec);
+        this.eventDecoder = new RoomEventDecoder<>(codec);
         this.groupArguments = groupArguments;
     }
 
@@ -108,7 +109,9 @@ public final class SharedGroup<T> {
     }
 
     /**
-     * @param lease overrides the group's lease
+     * Receives up to {@code maxEvents} events, waiting up to {@code wait} for the first.
+     *
+     * @param lease overrides the group's lease (visibility timeout)
      */
     public CompletionStage<List<GroupDelivery<T>>> receive(
             String consumer, int maxEvents, Duration wait, Optional<Duration> lease) {
@@ -116,18 +119,23 @@ public final class SharedGroup<T> {
     }
 
     private CompletionStage<List<GroupDelivery<T>>> receive(
-            String consumer, int maxEvents, Duration wait, Optional<Duration> lease, Unreadable unreadable) {
+            String consumer,
+            int maxEvents,
+            Duration wait,
+            Optional<Duration> lease,
+            DecodeFailureListener onDecodeFailure) {
         Arguments arguments = groupArguments
                 .copy()
                 .text("consumer", RoomArgumentChecks.requireNonEmpty("consumer", consumer))
                 .integer("limit", RoomArgumentChecks.positive("maxEvents", maxEvents))
                 .integer("wait_ms", RoomArgumentChecks.millis("wait", wait));
         lease.ifPresent(length -> arguments.integer("lease_ms", RoomArgumentChecks.positiveMillis("lease", length)));
+        // The last argument releases deliveries that arrive after the caller has stopped waiting.
         return caller.take(
                 ClientRoomCommands.RECEIVE,
                 arguments,
                 wait,
-                payload -> decodeOrReject(payload.tree().get("data"), unreadable),
+                payload -> decodeOrReject(payload.tree().get("data"), onDecodeFailure),
                 lateDeliveries ->
                         lateDeliveries.isEmpty() ? Caller.NOTHING_TAKEN : releaseAll(receipts(lateDeliveries)));
     }
@@ -141,7 +149,7 @@ public final class SharedGroup<T> {
      * Is notified of an event that the codec cannot decode. The event is rejected, so that it does not block others.
      */
     @FunctionalInterface
-    interface Unreadable {
+    interface DecodeFailureListener {
         void rejected(GroupDelivery<byte[]> delivery, SynapClientException reason);
     }
 
@@ -149,25 +157,25 @@ public final class SharedGroup<T> {
         LOG.log(System.Logger.Level.WARNING, "an event is rejected: {0}", reason.toString());
     }
 
-    private List<GroupDelivery<T>> decodeOrReject(Value data, Unreadable unreadable) {
+    private List<GroupDelivery<T>> decodeOrReject(Value data, DecodeFailureListener onDecodeFailure) {
         List<GroupDelivery<T>> readable = new ArrayList<>();
         for (Value each : data.elements()) {
-            GroupDelivery<byte[]> raw = delivery(each);
+            GroupDelivery<byte[]> raw = decodeRawDelivery(each);
             try {
                 readable.add(new GroupDelivery<>(
-                        events.read(raw.event()), raw.receipt(), raw.deliveryCount(), raw.leaseDeadline()));
+                        eventDecoder.read(raw.event()), raw.receipt(), raw.deliveryCount(), raw.leaseDeadline()));
             } catch (SynapClientException e) {
                 // If this fails, the event is delivered again and is rejected then.
                 var _ = rejectAll(List.of(raw.receipt()), EventNack.truncate(e.toString()));
-                unreadable.rejected(raw, e);
+                onDecodeFailure.rejected(raw, e);
             }
         }
         return List.copyOf(readable);
     }
 
-    private static GroupDelivery<byte[]> delivery(Value value) {
+    private static GroupDelivery<byte[]> decodeRawDelivery(Value value) {
         return new GroupDelivery<>(
-                RedeliveredMetadata.mark(RAW.read(value), value),
+                RedeliveredMetadata.mark(RAW_EVENT_DECODER.read(value), value),
                 value.get("receipt").text(),
                 Math.toIntExact(value.get("delivery_count").integer()),
                 RoomResponseDecoder.timeIfAny(value.get("lease_ends_at")));
@@ -181,12 +189,13 @@ public final class SharedGroup<T> {
         return consume(consumer, Optional.empty(), SharedGroup::logUnreadable);
     }
 
-    Flow.Publisher<GroupDelivery<T>> consume(String consumer, Optional<Duration> lease, Unreadable unreadable) {
+    Flow.Publisher<GroupDelivery<T>> consume(
+            String consumer, Optional<Duration> lease, DecodeFailureListener onDecodeFailure) {
         RoomArgumentChecks.requireNonEmpty("consumer", consumer);
         PullSource<GroupDelivery<T>> source = new PullSource<>() {
             @Override
             public CompletionStage<List<GroupDelivery<T>>> pull(int maxEvents) {
-                return receive(consumer, maxEvents, PULL_WAIT, lease, unreadable);
+                return receive(consumer, maxEvents, PULL_WAIT, lease, onDecodeFailure);
             }
 
             @Override
@@ -212,6 +221,7 @@ public final class SharedGroup<T> {
         return settleOne(ClientRoomCommands.ACK, groupArguments.copy(), delivery);
     }
 
+    /** Acknowledges events by their receipts, the tokens that identify deliveries. Returns one result per receipt. */
     public CompletionStage<List<Settled>> ackAll(Collection<String> receipts) {
         return settleAll(ClientRoomCommands.ACK, groupArguments.copy(), receipts);
     }
@@ -252,12 +262,13 @@ public final class SharedGroup<T> {
     }
 
     private CompletionStage<Void> settleOne(Command command, Arguments arguments, GroupDelivery<T> delivery) {
-        return caller.call(command, arguments.texts("receipts", List.of(delivery.receipt())), SharedGroup::oneResult);
+        return caller.call(
+                command, arguments.texts("receipts", List.of(delivery.receipt())), SharedGroup::throwIfRefused);
     }
 
     @SuppressWarnings("NullAway") // Void has no other value.
-    private static Void oneResult(WireValue payload) {
-        Settled result = results(payload).getFirst();
+    private static Void throwIfRefused(WireValue payload) {
+        Settled result = decodeSettleResults(payload).getFirst();
         if (!result.isDone()) {
             throw SynapClientException.ofServer(
                     result.refusal().orElse(""), result.error().orElse(""));
@@ -270,10 +281,10 @@ public final class SharedGroup<T> {
         if (receipts.isEmpty()) {
             throw new IllegalArgumentException("the list of receipts is empty");
         }
-        return caller.call(command, arguments.texts("receipts", receipts), RESULTS);
+        return caller.call(command, arguments.texts("receipts", receipts), SETTLE_RESULTS_DECODER);
     }
 
-    private static List<Settled> results(WireValue payload) {
+    private static List<Settled> decodeSettleResults(WireValue payload) {
         return RoomResponseDecoder.list(payload.tree().get("results"), each -> {
             Value receipt = each.get("receipt");
             return new Settled(
@@ -302,7 +313,7 @@ public final class SharedGroup<T> {
 
     private PagePublisher<PendingEvent> list(Command command, Arguments baseArguments) {
         return new PagePublisher<>(executor, from -> {
-            Arguments arguments = baseArguments.copy().integer("limit", LIST_LIMIT);
+            Arguments arguments = baseArguments.copy().integer("limit", PAGE_SIZE);
             from.ifPresent(cursor -> arguments.text("cursor", cursor));
             return caller.call(command, arguments, payload -> {
                 Value page = payload.tree();
@@ -323,7 +334,7 @@ public final class SharedGroup<T> {
 
     /** Makes dead letters available to consumers again. */
     public CompletionStage<List<Settled>> redrive(Collection<Long> offsets) {
-        return caller.call(ClientRoomCommands.REDRIVE, offsets(offsets), RESULTS);
+        return caller.call(ClientRoomCommands.REDRIVE, offsetArguments(offsets), SETTLE_RESULTS_DECODER);
     }
 
     /**
@@ -336,40 +347,44 @@ public final class SharedGroup<T> {
                 ClientRoomCommands.REDRIVE,
                 filter.addTo(groupArguments.copy())
                         .integer("rate_per_second", RoomArgumentChecks.notNegative("perSecond", perSecond)),
-                SharedGroup::state);
+                SharedGroup::decodeRedriveState);
     }
 
     /** Continues a redrive that has stopped. */
     public CompletionStage<EventRedriveState> resumeRedrive() {
-        return caller.call(ClientRoomCommands.REDRIVE, groupArguments.copy().flag("resume", true), SharedGroup::state);
+        return caller.call(
+                ClientRoomCommands.REDRIVE,
+                groupArguments.copy().flag("resume", true),
+                SharedGroup::decodeRedriveState);
     }
 
     public CompletionStage<EventRedriveState> redriveState() {
-        return caller.call(ClientRoomCommands.REDRIVE_STATE, groupArguments, SharedGroup::state);
+        return caller.call(ClientRoomCommands.REDRIVE_STATE, groupArguments, SharedGroup::decodeRedriveState);
     }
 
     public CompletionStage<Void> stopRedrive() {
         return caller.call(ClientRoomCommands.REDRIVE_STOP, groupArguments, ClientRoomCommands.DONE);
     }
 
-    private static EventRedriveState state(WireValue payload) {
+    private static EventRedriveState decodeRedriveState(WireValue payload) {
         return EventRedriveState.read(payload.tree());
     }
 
     /** Removes dead letters; returns how many. */
     public CompletionStage<Long> purge(DeadEvents filter) {
-        return caller.call(ClientRoomCommands.PURGE, filter.addTo(groupArguments.copy()), SharedGroup::purged);
+        return caller.call(
+                ClientRoomCommands.PURGE, filter.addTo(groupArguments.copy()), SharedGroup::decodePurgedCount);
     }
 
     public CompletionStage<Long> purge(Collection<Long> offsets) {
-        return caller.call(ClientRoomCommands.PURGE, offsets(offsets), SharedGroup::purged);
+        return caller.call(ClientRoomCommands.PURGE, offsetArguments(offsets), SharedGroup::decodePurgedCount);
     }
 
-    private static long purged(WireValue payload) {
+    private static long decodePurgedCount(WireValue payload) {
         return payload.get("purged").tree().integer();
     }
 
-    private Arguments offsets(Collection<Long> offsets) {
+    private Arguments offsetArguments(Collection<Long> offsets) {
         if (offsets.isEmpty()) {
             throw new IllegalArgumentException("the list of offsets is empty");
         }

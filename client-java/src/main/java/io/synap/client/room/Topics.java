@@ -43,9 +43,7 @@ public final class Topics<T> {
         return create(topic, partitions, RoomSettings.unchanged());
     }
 
-    /**
-     * @param settings the retention settings of each partition
-     */
+    /** Creates a topic. @param settings the retention settings of each partition */
     public CompletionStage<Void> create(String topic, int partitions, RoomSettings settings) {
         return caller.call(
                 ClientRoomCommands.TOPIC_CREATE,
@@ -56,7 +54,7 @@ public final class Topics<T> {
     /**
      * Creates a topic with history on disk.
      *
-     * @param memoryBytes for each partition, see {@link Rooms#getOrCreate(String, RoomSettings, long)}
+     * @param memoryBytes the size of the newest events that each partition keeps in memory
      */
     public CompletionStage<Void> create(String topic, int partitions, RoomSettings settings, long memoryBytes) {
         return caller.call(
@@ -122,7 +120,7 @@ public final class Topics<T> {
         return rooms.read(room(topic, partition), options);
     }
 
-    /** Follows a partition, see {@link Rooms#follow(String, From)}. */
+    /** Publishes each event of a partition once and in order, and resumes after a lost connection. */
     public Flow.Publisher<RoomItem<T>> follow(String topic, int partition, From from) {
         return rooms.follow(room(topic, partition), from);
     }

@@ -44,7 +44,8 @@ public final class OpenTelemetryObserver implements CallObserver {
     private static final String SCOPE = "io.synap.client";
     private static final String SYSTEM = "synap";
     private static final String PROCESS = "process";
-    private static final Set<String> MESSAGING = Set.of("queue", "stream", "topic", "group", "pubsub", "presence");
+    private static final Set<String> MESSAGING_COMMAND_PREFIXES =
+            Set.of("queue", "stream", "topic", "group", "pubsub", "presence");
 
     private static final AttributeKey<String> DB_SYSTEM = AttributeKey.stringKey("db.system.name");
     private static final AttributeKey<String> DB_OPERATION = AttributeKey.stringKey("db.operation.name");
@@ -56,7 +57,7 @@ public final class OpenTelemetryObserver implements CallObserver {
             AttributeKey.stringKey("messaging.destination.name");
     private static final AttributeKey<Long> MESSAGING_COUNT = AttributeKey.longKey("messaging.batch.message_count");
 
-    private static final TextMapGetter<Map<String, String>> HEADERS =
+    private static final TextMapGetter<Map<String, String>> HEADER_GETTER =
             (headers, name) -> headers == null ? null : headers.get(name);
 
     private final Tracer tracer;
@@ -130,14 +131,14 @@ public final class OpenTelemetryObserver implements CallObserver {
 
     /** The context with the span that published the item as the current one; unchanged if the headers have none. */
     private static Context extractProducerContext(Context context, Map<String, String> headers) {
-        return W3CTraceContextPropagator.getInstance().extract(context, headers, HEADERS);
+        return W3CTraceContextPropagator.getInstance().extract(context, headers, HEADER_GETTER);
     }
 
     private static Attributes attributes(String command) {
         int dot = command.indexOf('.');
         String family = dot < 0 ? "" : command.substring(0, dot);
         String operation = command.substring(dot + 1);
-        return MESSAGING.contains(family)
+        return MESSAGING_COMMAND_PREFIXES.contains(family)
                 ? Attributes.of(MESSAGING_SYSTEM, SYSTEM, MESSAGING_OPERATION, operation)
                 : Attributes.of(DB_SYSTEM, SYSTEM, DB_OPERATION, command);
     }

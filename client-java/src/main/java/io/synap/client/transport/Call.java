@@ -61,12 +61,14 @@ public final class Call<T> extends ResponseFuture<T> {
     private byte[] traceparent = NO_TRACE;
     /** Set before the call is sent. */
     private Durability durability = Durability.CONFIGURED;
-    /** Set before the call is sent. */
+    /** The undo state; null for an ordinary call, which cannot be abandoned. Set before the call is sent. */
     private @Nullable Abandonment<T> abandonment;
     /** An undo that receives the raw response instead of the decoded result. Set before the call is sent. */
     private @Nullable Undo<Value> rawUndo;
 
     /**
+     * Creates a call that does not long-poll.
+     *
      * @param arguments must not be modified any more
      * @param deadlineNanos when the call fails at the latest, by {@link System#nanoTime}
      */
@@ -133,6 +135,7 @@ public final class Call<T> extends ResponseFuture<T> {
     }
 
     void setRawUndo(Transport transport, Undo<Value> undo) {
+        // The no-op undo only makes the call abandonable; the raw undo takes precedence.
         setUndo(transport, _ -> Caller.NOTHING_TAKEN);
         rawUndo = undo;
     }
@@ -153,25 +156,25 @@ public final class Call<T> extends ResponseFuture<T> {
 
     @Override
     public boolean cancel(boolean mayInterruptIfRunning) {
-        return abandon() && super.cancel(mayInterruptIfRunning);
+        return tryAbandon() && super.cancel(mayInterruptIfRunning);
     }
 
     @Override
     public boolean complete(T value) {
         // A response arrives through answered(), so completing the future from outside abandons the call.
-        return abandon() && super.complete(value);
+        return tryAbandon() && super.complete(value);
     }
 
     @Override
     public boolean completeExceptionally(Throwable failure) {
-        return abandon() && super.completeExceptionally(failure);
+        return tryAbandon() && super.completeExceptionally(failure);
     }
 
     /**
      * Marks the call as abandoned; returns false if the response arrived first. The cancel request is sent before the
      * future completes, so it precedes all later calls of the application.
      */
-    private boolean abandon() {
+    private boolean tryAbandon() {
         if (abandonment == null) {
             return true;
         }
@@ -183,12 +186,14 @@ public final class Call<T> extends ResponseFuture<T> {
     }
 
     /** Marks the call as settled; returns false if it was abandoned first. */
-    private boolean settle() {
+    private boolean trySettle() {
         return abandonment == null
                 || abandonment.outcome().compareAndExchange(Outcome.OPEN, Outcome.SETTLED) != Outcome.ABANDONED;
     }
 
-    /** Completes the call with the server's response. */
+    /**
+     * Completes the call with the server's response. If the call was abandoned, restores the consumed items instead.
+     */
     public void answered(WireValue payload) {
         T result;
         try {
@@ -209,50 +214,54 @@ public final class Call<T> extends ResponseFuture<T> {
             onDecodeFailure(payload, SynapClientException.of(ClientFault.CODEC_FAILED, e.toString(), e));
             return;
         }
-        if (settle()) {
+        if (trySettle()) {
             super.complete(result);
         } else if (rawUndo != null) {
             undoRawResponse(rawUndo, payload);
         } else {
-            giveBack(() -> Objects.requireNonNull(abandonment).undo().giveBack(result));
+            runUndo(() -> Objects.requireNonNull(abandonment).undo().giveBack(result));
         }
     }
 
     private void undoRawResponse(Undo<Value> undo, WireValue payload) {
-        giveBack(() -> undo.giveBack(payload.tree()));
+        runUndo(() -> undo.giveBack(payload.tree()));
     }
 
-    private void giveBack(Supplier<CompletionStage<?>> undoAction) {
+    private void runUndo(Supplier<CompletionStage<?>> undoAction) {
         try {
             var _ = ScopedValue.where(IN_UNDO, true).call(undoAction::get).whenComplete((done, failure) -> {
                 if (failure != null) {
-                    logLoss(failure);
+                    logUnrestoredItems(failure);
                 }
             });
         } catch (RuntimeException e) {
-            logLoss(e);
+            logUnrestoredItems(e);
         }
     }
 
     private void onDecodeFailure(WireValue payload, SynapClientException reason) {
-        if (settle()) {
+        if (trySettle()) {
             super.completeExceptionally(reason);
         } else if (rawUndo != null) {
             undoRawResponse(rawUndo, payload);
         } else {
-            logLoss(reason);
+            logUnrestoredItems(reason);
         }
     }
 
+    /**
+     * Fails the call. If it was abandoned, only logs a warning when items may be lost: the outcome is unknown, and the
+     * command is not freely repeatable.
+     */
     public void failed(SynapClientException reason) {
-        if (settle()) {
+        if (trySettle()) {
             super.completeExceptionally(reason);
         } else if (reason.kind() == ErrorCode.Kind.INDETERMINATE && command.retry() != Command.Retry.FREELY) {
-            logLoss(reason);
+            logUnrestoredItems(reason);
         }
     }
 
-    private void logLoss(Throwable reason) {
+    private void logUnrestoredItems(Throwable reason) {
         LOG.log(
                 System.Logger.Level.WARNING,
                 "{0} was cancelled or timed out; any items that it consumed were not restored: {1}",

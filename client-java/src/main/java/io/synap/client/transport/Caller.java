@@ -16,8 +16,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Sends calls with a deadline, and notifies the observers. Immutable and thread-safe. The interfaces for keys, queues,
- * rooms and so on use it.
+ * Sends calls over a transport with a deadline, and notifies the observers. The client APIs for keys, queues and
+ * streams are built on this class. Immutable and thread-safe.
+ *
+ * <p>A consuming call, such as a pop, has an undo action. If the response arrives after the caller has given up, that
+ * action returns the consumed items to the server.
  */
 public final class Caller {
     /** The result of a {@link Call.Undo} that has nothing to restore. */
@@ -98,16 +101,16 @@ public final class Caller {
     }
 
     private <T> Call<T> newCall(Command command, Arguments arguments, Duration wait, Call.Decoder<T> decoder) {
-        long nanos = deadline.plus(wait).plus(durability.timeout()).toNanos();
-        return new Call<>(command, arguments, decoder, System.nanoTime() + nanos, !wait.isZero());
+        long timeoutNanos = deadline.plus(wait).plus(durability.timeout()).toNanos();
+        return new Call<>(command, arguments, decoder, System.nanoTime() + timeoutNanos, !wait.isZero());
     }
 
     private <T> CompletionStage<T> send(Call<T> call) {
         call.setDurability(durability);
         for (CallObserver observer : observers) {
-            CallObserver.Ending ending = observer.began(call.command());
-            ending.traceparent().ifPresent(call::setTraceparent);
-            var _ = call.whenComplete((result, failure) -> ending.ended(Optional.ofNullable(failure)));
+            CallObserver.Ending span = observer.began(call.command());
+            span.traceparent().ifPresent(call::setTraceparent);
+            var _ = call.whenComplete((result, failure) -> span.ended(Optional.ofNullable(failure)));
         }
         transport.send(call);
         return call;
@@ -153,11 +156,14 @@ public final class Caller {
             return future.get();
         } catch (ExecutionException e) {
             if (e.getCause() instanceof SynapClientException clientError) {
+                // again() copies the exception with the stack trace of this thread.
                 throw clientError.again();
             }
             throw new IllegalStateException(e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+            // needsAnswer() is true for long polls and consuming calls. Cancelling fails if the response has already
+            // arrived.
             if (future instanceof Call<T> call && call.needsAnswer() && !call.cancel(false)) {
                 return settledResult(call);
             }

@@ -42,8 +42,12 @@ final class ClientCallSender implements Runnable {
     /** The frame overhead: the session ID and the low-water mark of completed sequence numbers. */
     private static final int FRAME_HEAD_BYTES_MAX = 64;
 
+    /** The size of the largest call that the calling thread writes to the socket itself. */
     private static final int DIRECT_BYTES_MAX = 4 * 1024;
+
+    /** With more calls than this in flight, further calls go through the send queue. */
     private static final int DIRECT_CALLS_MAX = 3;
+
     private static final long CLOSE_LOCK_MILLIS_MAX = 100;
 
     /** The WebSocket close code for a message that is too big (RFC 6455). */
@@ -57,14 +61,21 @@ final class ClientCallSender implements Runnable {
     private final ClientSessions sessions = new ClientSessions();
     private final ClientSendQueue sendQueue;
     private final int messageBytesMax;
+
+    /** How long a caller may block on a full send queue; if empty, at most until the call's deadline. */
     private final Optional<Duration> blockMax;
 
     private final ReentrantLock wireLock = new ReentrantLock();
     /** Guarded by the wire lock. */
     private final WireWriter frame = new WireWriter(FRAME_BYTES);
 
-    // Confined to the sender.
+    // The calls dequeued for the next frame. Confined to the sender thread.
     private final List<OutboundClientCall> batch = new ArrayList<>();
+
+    /**
+     * The dequeued calls that are already complete or are bound to an earlier connection. Confined to the sender
+     * thread.
+     */
     private final List<OutboundClientCall> dropped = new ArrayList<>();
 
     private volatile @Nullable WebSocketClientConnection connection;
@@ -93,6 +104,7 @@ final class ClientCallSender implements Runnable {
         if (rejectIfTooLarge(clientCall) || trySendDirectly(clientCall)) {
             return;
         }
+        // A transport thread must not block on a full queue, because the queue drains only while those threads run.
         SynapClientException refusal =
                 ClientTransportThread.isCurrent() ? sendQueue.offer(clientCall) : sendQueue.put(clientCall, blockMax);
         if (refusal != null) {
@@ -138,26 +150,28 @@ final class ClientCallSender implements Runnable {
 
     /** Writes the call on the calling thread if no other call waits and writing does not block. */
     private boolean trySendDirectly(OutboundClientCall clientCall) {
-        WebSocketClientConnection open = connection;
-        if (open == null
+        WebSocketClientConnection current = connection;
+        if (current == null
                 || clientCall.bytes > DIRECT_BYTES_MAX
-                || !open.canWriteDirectly(DIRECT_CALLS_MAX, clientCall.bytes)
+                || !current.canWriteDirectly(DIRECT_CALLS_MAX, clientCall.bytes)
                 || ClientTransportThread.isCurrent()
                 || !wireLock.tryLock()) {
             return false;
         }
         try {
-            if (connection != open || open.inFlight.freeLongPollSlots() <= 0 || !sendQueue.tryBypass(clientCall)) {
+            if (connection != current
+                    || current.inFlight.freeLongPollSlots() <= 0
+                    || !sendQueue.tryBypass(clientCall)) {
                 return false;
             }
             if (clientCall.needsSequence() && clientCall.sequence == 0 && !sessions.assign(clientCall)) {
                 return false;
             }
             beginFrame(clientCall.session);
-            if (!append(open, clientCall)) {
+            if (!append(current, clientCall)) {
                 return false;
             }
-            transmit(open);
+            transmit(current);
             return true;
         } finally {
             wireLock.unlock();
@@ -173,8 +187,8 @@ final class ClientCallSender implements Runnable {
     }
 
     /** Adds the call to the calls in flight and to the frame; false if the connection is closed. */
-    private boolean append(WebSocketClientConnection open, OutboundClientCall clientCall) {
-        if (!open.inFlight.add(clientCall)) {
+    private boolean append(WebSocketClientConnection current, OutboundClientCall clientCall) {
+        if (!current.inFlight.add(clientCall)) {
             return false;
         }
         Call<?> call = clientCall.call;
@@ -189,33 +203,33 @@ final class ClientCallSender implements Runnable {
                 clientCall.nextAttempt(),
                 clientCall.retryId);
         if (call.mayWait() && call.isAbandoned()) {
-            // The call was abandoned after it left the send queue.
+            // The long poll was cancelled or timed out after it left the send queue.
             cancel(call);
         }
         return true;
     }
 
-    /** Ends the wait of a call in flight. The cancel is written before all later calls. */
+    /** Asks the server to end an in-flight long poll. The cancel request is written before all later calls. */
     void cancel(Call<?> call) {
-        WebSocketClientConnection open = connection;
-        if (open != null && open.inFlight.cancel(call)) {
+        WebSocketClientConnection current = connection;
+        if (current != null && current.inFlight.cancel(call)) {
             sendQueue.requestControl();
         }
     }
 
-    private void transmit(WebSocketClientConnection open) {
+    private void transmit(WebSocketClientConnection current) {
         try {
-            open.send(frame);
+            current.send(frame);
         } catch (IOException e) {
             // The reading thread notices the error too, and decides what happens to the calls in flight.
-            drop(open);
+            abortConnection(current);
         }
     }
 
-    private synchronized void drop(WebSocketClientConnection lostConnection) {
+    private synchronized void abortConnection(WebSocketClientConnection lostConnection) {
         if (connection == lostConnection) {
             connection = null;
-            sendQueue.connected(false);
+            sendQueue.setConnected(false);
         }
         lostConnection.abort();
     }
@@ -235,27 +249,27 @@ final class ClientCallSender implements Runnable {
     private void sendFrame() {
         wireLock.lock();
         try {
-            WebSocketClientConnection open = connection;
-            if (open == null) {
+            WebSocketClientConnection current = connection;
+            if (current == null) {
                 sendQueue.clearControl();
                 return;
             }
             try {
-                sendQueue.take(open, batch, dropped);
-                open.sendControls();
+                sendQueue.take(current, batch, dropped);
+                current.sendControls();
                 beginFrame(null);
-                if (open.inFlight.writeCancels(frame)) {
-                    open.send(frame);
+                if (current.inFlight.writeCancels(frame)) {
+                    current.send(frame);
                 }
                 boolean isOpen = true;
                 while (isOpen && !batch.isEmpty()) {
-                    isOpen = sendBatch(open);
+                    isOpen = sendBatch(current);
                 }
             } catch (IOException e) {
-                drop(open);
+                abortConnection(current);
             } catch (RuntimeException | Error e) {
                 LOG.log(System.Logger.Level.ERROR, "sending a frame failed", e);
-                drop(open);
+                abortConnection(current);
             } finally {
                 sendQueue.requeue(batch).forEach(this::failClosed);
                 batch.clear();
@@ -268,7 +282,7 @@ final class ClientCallSender implements Runnable {
     }
 
     /** Sends the first calls that share a session, because a frame has only one; false if the connection is closed. */
-    private boolean sendBatch(WebSocketClientConnection open) throws IOException {
+    private boolean sendBatch(WebSocketClientConnection current) throws IOException {
         ClientIdempotencySession session = null;
         int count = 0;
         for (OutboundClientCall each : batch) {
@@ -281,12 +295,12 @@ final class ClientCallSender implements Runnable {
         }
         beginFrame(session);
         int added = 0;
-        while (added < count && append(open, batch.get(added))) {
+        while (added < count && append(current, batch.get(added))) {
             added++;
         }
         batch.subList(0, added).clear();
         if (added > 0) {
-            open.send(frame);
+            current.send(frame);
         }
         return added == count;
     }
@@ -294,7 +308,7 @@ final class ClientCallSender implements Runnable {
     /** Switches to a connection. Calls to retry are already in the send queue. */
     synchronized void use(WebSocketClientConnection next) {
         connection = next;
-        sendQueue.connected(true);
+        sendQueue.setConnected(true);
     }
 
     @Nullable
@@ -309,15 +323,17 @@ final class ClientCallSender implements Runnable {
     }
 
     /** Handles a lost connection: requeues the in-flight calls that are safe to retry, and fails the others. */
-    void onConnectionLost(WebSocketClientConnection lostConnection, int code, String reason) {
-        drop(lostConnection);
+    void onConnectionLost(WebSocketClientConnection lostConnection, int closeCode, String reason) {
+        abortConnection(lostConnection);
         setDisconnectReason(reason);
+        // A pinned call, such as a subscribe request, is valid on one connection only.
         sendQueue.removePinnedTo(lostConnection).forEach(each -> fail(each, unsentError(reason)));
         List<OutboundClientCall> callsToResend = new ArrayList<>();
-        List<OutboundClientCall> all = lostConnection.inFlight.close();
-        int largestCallBytes = all.stream().mapToInt(each -> each.bytes).max().orElse(0);
+        List<OutboundClientCall> inFlightCalls = lostConnection.inFlight.close();
+        int largestCallBytes =
+                inFlightCalls.stream().mapToInt(each -> each.bytes).max().orElse(0);
         long now = System.nanoTime();
-        for (OutboundClientCall clientCall : all) {
+        for (OutboundClientCall clientCall : inFlightCalls) {
             if (clientCall.call.isDone()) {
                 fail(clientCall, SynapClientException.of(ClientFault.CONNECTION_LOST));
             } else if (clientCall.refused && !clientCall.isRetry) {
@@ -326,14 +342,14 @@ final class ClientCallSender implements Runnable {
                 clientCall.refused = false;
                 clientCall.id = 0;
                 callsToResend.add(clientCall);
-            } else if (code == CLOSED_BY_HOOK && !clientCall.isRetry) {
+            } else if (closeCode == CLOSED_BY_HOOK && !clientCall.isRetry) {
                 // The server has executed nothing on this connection.
                 fail(clientCall, SynapClientException.ofServer(ErrorCode.HOOK_REFUSED.name(), reason));
             } else if (clientCall.call.command().retry() == Command.Retry.NEVER) {
                 fail(
                         clientCall,
                         SynapClientException.of(ClientFault.CONNECTION_LOST, "connection lost: " + reason, null));
-            } else if (code == CLOSED_TOO_LARGE
+            } else if (closeCode == CLOSED_TOO_LARGE
                     && clientCall.bytes > FRAME_BYTES
                     && clientCall.bytes == largestCallBytes) {
                 // This is the largest call and exceeds a normal frame, so it has probably caused the close. Resending
@@ -381,23 +397,23 @@ final class ClientCallSender implements Runnable {
     /** Fails the calls that were never sent. */
     void failUnsent(SynapClientException reason) {
         List<OutboundClientCall> unsent = sendQueue.removeUnsent();
-        // As in failOverdue, the application's code must not block this thread.
+        // Completing a call runs the application's code, which must not block this thread.
         var _ = Thread.ofVirtual().name("synap-client-refused").start(() -> unsent.forEach(each -> fail(each, reason)));
     }
 
     /** Fails calls whose deadline has passed. */
     void failOverdue(long now) {
-        List<OutboundClientCall> late = new ArrayList<>(sendQueue.removeOverdue(now));
-        List<OutboundClientCall> expired = new ArrayList<>();
-        WebSocketClientConnection open = connection;
-        if (open != null) {
-            late.addAll(open.inFlight.removeOverdue(now, expired));
+        List<OutboundClientCall> overdue = new ArrayList<>(sendQueue.removeOverdue(now));
+        List<OutboundClientCall> overdueButInFlight = new ArrayList<>();
+        WebSocketClientConnection current = connection;
+        if (current != null) {
+            overdue.addAll(current.inFlight.removeOverdue(now, overdueButInFlight));
         }
-        if (!late.isEmpty() || !expired.isEmpty()) {
+        if (!overdue.isEmpty() || !overdueButInFlight.isEmpty()) {
             // Completing a call runs the application's code, which must not block the timer.
             var _ = Thread.ofVirtual().name("synap-client-late").start(() -> {
-                late.forEach(this::failTimedOut);
-                expired.forEach(each -> each.call.completeExceptionally(timeoutError(each)));
+                overdue.forEach(this::failTimedOut);
+                overdueButInFlight.forEach(each -> each.call.completeExceptionally(timeoutError(each)));
             });
         }
         sendQueue.onCallCompleted();
@@ -407,6 +423,10 @@ final class ClientCallSender implements Runnable {
         fail(clientCall, timeoutError(clientCall));
     }
 
+    /**
+     * Creates the timeout error, which tells whether a retry is safe: it is if the call was never sent or is not a
+     * write (an ordered command).
+     */
     private SynapClientException timeoutError(OutboundClientCall clientCall) {
         if (!clientCall.wasSent()) {
             return connection == null
@@ -432,6 +452,7 @@ final class ClientCallSender implements Runnable {
     }
 
     private void failClosed(OutboundClientCall clientCall) {
+        // Ordered commands are writes. A write that was sent may have been executed, so its outcome is unknown.
         boolean isIndeterminate =
                 clientCall.wasSent() && clientCall.call.command().isOrdered();
         fail(
@@ -453,22 +474,22 @@ final class ClientCallSender implements Runnable {
      */
     void awaitCalls(Duration timeout) {
         long end = System.nanoTime() + timeout.toNanos();
-        while (isBusy()
+        while (hasOutstandingCalls()
                 && end - System.nanoTime() > 0
                 && !Thread.currentThread().isInterrupted()) {
             LockSupport.parkNanos(this, DRAIN_POLL_NANOS);
         }
     }
 
-    private boolean isBusy() {
+    private boolean hasOutstandingCalls() {
         if (!wireLock.tryLock()) {
             // The lock holder may have calls that are neither queued nor in flight yet.
             return true;
         }
         try {
-            WebSocketClientConnection open = connection;
+            WebSocketClientConnection current = connection;
             // The queue is checked last, because processing a response can enqueue an undo call.
-            return (open != null && (open.inFlight.isBusy() || open.isDispatching())) || sendQueue.isBusy();
+            return (current != null && (current.inFlight.isBusy() || current.isDispatching())) || sendQueue.isBusy();
         } finally {
             wireLock.unlock();
         }
@@ -477,19 +498,19 @@ final class ClientCallSender implements Runnable {
     /** Fails all calls, and sends a close frame if possible. */
     void close() {
         sendQueue.close().forEach(this::failClosed);
-        WebSocketClientConnection open = connection;
-        if (open != null) {
-            open.inFlight.close().forEach(this::failClosed);
-            sendCloseFrame(open, CLOSED_NORMALLY);
+        WebSocketClientConnection current = connection;
+        if (current != null) {
+            current.inFlight.close().forEach(this::failClosed);
+            sendCloseFrame(current, CLOSED_NORMALLY);
         }
     }
 
     /** Sends a close frame, unless another thread is blocked while writing. */
-    void sendCloseFrame(WebSocketClientConnection open, int code) {
+    void sendCloseFrame(WebSocketClientConnection current, int closeCode) {
         try {
             if (wireLock.tryLock(CLOSE_LOCK_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
                 try {
-                    open.sendClose(code);
+                    current.sendClose(closeCode);
                 } finally {
                     wireLock.unlock();
                 }

@@ -36,7 +36,7 @@ final class ClientSendQueue {
     private final Condition notFull = lock.newCondition();
     private final Condition workAvailable = lock.newCondition();
 
-    // Guarded by the lock.
+    // The internal calls that are sent ahead of all others. This and the following fields are guarded by the lock.
     private final ArrayDeque<OutboundClientCall> priorityCalls = new ArrayDeque<>();
     private final ArrayDeque<OutboundClientCall> retries = new ArrayDeque<>();
     private final ArrayDeque<OutboundClientCall> waiting = new ArrayDeque<>();
@@ -44,11 +44,18 @@ final class ClientSendQueue {
     private final ArrayDeque<OutboundClientCall> parkedLongPolls = new ArrayDeque<>();
     private int queuedCalls;
     private long queuedBytes;
+
+    /** The submission index of the next call, by which requeued calls are sorted. */
     private long nextOrder;
+
     private boolean connected;
     /** Whether the last connection attempt failed or the connection is lost. */
     private boolean unreachable;
 
+    /**
+     * Whether a ping, pong or cancel request must be sent. Set by {@link #requestControl}, and cleared when the sender
+     * thread takes a batch or finds no connection.
+     */
     private boolean controlPending;
     /** Whether the in-flight limit is reached. */
     private boolean isInFlightLimitReached;
@@ -74,19 +81,19 @@ final class ClientSendQueue {
     SynapClientException put(OutboundClientCall clientCall, Optional<Duration> waitMax) {
         lock.lock();
         try {
-            long end = clientCall.call.deadlineNanos();
+            long deadlineNanos = clientCall.call.deadlineNanos();
             if (waitMax.isPresent()) {
                 long blockDeadline = System.nanoTime() + waitMax.get().toNanos();
-                end = blockDeadline - end < 0 ? blockDeadline : end;
+                deadlineNanos = blockDeadline - deadlineNanos < 0 ? blockDeadline : deadlineNanos;
             }
             while (!closed && !hasCapacity(clientCall)) {
-                long remainingNanos = end - System.nanoTime();
+                long remainingNanos = deadlineNanos - System.nanoTime();
                 boolean mayWait = remainingNanos > 0 && (waitMax.isPresent() || !unreachable);
                 if (!mayWait || notFull.awaitNanos(remainingNanos) <= 0) {
                     return SynapClientException.of(ClientFault.TOO_MANY_IN_FLIGHT);
                 }
             }
-            return accept(clientCall, waiting);
+            return enqueue(clientCall, waiting);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return SynapClientException.unsent(
@@ -102,7 +109,7 @@ final class ClientSendQueue {
         lock.lock();
         try {
             return closed || hasCapacity(clientCall)
-                    ? accept(clientCall, waiting)
+                    ? enqueue(clientCall, waiting)
                     : SynapClientException.of(ClientFault.TOO_MANY_IN_FLIGHT);
         } finally {
             lock.unlock();
@@ -118,7 +125,7 @@ final class ClientSendQueue {
     SynapClientException add(OutboundClientCall clientCall, boolean isPriority) {
         lock.lock();
         try {
-            return accept(clientCall, isPriority ? priorityCalls : waiting);
+            return enqueue(clientCall, isPriority ? priorityCalls : waiting);
         } finally {
             lock.unlock();
         }
@@ -128,7 +135,9 @@ final class ClientSendQueue {
         return queuedCalls < callsMax && (queuedBytes + clientCall.bytes <= bytesMax || queuedCalls == 0);
     }
 
-    private @Nullable SynapClientException accept(OutboundClientCall clientCall, ArrayDeque<OutboundClientCall> queue) {
+    /** Appends the call to the given queue. Returns null, or an error if the client is closed. */
+    private @Nullable SynapClientException enqueue(
+            OutboundClientCall clientCall, ArrayDeque<OutboundClientCall> queue) {
         if (closed) {
             return SynapClientException.of(ClientFault.CLIENT_CLOSED);
         }
@@ -206,7 +215,7 @@ final class ClientSendQueue {
         }
     }
 
-    void connected(boolean isConnected) {
+    void setConnected(boolean isConnected) {
         lock.lock();
         try {
             connected = isConnected;
@@ -256,6 +265,8 @@ final class ClientSendQueue {
                 if (!batch.isEmpty() && batchBytes + next.bytes > BATCH_BYTES_MAX) {
                     break;
                 }
+                // The call is dropped, parked or batched. mayWait() identifies a long poll, and sequence number 0 means
+                // that none is assigned.
                 source.remove();
                 if (next.call.isDone() || (next.pinnedConnection != null && next.pinnedConnection != connection)) {
                     subtractFromTotals(next);
@@ -356,22 +367,22 @@ final class ClientSendQueue {
             if (queuedCalls == 0) {
                 return List.of();
             }
-            List<OutboundClientCall> out = new ArrayList<>();
+            List<OutboundClientCall> removed = new ArrayList<>();
             for (ArrayDeque<OutboundClientCall> each :
                     List.of(priorityCalls, retries, awaitingSequence, parkedLongPolls, waiting)) {
-                var _ = each.removeIf(clientCall -> filter.test(clientCall) && out.add(clientCall));
+                var _ = each.removeIf(clientCall -> filter.test(clientCall) && removed.add(clientCall));
             }
-            out.forEach(this::subtractFromTotals);
-            if (!out.isEmpty()) {
+            removed.forEach(this::subtractFromTotals);
+            if (!removed.isEmpty()) {
                 notFull.signalAll();
             }
-            return out;
+            return removed;
         } finally {
             lock.unlock();
         }
     }
 
-    /** Whether there are calls that could be sent and answered soon. */
+    /** Whether any call other than a parked long poll is queued. */
     boolean isBusy() {
         lock.lock();
         try {

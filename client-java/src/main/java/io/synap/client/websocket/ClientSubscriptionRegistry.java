@@ -32,12 +32,12 @@ final class ClientSubscriptionRegistry {
     private record Repeat(long dueNanos, Runnable send) {}
 
     private final ClientCallSender callSender;
-    private final long deadlineNanos;
+    private final long timeoutNanos;
     private final Set<ResumableSubscription> subscriptions = ConcurrentHashMap.newKeySet();
     private final Map<String, ResumableSubscription> byName = new ConcurrentHashMap<>();
     private final AtomicLong nameCounter = new AtomicLong();
 
-    // Guarded by this.
+    // The subscriptions whose subscribe request is not sent yet. This and the following fields are guarded by this.
     private final ArrayDeque<ResumableSubscription> pending = new ArrayDeque<>();
     private final List<ResumableSubscription> backingOff = new ArrayList<>();
     /** The scheduled retries: at most one credit and one close command per server-side subscription. */
@@ -48,18 +48,18 @@ final class ClientSubscriptionRegistry {
     private boolean isOpenLoopRunning;
     private boolean closed;
 
-    ClientSubscriptionRegistry(ClientCallSender callSender, long deadlineNanos) {
+    ClientSubscriptionRegistry(ClientCallSender callSender, long timeoutNanos) {
         this.callSender = callSender;
-        this.deadlineNanos = deadlineNanos;
+        this.timeoutNanos = timeoutNanos;
     }
 
     Feed open(Feed.Request request, Feed.Listener listener) {
         ResumableSubscription resumableSubscription =
-                new ResumableSubscription(this, callSender, request, listener, deadlineNanos);
+                new ResumableSubscription(this, callSender, request, listener, timeoutNanos);
         Optional<SynapClientException> refused;
         WebSocketClientConnection target = null;
         synchronized (this) {
-            refused = refusal();
+            refused = admissionError();
             if (refused.isEmpty()) {
                 target = admit(resumableSubscription);
             }
@@ -72,7 +72,7 @@ final class ClientSubscriptionRegistry {
         return resumableSubscription;
     }
 
-    private synchronized Optional<SynapClientException> refusal() {
+    private synchronized Optional<SynapClientException> admissionError() {
         if (closed) {
             return Optional.of(SynapClientException.of(ClientFault.CLIENT_CLOSED));
         }
@@ -165,6 +165,7 @@ final class ClientSubscriptionRegistry {
         openPending();
     }
 
+    /** Generates a unique name for a subscribe attempt, and routes events with that name to the subscription. */
     String registerName(ResumableSubscription resumableSubscription) {
         String name = "c" + nameCounter.incrementAndGet();
         byName.put(name, resumableSubscription);
@@ -215,11 +216,15 @@ final class ClientSubscriptionRegistry {
         openPending();
     }
 
+    /**
+     * Reopens subscriptions whose backoff has elapsed, fails those that timed out before they first opened, and sends
+     * due retries.
+     */
     void onTimerTick(long now) {
         List<ResumableSubscription> timedOut = new ArrayList<>();
         synchronized (this) {
-            var _ = backingOff.removeIf(
-                    resumableSubscription -> resumableSubscription.isDue(now) && pending.add(resumableSubscription));
+            var _ = backingOff.removeIf(resumableSubscription ->
+                    resumableSubscription.isBackoffElapsed(now) && pending.add(resumableSubscription));
             for (ResumableSubscription each : pending) {
                 if (each.hasWaitedTooLong(now)) {
                     timedOut.add(each);
@@ -232,13 +237,13 @@ final class ClientSubscriptionRegistry {
     }
 
     void close() {
-        List<ResumableSubscription> rest;
+        List<ResumableSubscription> remaining;
         synchronized (this) {
             closed = true;
             connection = null;
-            rest = List.copyOf(subscriptions);
+            remaining = List.copyOf(subscriptions);
         }
         sendRetries(_ -> true);
-        rest.forEach(each -> each.end(Optional.of(SynapClientException.of(ClientFault.CLIENT_CLOSED))));
+        remaining.forEach(each -> each.end(Optional.of(SynapClientException.of(ClientFault.CLIENT_CLOSED))));
     }
 }

@@ -30,8 +30,8 @@ final class InFlightClientCalls {
     private volatile int longPolls;
     private boolean closed;
 
-    InFlightClientCalls(int max) {
-        ring = new OutboundClientCall[max];
+    InFlightClientCalls(int capacity) {
+        ring = new OutboundClientCall[capacity];
     }
 
     /** Assigns an id to the call and adds it; false if the limit is reached or the connection is closed. */
@@ -40,6 +40,7 @@ final class InFlightClientCalls {
         if (closed || currentCount == ring.length) {
             return false;
         }
+        // Skips IDs whose slot is still occupied by an older call.
         while (ring[slotOf(nextId)] != null) {
             nextId++;
         }
@@ -80,14 +81,17 @@ final class InFlightClientCalls {
         return false;
     }
 
-    /** Appends the queued cancels to a frame. They count towards no limit, and their answers are ignored. */
+    /**
+     * Appends the queued cancel requests to a frame, and returns whether there were any. They occupy no slot, and their
+     * responses are ignored.
+     */
     synchronized boolean writeCancels(WireWriter frame) {
         for (OutboundClientCall each : cancels) {
             Frames.request(frame, nextId++, CANCEL, Arguments.none().integer("request_id", each.id), 0);
         }
-        boolean any = !cancels.isEmpty();
+        boolean hasCancels = !cancels.isEmpty();
         cancels.clear();
-        return any;
+        return hasCancels;
     }
 
     /** Whether the call with this id can be sent again on another connection. */

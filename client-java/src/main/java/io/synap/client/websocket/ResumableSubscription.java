@@ -64,9 +64,12 @@ final class ResumableSubscription implements Feed {
     /** The credit accumulated while another credit request is in flight. */
     private long unsentCredit;
 
-    private boolean sendingCredit;
-    /** The next message with credit replaces the server's remaining credit. */
-    private boolean revoking;
+    private boolean isCreditRequestInFlight;
+    /**
+     * Whether the next credit request replaces the server's remaining credit instead of adding to it. Set by
+     * {@link #revokeCredit}.
+     */
+    private boolean shouldReplaceCredit;
 
     ResumableSubscription(
             ClientSubscriptionRegistry subscriptionRegistry,
@@ -98,8 +101,8 @@ final class ResumableSubscription implements Feed {
                 currentConnection = next;
                 currentAttemptName = subscriptionRegistry.registerName(this);
                 unsentCredit = 0;
-                sendingCredit = false;
-                revoking = false;
+                isCreditRequestInFlight = false;
+                shouldReplaceCredit = false;
                 attemptName = currentAttemptName;
                 arguments.text("subscription", currentAttemptName).integer("credit", credit);
             }
@@ -109,28 +112,28 @@ final class ResumableSubscription implements Feed {
             subscriptionRegistry.onOpenAttemptEnded(next);
             return;
         }
-        Call<Value> call = call(command, arguments);
-        var _ = call.whenComplete((description, failure) -> {
+        Call<Value> call = newCall(command, arguments);
+        var _ = call.whenComplete((subscribeResponse, failure) -> {
             if (failure != null) {
                 onSubscribeFailed(next, attemptName, failure);
-            } else if (description instanceof Value.Structure) {
-                opened(next, attemptName, description);
+            } else if (subscribeResponse instanceof Value.Structure) {
+                onSubscribed(next, attemptName, subscribeResponse);
             } else {
                 onSubscribeFailed(
                         next,
                         attemptName,
-                        new BadFrameException(command + " received the invalid response " + description));
+                        new BadFrameException(command + " received the invalid response " + subscribeResponse));
             }
             subscriptionRegistry.onOpenAttemptEnded(next);
         });
         callSender.sendFirst(new OutboundClientCall(call, next));
     }
 
-    private Call<Value> call(Command controlCommand, Arguments arguments) {
+    private Call<Value> newCall(Command controlCommand, Arguments arguments) {
         return new Call<>(controlCommand, arguments, WireValue::tree, System.nanoTime() + timeoutNanos);
     }
 
-    private void opened(WebSocketClientConnection connection, String attemptName, Value description) {
+    private void onSubscribed(WebSocketClientConnection connection, String attemptName, Value subscribeResponse) {
         boolean isStillOpening;
         synchronized (this) {
             if (currentConnection != connection || !currentAttemptName.equals(attemptName)) {
@@ -143,14 +146,14 @@ final class ResumableSubscription implements Feed {
                 // After LIMIT_REACHED only an event resets the backoff, because the limit can be hit again immediately.
                 backoffNanos = isLimited ? backoffNanos : RETRY_NANOS_MIN;
                 isLimited = false;
-                position.opened(description);
+                position.opened(subscribeResponse);
             }
         }
         if (!isStillOpening) {
             sendClose(connection, attemptName);
             return;
         }
-        serialListener.opened(description);
+        serialListener.opened(subscribeResponse);
         sendCredit();
     }
 
@@ -230,11 +233,14 @@ final class ResumableSubscription implements Feed {
         subscriptionRegistry.reopenAfterBackoff(this);
     }
 
-    synchronized boolean isDue(long now) {
+    synchronized boolean isBackoffElapsed(long now) {
         return reopenAtNanos - now <= 0;
     }
 
-    /** Whether it should stop waiting for a connection. Only a subscription that was never open gives up. */
+    /**
+     * Whether the subscription has timed out while waiting for a connection. Only a subscription that was never open
+     * times out.
+     */
     synchronized boolean hasWaitedTooLong(long now) {
         return state == State.WAITING && !openedBefore && firstOpenDeadlineNanos - now <= 0;
     }
@@ -255,6 +261,10 @@ final class ResumableSubscription implements Feed {
         }
     }
 
+    /**
+     * Delivers an event of the current attempt to the listener, skipping duplicates. An event of type "end" carries the
+     * error with which the server has ended the subscription.
+     */
     void event(WireEvent event) {
         WebSocketClientConnection connection;
         boolean isNew;
@@ -264,6 +274,7 @@ final class ResumableSubscription implements Feed {
             if (state != State.OPEN || connection == null || !currentAttemptName.equals(event.subscription())) {
                 return;
             }
+            // Advances the resume position, unless the event was already delivered.
             isNew = position.accept(event);
             backoffNanos = isEnd ? backoffNanos : RETRY_NANOS_MIN;
         }
@@ -301,7 +312,7 @@ final class ResumableSubscription implements Feed {
     public void revokeCredit() {
         synchronized (this) {
             unsentCredit = 0;
-            revoking = true;
+            shouldReplaceCredit = true;
         }
         sendCredit();
     }
@@ -313,17 +324,20 @@ final class ResumableSubscription implements Feed {
         Arguments arguments;
         synchronized (this) {
             connection = currentConnection;
-            if (state != State.OPEN || connection == null || sendingCredit || (unsentCredit == 0 && !revoking)) {
+            if (state != State.OPEN
+                    || connection == null
+                    || isCreditRequestInFlight
+                    || (unsentCredit == 0 && !shouldReplaceCredit)) {
                 return;
             }
             attemptName = currentAttemptName;
             arguments = Arguments.none().text("subscription", attemptName).integer("credit", unsentCredit);
-            if (revoking) {
+            if (shouldReplaceCredit) {
                 arguments.flag("replace", true);
             }
-            revoking = false;
+            shouldReplaceCredit = false;
             unsentCredit = 0;
-            sendingCredit = true;
+            isCreditRequestInFlight = true;
         }
         sendWithRetry(
                 connection,
@@ -340,7 +354,7 @@ final class ResumableSubscription implements Feed {
             Arguments arguments,
             long pauseNanos,
             Consumer<@Nullable Throwable> done) {
-        Call<Value> call = call(controlCommand, arguments);
+        Call<Value> call = newCall(controlCommand, arguments);
         var _ = call.whenComplete((response, failure) -> {
             if (failure instanceof SynapClientException clientError
                     && clientError.kind() == ErrorCode.Kind.UNAVAILABLE
@@ -362,7 +376,7 @@ final class ResumableSubscription implements Feed {
             if (currentConnection != connection || !currentAttemptName.equals(attemptName)) {
                 return;
             }
-            sendingCredit = false;
+            isCreditRequestInFlight = false;
         }
         if (failure instanceof SynapClientException clientError && clientError.kind() == ErrorCode.Kind.INDETERMINATE) {
             // It is unknown how many events the server may send now, so the subscription is opened again.
@@ -403,7 +417,7 @@ final class ResumableSubscription implements Feed {
         }
     }
 
-    /** Marks it as ended; returns its previous state. */
+    /** Marks the subscription as ended, unregisters it, and returns its previous state. */
     private State markEnded() {
         State previousState;
         String attemptName;

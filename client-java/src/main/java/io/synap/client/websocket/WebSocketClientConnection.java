@@ -50,7 +50,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     final InFlightClientCalls inFlight;
     private final Owner owner;
-    private final Socket plain;
+    private final Socket tcpSocket;
     private final WebSocketFrameInput input;
     private final WebSocketFrameOutput output;
     private final Socket socket;
@@ -71,17 +71,19 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
     private volatile boolean pingDue;
 
     /**
-     * @param plain the socket to close in order to end the connection
-     * @param secured the socket to read and write: the same one, or TLS on top of it
+     * Wraps a connected socket.
+     *
+     * @param tcpSocket the socket to close in order to end the connection
+     * @param ioSocket the socket to read and write: the same one, or TLS on top of it
      */
-    WebSocketClientConnection(Owner owner, int inFlightMax, Socket plain, Socket secured, SecureRandom random)
+    WebSocketClientConnection(Owner owner, int inFlightMax, Socket tcpSocket, Socket ioSocket, SecureRandom random)
             throws IOException {
         this.owner = owner;
         this.inFlight = new InFlightClientCalls(inFlightMax);
-        this.plain = plain;
-        this.socket = secured;
-        this.input = new WebSocketFrameInput(secured.getInputStream(), this);
-        this.output = new WebSocketFrameOutput(secured.getOutputStream(), random);
+        this.tcpSocket = tcpSocket;
+        this.socket = ioSocket;
+        this.input = new WebSocketFrameInput(ioSocket.getInputStream(), this);
+        this.output = new WebSocketFrameOutput(ioSocket.getOutputStream(), random);
     }
 
     void performHandshake(URI endpoint, String authorization, SecureRandom random) throws IOException {
@@ -155,7 +157,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         return dispatching;
     }
 
-    /** Whether it ended because the server takes no writes. Confined to the reading thread. */
+    /** Whether the connection ended because the server is read-only or has no leader. Confined to the reader thread. */
     boolean refusesWrites() {
         return refusesWrites;
     }
@@ -172,7 +174,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         if ((reason.is(ErrorCode.READ_ONLY) || reason.is(ErrorCode.NO_LEADER)) && owner.hasAlternative()) {
             refusesWrites = true;
             if (inFlight.isRepeatable(id)) {
-                // It stays in flight, so it is sent to the next server.
+                // The call stays in flight, so it is resent to the next server after the reconnect.
                 return;
             }
         }
@@ -180,6 +182,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         if (clientCall != null
                 && reason.is(ErrorCode.LEADER_LOST)
                 && !clientCall.call.command().isOrdered()) {
+            // A command that is not ordered is a read, so it is safe to retry after the leader was lost.
             owner.repeat(clientCall);
         } else if (clientCall != null) {
             owner.answered(clientCall);
@@ -258,7 +261,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
     void abort() {
         try {
             // Closing TLS in an orderly way could block behind a writer that waits for the server.
-            plain.close();
+            tcpSocket.close();
         } catch (IOException ignored) {
             // The connection is no longer needed, even if closing it fails.
         }

@@ -30,6 +30,7 @@ final class WebSocketFrameInput {
     /** The server's close code and reason. */
     record Closing(int code, String reason) {}
 
+    /** The close code that stands for a close frame without a code (RFC 6455). */
     static final int NO_STATUS = 1005;
 
     private static final int BUFFER_BYTES = 64 * 1024;
@@ -40,7 +41,10 @@ final class WebSocketFrameInput {
     private final InputStream in;
     private final Sink sink;
     private byte[] buffer = new byte[BUFFER_BYTES];
+
+    /** The offset of the first unprocessed byte in the buffer; {@code end} is the offset after the last one. */
     private int start;
+
     private int end;
     /** The collected parts of a message that consists of several frames. */
     private @Nullable ByteArrayOutputStream fragments;
@@ -53,23 +57,23 @@ final class WebSocketFrameInput {
     /**
      * Reads the head of an HTTP response, up to the empty line.
      *
-     * @throws ProtocolException if it is longer than this
+     * @throws ProtocolException if it is longer than {@code bytesMax}
      */
     String readHttpHead(int bytesMax) throws IOException {
-        int seen = 0;
+        int scannedBytes = 0;
         while (true) {
-            for (; start + seen + 4 <= end; seen++) {
-                int at = start + seen;
+            for (; start + scannedBytes + 4 <= end; scannedBytes++) {
+                int at = start + scannedBytes;
                 if (buffer[at] == '\r' && buffer[at + 1] == '\n' && buffer[at + 2] == '\r' && buffer[at + 3] == '\n') {
-                    String head = new String(buffer, start, seen, StandardCharsets.ISO_8859_1);
+                    String head = new String(buffer, start, scannedBytes, StandardCharsets.ISO_8859_1);
                     start = at + 4;
                     return head;
                 }
             }
-            if (seen > bytesMax) {
+            if (scannedBytes > bytesMax) {
                 throw new ProtocolException("the response to the handshake is too long");
             }
-            fillAtLeast(seen + 4);
+            fillAtLeast(scannedBytes + 4);
         }
     }
 
@@ -102,7 +106,7 @@ final class WebSocketFrameInput {
                     throw new ProtocolException("the server sent a control frame that is too long or fragmented");
                 }
                 if (opcode == WebSocketOpcode.CLOSE) {
-                    return closing(from, to);
+                    return parseCloseFrame(from, to);
                 }
                 handleControlFrame(opcode, from, to);
             } else {
@@ -164,7 +168,7 @@ final class WebSocketFrameInput {
         }
     }
 
-    private Closing closing(int from, int to) {
+    private Closing parseCloseFrame(int from, int to) {
         if (to - from < 2) {
             return new Closing(NO_STATUS, "");
         }

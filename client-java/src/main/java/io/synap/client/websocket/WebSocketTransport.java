@@ -17,10 +17,10 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * A WebSocket connection to one of several endpoints, which is opened again when it is lost. Thread-safe.
+ * A WebSocket connection to one of several endpoints, which reconnects when it is lost. Thread-safe.
  *
- * <p>It has three threads: the link connects, reads and completes calls; the sender writes frames; the timer sends
- * pings and fails calls whose deadline has passed. All three stop with {@link #close}.
+ * <p>It has three threads: the reader ("link" in logs) connects, reads and completes calls; the sender writes frames;
+ * the timer sends pings and fails calls whose deadline has passed. All three stop with {@link #close}.
  */
 public final class WebSocketTransport implements Transport, WebSocketClientConnection.Owner {
     private static final System.Logger LOG = System.getLogger(WebSocketTransport.class.getName());
@@ -37,23 +37,25 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     private final LongSupplier timerNanos;
     final ClientCallSender callSender;
     private final ClientSubscriptionRegistry subscriptionRegistry;
-    private final ClientTransportThread link = new ClientTransportThread(this::keepConnected, "synap-client-link");
-    private final ClientTransportThread sender;
-    private final ClientTransportThread timer = new ClientTransportThread(this::runTimer, "synap-client-timer");
+    private final ClientTransportThread readerThread =
+            new ClientTransportThread(this::keepConnected, "synap-client-link");
+    private final ClientTransportThread senderThread;
+    private final ClientTransportThread timerThread = new ClientTransportThread(this::runTimer, "synap-client-timer");
 
     /** Confined to the timer. */
-    private long pingedNanos;
+    private long lastPingNanos;
 
-    /** Whether the log already says that there is no connection; confined to the link. */
+    /** Whether the current outage has been logged as a warning. Confined to the reader thread. */
     private boolean lossLogged;
 
-    // Guarded by this.
+    // Set when {@link #close} starts to drain the accepted calls; {@code closed} is set after the drain. Both are
+    // guarded by this.
     private boolean closing;
     private boolean closed;
 
     /** A transport without observers. */
-    public WebSocketTransport(WebSocketOptions options, Duration feedDeadline) {
-        this(options, feedDeadline, List.of());
+    public WebSocketTransport(WebSocketOptions options, Duration subscribeTimeout) {
+        this(options, subscribeTimeout, List.of());
     }
 
     /**
@@ -61,13 +63,16 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
      *
      * @param observers notified of connections only
      */
-    public WebSocketTransport(WebSocketOptions options, Duration feedDeadline, List<CallObserver> observers) {
-        this(options, feedDeadline, observers, System::nanoTime);
+    public WebSocketTransport(WebSocketOptions options, Duration subscribeTimeout, List<CallObserver> observers) {
+        this(options, subscribeTimeout, observers, System::nanoTime);
     }
 
     /** Creates a transport with a custom clock for deadlines and timeouts. */
     WebSocketTransport(
-            WebSocketOptions options, Duration feedDeadline, List<CallObserver> observers, LongSupplier timerNanos) {
+            WebSocketOptions options,
+            Duration subscribeTimeout,
+            List<CallObserver> observers,
+            LongSupplier timerNanos) {
         this.timerNanos = timerNanos;
         this.options = options;
         this.observers = GuardedObserver.all(observers);
@@ -78,11 +83,11 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
                 options.tls(),
                 options.authorization());
         this.callSender = new ClientCallSender(options.inFlightMax(), options.messageBytesMax(), options.blockMax());
-        this.subscriptionRegistry = new ClientSubscriptionRegistry(callSender, feedDeadline.toNanos());
-        this.sender = new ClientTransportThread(callSender, "synap-client-sender");
-        link.start();
-        sender.start();
-        timer.start();
+        this.subscriptionRegistry = new ClientSubscriptionRegistry(callSender, subscribeTimeout.toNanos());
+        this.senderThread = new ClientTransportThread(callSender, "synap-client-sender");
+        readerThread.start();
+        senderThread.start();
+        timerThread.start();
     }
 
     @Override
@@ -109,7 +114,9 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         return closed;
     }
 
-    /** The loop of the link thread: connects to the endpoints in turn, and reads from each connection until it ends. */
+    /**
+     * The loop of the reader thread: connects to the endpoints in turn, and reads from each connection until it ends.
+     */
     private void keepConnected() {
         int count = options.endpoints().size();
         ReconnectBackoff backoff = new ReconnectBackoff(
@@ -131,7 +138,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         }
     }
 
-    /** Serves one connection. After any exception, for example from an observer, the link continues. */
+    /** Calls {@link #serve}, but logs any exception, for example from an observer, and then returns false. */
     private boolean serveCatchingErrors(URI endpoint) {
         try {
             return serve(endpoint);
@@ -258,7 +265,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     private void runTimer() {
         while (!isClosed()) {
             try {
-                failOverdue(timerNanos.getAsLong());
+                checkTimeoutsAndPing(timerNanos.getAsLong());
             } catch (RuntimeException | Error e) {
                 LOG.log(System.Logger.Level.ERROR, "the timer continues after an error", e);
             }
@@ -266,7 +273,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         }
     }
 
-    private void failOverdue(long now) {
+    private void checkTimeoutsAndPing(long now) {
         dialer.failOverdue(now);
         callSender.failOverdue(now);
         subscriptionRegistry.onTimerTick(now);
@@ -278,9 +285,9 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         if (now - lastActivityNanos > options.silenceMax().toNanos()) {
             LOG.log(System.Logger.Level.DEBUG, "the server does not respond");
             open.abort();
-        } else if (now - Math.max(lastActivityNanos, pingedNanos)
+        } else if (now - Math.max(lastActivityNanos, lastPingNanos)
                 > options.pingEvery().toNanos()) {
-            pingedNanos = now;
+            lastPingNanos = now;
             open.requestPing();
             callSender.requestControl();
         }
@@ -297,13 +304,13 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         callSender.refuseCalls();
         if (ClientTransportThread.isCurrent()) {
             // Responses arrive on this thread, so another thread must wait for them.
-            OwnThreads.BACKGROUND.execute(this::finish);
+            OwnThreads.BACKGROUND.execute(this::drainAndShutDown);
         } else {
-            finish();
+            drainAndShutDown();
         }
     }
 
-    private void finish() {
+    private void drainAndShutDown() {
         callSender.awaitCalls(options.closeMax());
         synchronized (this) {
             closed = true;
@@ -314,12 +321,12 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         WebSocketClientConnection open = callSender.connection();
         callSender.close();
         if (open != null) {
-            // The server closes the connection now, which ends the link.
-            link.awaitEnd(JOIN_MILLIS_MAX);
+            // The server responds to the close frame by closing the connection, which ends the reader thread.
+            readerThread.awaitEnd(JOIN_MILLIS_MAX);
             open.abort();
         }
-        link.awaitEnd(JOIN_MILLIS_MAX);
-        sender.awaitEnd(JOIN_MILLIS_MAX);
-        timer.awaitEnd(JOIN_MILLIS_MAX);
+        readerThread.awaitEnd(JOIN_MILLIS_MAX);
+        senderThread.awaitEnd(JOIN_MILLIS_MAX);
+        timerThread.awaitEnd(JOIN_MILLIS_MAX);
     }
 }

@@ -6,8 +6,8 @@ import java.util.Collection;
 import java.util.Map;
 
 /**
- * A command's arguments by name. Each one is encoded when it is added. Confined to its owner; each name may be added
- * only once. Text with an unpaired surrogate is refused with INVALID_ARGUMENT.
+ * A command's named arguments. Each one is encoded as a protobuf name-value entry when it is added, and each name may
+ * be added only once. Text with an unpaired surrogate is refused with INVALID_ARGUMENT. Not thread-safe.
  */
 public final class Arguments {
     private final WireWriter out = new WireWriter(64);
@@ -153,7 +153,7 @@ public final class Arguments {
         return out.array();
     }
 
-    /** Writes them as repeated entries of {@code Request.payload}. */
+    /** Writes the arguments as repeated entries of {@code Request.payload}. */
     void writeTo(WireWriter target) {
         target.raw(out.array(), 0, out.size());
     }
@@ -176,9 +176,9 @@ public final class Arguments {
         return target.toArray();
     }
 
-    private Arguments addLengthDelimited(String name, int kind, byte[] value) {
+    private Arguments addLengthDelimited(String name, int valueTag, byte[] value) {
         writeEntryHeader(name, WireWriter.fieldBytes(value.length));
-        out.field(kind, value);
+        out.field(valueTag, value);
         return this;
     }
 

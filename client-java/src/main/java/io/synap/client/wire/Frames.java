@@ -92,6 +92,7 @@ public final class Frames {
             byte[] durability,
             int attempt,
             byte[] retryId) {
+        // The size is computed first, because it precedes the fields. Each 1 is the tag byte of a varint field.
         int length = 1
                 + WireWriter.varintBytes(id)
                 + WireWriter.fieldBytes(command.length)
@@ -141,7 +142,7 @@ public final class Frames {
     public static void read(byte[] bytes, int from, int to, Receiver receiver) {
         ProtobufReader in = new ProtobufReader(bytes, from, to, POLICY);
         while (in.find(ProtobufTags.FRAME_MESSAGE)) {
-            message(in.readMessage(), receiver);
+            readServerMessage(in.readMessage(), receiver);
         }
     }
 
@@ -159,7 +160,7 @@ public final class Frames {
         return payload;
     }
 
-    private static void message(ProtobufReader in, Receiver receiver) {
+    private static void readServerMessage(ProtobufReader in, Receiver receiver) {
         while (in.hasMore()) {
             int tag = in.readTag();
             switch (tag) {

@@ -57,17 +57,24 @@ public final class Work<T> implements Worker {
     private final Backoff backoff = new Backoff(PAUSE_MIN, PAUSE_MAX, new SplittableRandom(System.nanoTime()));
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-    // Guarded by this.
-    private final ArrayDeque<T> waiting = new ArrayDeque<>();
+    // The received items that no slot has taken yet. This and the following fields are guarded by this.
+    private final ArrayDeque<T> prefetched = new ArrayDeque<>();
     private final List<WorkerConcurrencySlot<T>> slots = new ArrayList<>();
     private final ArrayDeque<WorkerConcurrencySlot<T>> idleSlots = new ArrayDeque<>();
     private State state = State.RUNNING;
+
+    /** The current subscription to the source; null between subscriptions. */
     private @Nullable Intake intake;
+
+    /** The periodic task that extends the leases of held items; null if disabled or stopped. */
     private @Nullable Rhythm heartbeat;
+
+    /** True while a slot waits in {@link #awaitFullBatch}. */
     private boolean isFillingBatch;
+
     private int runningItems;
-    private long handled;
-    private long failed;
+    private long handledCount;
+    private long failedCount;
     private long releasedCount;
     /** The error that stopped the worker; null if it was closed normally. */
     private @Nullable Throwable fatalError;
@@ -124,7 +131,7 @@ public final class Work<T> implements Worker {
 
     @Override
     public synchronized WorkerFigures figures() {
-        return new WorkerFigures(handled, failed, releasedCount, runningItems, waiting.size());
+        return new WorkerFigures(handledCount, failedCount, releasedCount, runningItems, prefetched.size());
     }
 
     @Override
@@ -147,6 +154,7 @@ public final class Work<T> implements Worker {
         }
     }
 
+    /** Resubscribes after a backoff, or closes the worker if the error is permanent. */
     private void onSourceLost(Throwable reason) {
         listener.sourceLost(reason);
         if (reason instanceof InvalidRequestException
@@ -158,19 +166,19 @@ public final class Work<T> implements Worker {
             return;
         }
         Executor later =
-                CompletableFuture.delayedExecutor(backoff.next().toMillis(), TimeUnit.MILLISECONDS, this::onExecutor);
+                CompletableFuture.delayedExecutor(backoff.next().toMillis(), TimeUnit.MILLISECONDS, this::submit);
         later.execute(this::subscribe);
     }
 
-    private void onExecutor(Runnable task) {
+    private void submit(Runnable task) {
         executor.execute(task, this::onExecutorRejected);
     }
 
-    private void onExecutorRejected(RejectedExecutionException closed) {
+    private void onExecutorRejected(RejectedExecutionException rejection) {
         synchronized (this) {
-            fatalError = closed;
+            fatalError = rejection;
         }
-        listener.sourceLost(closed);
+        listener.sourceLost(rejection);
         stop();
     }
 
@@ -184,26 +192,26 @@ public final class Work<T> implements Worker {
             slot = idleSlots.poll();
         }
         if (slot != null) {
-            onExecutor(() -> run(slot));
+            submit(() -> run(slot));
         }
     }
 
     private void run(WorkerConcurrencySlot<T> slot) {
         long began = System.nanoTime();
-        while (take(slot)) {
+        while (assignBatch(slot)) {
             startIdleSlot();
             CompletionStage<?> result = handle(slot);
             // A synchronous handler has succeeded, so the slot continues on this thread.
             if (Handler.Done.is(result)) {
-                finish(slot, null);
+                completeBatch(slot, null);
                 if (System.nanoTime() - began > TIME_SLICE_NANOS) {
-                    onExecutor(() -> run(slot));
+                    submit(() -> run(slot));
                     return;
                 }
             } else {
                 var _ = result.whenComplete((done, failure) -> {
-                    finish(slot, failure);
-                    onExecutor(() -> run(slot));
+                    completeBatch(slot, failure);
+                    submit(() -> run(slot));
                 });
                 return;
             }
@@ -213,23 +221,23 @@ public final class Work<T> implements Worker {
     /** Whether there are items for a slot: while a batch is gathered, only a full one. Called under the lock. */
     private boolean hasWork() {
         return state == State.RUNNING
-                && !waiting.isEmpty()
-                && (!isFillingBatch || waiting.size() >= options.batchMax());
+                && !prefetched.isEmpty()
+                && (!isFillingBatch || prefetched.size() >= options.batchMax());
     }
 
     /** Assigns items to the slot; false if there are none and it becomes idle. */
-    private synchronized boolean take(WorkerConcurrencySlot<T> slot) {
-        if (!waiting.isEmpty() && waiting.size() < options.batchMax() && !isFillingBatch) {
+    private synchronized boolean assignBatch(WorkerConcurrencySlot<T> slot) {
+        if (!prefetched.isEmpty() && prefetched.size() < options.batchMax() && !isFillingBatch) {
             awaitFullBatch();
         }
         if (!hasWork()) {
             idleSlots.add(slot);
             return false;
         }
-        int count = Math.min(waiting.size(), options.batchMax());
+        int count = Math.min(prefetched.size(), options.batchMax());
         List<T> items = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            items.add(waiting.remove());
+            items.add(prefetched.remove());
         }
         slot.items = List.copyOf(items);
         runningItems += count;
@@ -244,7 +252,7 @@ public final class Work<T> implements Worker {
         long end = System.nanoTime() + remainingNanos;
         isFillingBatch = true;
         try {
-            while (remainingNanos > 0 && state == State.RUNNING && waiting.size() < options.batchMax()) {
+            while (remainingNanos > 0 && state == State.RUNNING && prefetched.size() < options.batchMax()) {
                 TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
                 remainingNanos = end - System.nanoTime();
             }
@@ -277,7 +285,7 @@ public final class Work<T> implements Worker {
         }
     }
 
-    private void finish(WorkerConcurrencySlot<T> slot, @Nullable Throwable failure) {
+    private void completeBatch(WorkerConcurrencySlot<T> slot, @Nullable Throwable failure) {
         List<T> items = slot.items;
         synchronized (this) {
             if (slot.abandoned) {
@@ -286,8 +294,8 @@ public final class Work<T> implements Worker {
         }
         settle(items, failure);
         synchronized (this) {
-            handled += failure == null ? items.size() : 0;
-            failed += failure == null ? 0 : items.size();
+            handledCount += failure == null ? items.size() : 0;
+            failedCount += failure == null ? 0 : items.size();
             if (slot.abandoned) {
                 // stop() counted these items as released while they were being settled; this avoids counting them
                 // twice.
@@ -314,55 +322,59 @@ public final class Work<T> implements Worker {
     }
 
     private void replenish() {
-        Intake open;
+        Intake current;
         synchronized (this) {
-            open = intake;
+            current = intake;
         }
-        if (open != null) {
-            open.replenish();
+        if (current != null) {
+            current.replenish();
         }
     }
 
+    /**
+     * Extends the leases of all held items, except those of hanging handlers. If all handlers hang, releases the
+     * prefetched items instead.
+     */
     private void extendLeases() {
         List<T> items = new ArrayList<>();
         boolean stuck;
         synchronized (this) {
             stuck = allHandlersHang();
             for (WorkerConcurrencySlot<T> slot : slots) {
-                if (!hangs(slot)) {
+                if (!isHandlerHanging(slot)) {
                     items.addAll(slot.items);
                 }
             }
-            items.addAll(waiting);
+            items.addAll(prefetched);
         }
         if (stuck) {
-            releaseWaiting();
+            releasePrefetched();
         } else if (!items.isEmpty()) {
             acknowledger.keep(items);
         }
     }
 
-    private boolean hangs(WorkerConcurrencySlot<T> slot) {
+    private boolean isHandlerHanging(WorkerConcurrencySlot<T> slot) {
         return !slot.items.isEmpty()
                 && System.nanoTime() - slot.sinceNanos > options.keepMax().toNanos();
     }
 
     private synchronized boolean allHandlersHang() {
-        return idleSlots.isEmpty() && slots.stream().allMatch(this::hangs);
+        return idleSlots.isEmpty() && slots.stream().allMatch(this::isHandlerHanging);
     }
 
-    /** Releases the waiting items and revokes the outstanding demand, so that other workers get them. */
-    private void releaseWaiting() {
-        Intake open;
+    /** Releases the prefetched items and revokes the outstanding demand, so that other workers get them. */
+    private void releasePrefetched() {
+        Intake current;
         List<T> unprocessed;
         synchronized (this) {
-            open = intake;
-            unprocessed = List.copyOf(waiting);
-            waiting.clear();
+            current = intake;
+            unprocessed = List.copyOf(prefetched);
+            prefetched.clear();
             releasedCount += unprocessed.size();
         }
-        if (open != null) {
-            open.revokeDemand();
+        if (current != null) {
+            current.revokeDemand();
         }
         release(unprocessed);
     }
@@ -397,7 +409,7 @@ public final class Work<T> implements Worker {
             state = State.CLOSING;
             notifyAll();
         }
-        releaseWaiting();
+        releasePrefetched();
         endIfDone();
     }
 
@@ -409,10 +421,11 @@ public final class Work<T> implements Worker {
 
     private void endIfDone() {
         synchronized (this) {
-            if (state != State.CLOSING || runningItems > 0 || !waiting.isEmpty()) {
+            if (state != State.CLOSING || runningItems > 0 || !prefetched.isEmpty()) {
                 return;
             }
         }
+        // Terminates when all outstanding acks and nacks have completed.
         var _ = acknowledger.settled().whenComplete((nothing, never) -> terminate());
     }
 
@@ -441,20 +454,20 @@ public final class Work<T> implements Worker {
     }
 
     private void terminate() {
-        Intake open;
+        Intake current;
         Rhythm activeHeartbeat;
         synchronized (this) {
             if (state == State.OVER) {
                 return;
             }
             state = State.OVER;
-            open = intake;
+            current = intake;
             intake = null;
             activeHeartbeat = heartbeat;
             heartbeat = null;
         }
-        if (open != null) {
-            open.cancel();
+        if (current != null) {
+            current.cancel();
         }
         if (activeHeartbeat != null) {
             activeHeartbeat.close();
@@ -475,7 +488,10 @@ public final class Work<T> implements Worker {
         private Flow.@Nullable Subscription subscription;
         /** Items that were requested and have not arrived. */
         private long outstandingDemand;
-        /** No items may be requested, because the revocation could overtake the request. */
+        /**
+         * True while demand is being revoked. No items may be requested meanwhile, because the revocation could cancel
+         * that request too.
+         */
         private boolean revoking;
 
         @Override
@@ -495,32 +511,32 @@ public final class Work<T> implements Worker {
         }
 
         void replenish() {
-            Flow.Subscription open;
+            Flow.Subscription current;
             long additionalDemand;
             synchronized (Work.this) {
-                open = subscription;
-                additionalDemand = options.ahead() - outstandingDemand - waiting.size() - runningItems;
+                current = subscription;
+                additionalDemand = options.ahead() - outstandingDemand - prefetched.size() - runningItems;
                 // Requests at least half of the prefetch count at a time, to amortize the cost of a request.
                 boolean hasEnoughDemand =
                         additionalDemand <= 0 || (additionalDemand < options.ahead() / 2 && outstandingDemand > 0);
-                if (open == null || state != State.RUNNING || hasEnoughDemand || revoking || allHandlersHang()) {
+                if (current == null || state != State.RUNNING || hasEnoughDemand || revoking || allHandlersHang()) {
                     return;
                 }
                 outstandingDemand += additionalDemand;
             }
-            open.request(additionalDemand);
+            current.request(additionalDemand);
         }
 
         void revokeDemand() {
-            RevocableSubscription open;
+            RevocableSubscription current;
             synchronized (Work.this) {
                 if (revoking || !(subscription instanceof RevocableSubscription revocable)) {
                     return;
                 }
-                open = revocable;
+                current = revocable;
                 revoking = true;
             }
-            open.revokeDemand();
+            current.revokeDemand();
             synchronized (Work.this) {
                 revoking = false;
                 outstandingDemand = 0;
@@ -537,8 +553,8 @@ public final class Work<T> implements Worker {
                 if (late) {
                     releasedCount++;
                 } else {
-                    waiting.add(item);
-                    if (waiting.size() >= options.batchMax()) {
+                    prefetched.add(item);
+                    if (prefetched.size() >= options.batchMax()) {
                         Work.this.notifyAll();
                     }
                 }
@@ -575,11 +591,11 @@ public final class Work<T> implements Worker {
         }
 
         void cancel() {
-            Optional<Flow.Subscription> open;
+            Optional<Flow.Subscription> current;
             synchronized (Work.this) {
-                open = Optional.ofNullable(subscription);
+                current = Optional.ofNullable(subscription);
             }
-            open.ifPresent(Flow.Subscription::cancel);
+            current.ifPresent(Flow.Subscription::cancel);
         }
     }
 }

@@ -20,12 +20,18 @@ public final class CopyOnWriteUnitRegistry {
     }
 
     private @Nullable CopyOnWriteUnit[] units = new CopyOnWriteUnit[16];
-    private int end;
+
+    /** The index after the highest element of {@code units} that has been used. */
+    private int unitsEnd;
+
     private int[] freeIndexes = new int[16];
     private int freeCount;
 
     private @Nullable Reader[] readers = new Reader[4];
+
+    /** The mark of the open image in each slot. */
     private long[] marks = new long[4];
+
     private int openCount;
     private long lastMark;
     private long writingMark = Long.MAX_VALUE;
@@ -59,10 +65,10 @@ public final class CopyOnWriteUnitRegistry {
         if (freeCount > 0) {
             unit.registryIndex = freeIndexes[--freeCount];
         } else {
-            if (end == units.length) {
-                units = Arrays.copyOf(units, 2 * end);
+            if (unitsEnd == units.length) {
+                units = Arrays.copyOf(units, 2 * unitsEnd);
             }
-            unit.registryIndex = end++;
+            unit.registryIndex = unitsEnd++;
         }
         units[unit.registryIndex] = unit;
         for (int slot = 0; openCount > 0 && slot < readers.length; slot++) {
@@ -124,6 +130,7 @@ public final class CopyOnWriteUnitRegistry {
      * of it.
      */
     private boolean isUnsaved(CopyOnWriteUnit unit, int slot) {
+        // unit.lastImage() is the mark of the newest image that contains the unit.
         return !unit.isMarked(slot, marks[slot]) && marks[slot] <= unit.lastImage();
     }
 
@@ -156,7 +163,7 @@ public final class CopyOnWriteUnitRegistry {
      */
     public int read(int slot, int from, ShardImageBuffer slice, long bytesMax) {
         int index = from;
-        while (index < end) {
+        while (index < unitsEnd) {
             CopyOnWriteUnit unit = units[index];
             if (unit != null && isUnsaved(unit, slot)) {
                 if (slice.heldBytes() >= bytesMax) {
@@ -186,7 +193,7 @@ public final class CopyOnWriteUnitRegistry {
     /** Removes everything, before a shard is restored. */
     public void clear() {
         units = new CopyOnWriteUnit[16];
-        end = 0;
+        unitsEnd = 0;
         freeCount = 0;
     }
 }

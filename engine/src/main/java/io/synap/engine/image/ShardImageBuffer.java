@@ -35,7 +35,7 @@ public final class ShardImageBuffer implements AutoCloseable {
     private int largeCount;
     private long largeBytes;
     /** The number of large values that were passed to the sink and released. */
-    private int largeReleased;
+    private int releasedLargeCount;
 
     public ShardImageBuffer(long bytes) {
         this.region = ScratchMemoryRegion.map(Math.max(1, bytes));
@@ -76,7 +76,13 @@ public final class ShardImageBuffer implements AutoCloseable {
         return (long) VERSION_BYTES + EncodedOperation.prefixLength(flags) + keyLength + valueLength;
     }
 
-    /** Starts an item; returns the address for its key, which the value follows. */
+    /**
+     * Starts an item by writing its version and operation header. Returns the address for its key, which the value
+     * follows.
+     *
+     * @param deadline the expiry time; 0 for none
+     * @param argument the operation's numeric argument, whose meaning depends on the type
+     */
     public long begin(
             long version, byte type, int flags, int keyLength, int valueLength, long deadline, long argument) {
         long item = region.address() + length;
@@ -103,24 +109,24 @@ public final class ShardImageBuffer implements AutoCloseable {
         end(body.position());
     }
 
-    /** Completes the item, which ends at this address. */
-    public void end(long end) {
+    /** Completes the item, which ends at this address, and writes the resulting value length into its header. */
+    public void end(long endAddress) {
         long operation = region.address() + length + VERSION_BYTES;
         int headBytes = EncodedOperation.prefixLength(EncodedOperation.flags(operation))
                 + EncodedOperation.keyLength(operation);
-        RawMemory.putInt(operation + VALUE_LENGTH_OFFSET, (int) (end - operation - headBytes));
-        length = end - region.address();
+        RawMemory.putInt(operation + VALUE_LENGTH_OFFSET, (int) (endAddress - operation - headBytes));
+        length = endAddress - region.address();
     }
 
     /** Completes an item whose large value follows the part that ends at this address, and retains the value. */
-    public void endWithLarge(long end, LargeValueAllocator owner, long largeValueAddress) {
-        long item = length;
-        end(end);
-        long operation = region.address() + item + VERSION_BYTES;
+    public void endWithLarge(long endAddress, LargeValueAllocator allocator, long largeValueAddress) {
+        long itemOffset = length;
+        end(endAddress);
+        long operation = region.address() + itemOffset + VERSION_BYTES;
         RawMemory.putInt(
                 operation + VALUE_LENGTH_OFFSET,
                 EncodedOperation.valueLength(operation) + LargeValueAllocator.length(largeValueAddress));
-        owner.retain(largeValueAddress);
+        allocator.retain(largeValueAddress);
         if (largeCount == largeStarts.length) {
             int capacity = Math.max(16, 2 * largeCount);
             largeStarts = Arrays.copyOf(largeStarts, capacity);
@@ -128,10 +134,10 @@ public final class ShardImageBuffer implements AutoCloseable {
             largeValues = Arrays.copyOf(largeValues, capacity);
             largeAllocators = Arrays.copyOf(largeAllocators, capacity);
         }
-        largeStarts[largeCount] = item;
+        largeStarts[largeCount] = itemOffset;
         largeEnds[largeCount] = length;
         largeValues[largeCount] = largeValueAddress;
-        largeAllocators[largeCount] = owner;
+        largeAllocators[largeCount] = allocator;
         largeCount++;
         largeBytes += LargeValueAllocator.length(largeValueAddress);
     }
@@ -139,8 +145,8 @@ public final class ShardImageBuffer implements AutoCloseable {
     /** Passes the items to the sink in order, and removes them. */
     public void drain(ShardImage.Sink sink) throws IOException {
         long from = 0;
-        while (largeReleased < largeCount) {
-            long offset = largeStarts[largeReleased];
+        while (releasedLargeCount < largeCount) {
+            long offset = largeStarts[releasedLargeCount];
             if (offset > from) {
                 sink.items(region.address() + from, offset - from);
             }
@@ -159,20 +165,20 @@ public final class ShardImageBuffer implements AutoCloseable {
     }
 
     private void clear() {
-        while (largeReleased < largeCount) {
+        while (releasedLargeCount < largeCount) {
             releaseNextLargeValue();
         }
         length = 0;
         largeCount = 0;
         largeBytes = 0;
-        largeReleased = 0;
+        releasedLargeCount = 0;
     }
 
     /** Passes the item at this offset to the sink; returns the offset after it. */
     private long drainLarge(long offset, ShardImage.Sink sink) throws IOException {
-        long largeValueAddress = largeValues[largeReleased];
+        long largeValueAddress = largeValues[releasedLargeCount];
         int valueBytes = LargeValueAllocator.length(largeValueAddress);
-        int headBytes = (int) (largeEnds[largeReleased] - offset);
+        int headBytes = (int) (largeEnds[releasedLargeCount] - offset);
         try (ScratchMemoryRegion assembled = ScratchMemoryRegion.map((long) headBytes + valueBytes)) {
             RawMemory.copy(region.address() + offset, assembled.address(), headBytes);
             LargeValueAllocator.copy(largeValueAddress, 0, valueBytes, assembled.address() + headBytes);
@@ -183,7 +189,7 @@ public final class ShardImageBuffer implements AutoCloseable {
     }
 
     private void releaseNextLargeValue() {
-        largeAllocators[largeReleased].release(largeValues[largeReleased]);
-        largeReleased++;
+        largeAllocators[releasedLargeCount].release(largeValues[releasedLargeCount]);
+        releasedLargeCount++;
     }
 }

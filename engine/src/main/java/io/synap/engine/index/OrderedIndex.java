@@ -15,8 +15,8 @@ import java.util.function.LongConsumer;
  * full; an empty node is freed. A single-node tree uses a block of about its size, so small trees cost little memory.
  */
 public final class OrderedIndex {
-    private static final int MERGE_BELOW = OrderedIndexNode.ITEMS_MAX / 3;
-    private static final int MERGED_MAX = OrderedIndexNode.ITEMS_MAX * 3 / 4;
+    private static final int MERGE_THRESHOLD_ITEMS = OrderedIndexNode.ITEMS_MAX / 3;
+    private static final int MERGED_ITEMS_MAX = OrderedIndexNode.ITEMS_MAX * 3 / 4;
     private static final int ROOT_CAPACITY_MIN = 4;
 
     /** The result of {@link #seek}. Confined to its owner; reused. */
@@ -71,7 +71,7 @@ public final class OrderedIndex {
                 && rootCapacity < OrderedIndexNode.ITEMS_MAX) {
             resizeRoot(2 * rootCapacity);
         }
-        long right = insert(root, height, major, minor, payload);
+        long right = insertIntoSubtree(root, height, major, minor, payload);
         if (right != 0) {
             long left = root;
             root = newNode(OrderedIndexNode.ITEMS_MAX);
@@ -83,7 +83,7 @@ public final class OrderedIndex {
 
     /** Removes an item; false if there was none. */
     public boolean remove(long major, long minor) {
-        if (root == 0 || !remove(root, height, major, minor)) {
+        if (root == 0 || !removeFromSubtree(root, height, major, minor)) {
             return false;
         }
         while (height > 0 && OrderedIndexNode.count(root) == 1) {
@@ -115,10 +115,10 @@ public final class OrderedIndex {
 
     /** Finds the first item that is not before (major, minor); false if there is none. */
     public boolean seek(long major, long minor, Item result) {
-        return root != 0 && seek(root, height, major, minor, result);
+        return root != 0 && seekInSubtree(root, height, major, minor, result);
     }
 
-    private static boolean seek(long node, int level, long major, long minor, Item result) {
+    private static boolean seekInSubtree(long node, int level, long major, long minor, Item result) {
         int count = OrderedIndexNode.count(node);
         if (level == 0) {
             int index = OrderedIndexNode.lowerBound(node, major, minor);
@@ -132,7 +132,7 @@ public final class OrderedIndex {
         }
         // If all items of the child are before the key, the result is the first item of the next child.
         for (int index = OrderedIndexNode.childFor(node, major, minor); index < count; index++) {
-            if (seek(OrderedIndexNode.payload(node, index), level - 1, major, minor, result)) {
+            if (seekInSubtree(OrderedIndexNode.payload(node, index), level - 1, major, minor, result)) {
                 return true;
             }
         }
@@ -167,12 +167,14 @@ public final class OrderedIndex {
         if (level == 0) {
             return OrderedIndexNode.lowerBound(node, major, Long.MIN_VALUE);
         }
-        int last = OrderedIndexNode.childFor(node, major, Long.MIN_VALUE);
+        int boundaryIndex = OrderedIndexNode.childFor(node, major, Long.MIN_VALUE);
         long count = 0;
-        for (int index = 0; index <= last; index++) {
+        for (int index = 0; index <= boundaryIndex; index++) {
             long child = OrderedIndexNode.payload(node, index);
             // A leaf before the boundary child lies entirely below the limit, so it is counted without a search.
-            count += level == 1 && index < last ? OrderedIndexNode.count(child) : countBelow(child, level - 1, major);
+            count += level == 1 && index < boundaryIndex
+                    ? OrderedIndexNode.count(child)
+                    : countBelow(child, level - 1, major);
         }
         return count;
     }
@@ -217,7 +219,7 @@ public final class OrderedIndex {
     }
 
     /** Returns the new right half if the node was split, else 0. */
-    private long insert(long node, int level, long major, long minor, long payload) {
+    private long insertIntoSubtree(long node, int level, long major, long minor, long payload) {
         if (level == 0) {
             int index = OrderedIndexNode.lowerBound(node, major, minor);
             if (OrderedIndexNode.hasKeyAt(node, index, major, minor)) {
@@ -227,7 +229,7 @@ public final class OrderedIndex {
         }
         int index = OrderedIndexNode.childFor(node, major, minor);
         long child = OrderedIndexNode.payload(node, index);
-        long right = insert(child, level - 1, major, minor, payload);
+        long right = insertIntoSubtree(child, level - 1, major, minor, payload);
         return right == 0 ? 0 : insertChild(node, index + 1, right);
     }
 
@@ -235,6 +237,10 @@ public final class OrderedIndex {
         return insertItem(node, index, OrderedIndexNode.major(child, 0), OrderedIndexNode.minor(child, 0), child);
     }
 
+    /**
+     * Inserts an item, splitting the node if it is full. Returns the right half after a split, otherwise 0. In an inner
+     * node, the payload is a child's address.
+     */
     private long insertItem(long node, int index, long major, long minor, long payload) {
         int count = OrderedIndexNode.count(node);
         if (count < OrderedIndexNode.ITEMS_MAX) {
@@ -254,7 +260,7 @@ public final class OrderedIndex {
         return right;
     }
 
-    private boolean remove(long node, int level, long major, long minor) {
+    private boolean removeFromSubtree(long node, int level, long major, long minor) {
         if (level == 0) {
             int index = OrderedIndexNode.lowerBound(node, major, minor);
             if (!OrderedIndexNode.hasKeyAt(node, index, major, minor)) {
@@ -265,16 +271,16 @@ public final class OrderedIndex {
         }
         int index = OrderedIndexNode.childFor(node, major, minor);
         long child = OrderedIndexNode.payload(node, index);
-        if (!remove(child, level - 1, major, minor)) {
+        if (!removeFromSubtree(child, level - 1, major, minor)) {
             return false;
         }
-        if (OrderedIndexNode.count(child) < MERGE_BELOW) {
-            shrink(node, index, level - 1);
+        if (OrderedIndexNode.count(child) < MERGE_THRESHOLD_ITEMS) {
+            freeOrMergeChild(node, index, level - 1);
         }
         return true;
     }
 
-    private void shrink(long parent, int index, int childLevel) {
+    private void freeOrMergeChild(long parent, int index, int childLevel) {
         long child = OrderedIndexNode.payload(parent, index);
         if (OrderedIndexNode.count(child) == 0) {
             slab.free(child);
@@ -290,7 +296,7 @@ public final class OrderedIndex {
         }
         long left = OrderedIndexNode.payload(parent, index);
         long right = OrderedIndexNode.payload(parent, index + 1);
-        if (OrderedIndexNode.count(left) + OrderedIndexNode.count(right) > MERGED_MAX) {
+        if (OrderedIndexNode.count(left) + OrderedIndexNode.count(right) > MERGED_ITEMS_MAX) {
             return false;
         }
         if (childLevel > 0) {

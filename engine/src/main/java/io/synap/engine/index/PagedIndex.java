@@ -26,7 +26,7 @@ public final class PagedIndex {
         /** The maximum number of bytes that a page adds in addition to its blocks. */
         long pageBytes();
 
-        /** Writes the blocks of a page to an image, see {@link Page#block}. */
+        /** Writes all blocks of a page to an image. */
         void write(Page page, ShardImageBuffer target);
     }
 
@@ -45,15 +45,12 @@ public final class PagedIndex {
      * The mark (serial number) of the last image that contains this index's pages; Long.MAX_VALUE until
      * {@link #retire}.
      */
-    private long lastImage = Long.MAX_VALUE;
-    /**
-     * The pages, sorted by number, from {@code first} (inclusive) to {@code last} (exclusive). A ring buffer would save
-     * little memory and be harder to read.
-     */
+    private long lastImageMark = Long.MAX_VALUE;
+    /** The pages, sorted by number, from {@code startIndex} (inclusive) to {@code endIndex} (exclusive). */
     private Page[] pages = new Page[4];
 
-    private int first;
-    private int last;
+    private int startIndex;
+    private int endIndex;
     private long size;
 
     public PagedIndex(SlabAllocator slab, CopyOnWriteUnitRegistry units, BlockOwner blockOwner) {
@@ -81,7 +78,7 @@ public final class PagedIndex {
 
     /** The number of pages. */
     public int pages() {
-        return last - first;
+        return endIndex - startIndex;
     }
 
     /** The size of a page, on and off the heap. */
@@ -96,8 +93,8 @@ public final class PagedIndex {
      * @return the mark of the last image that contains it
      */
     public long retire() {
-        lastImage = units.lastImage();
-        return lastImage;
+        lastImageMark = units.lastImage();
+        return lastImageMark;
     }
 
     /** The block with this number; 0 if there is none. */
@@ -172,7 +169,7 @@ public final class PagedIndex {
             pageIndex = ~pageIndex;
             slot = 0;
         }
-        while (pageIndex < last) {
+        while (pageIndex < endIndex) {
             Page page = pages[pageIndex];
             for (; slot <= slotMask; slot++) {
                 if (RawMemory.getLong(page.slotsAddress + 8L * slot) != 0) {
@@ -193,7 +190,7 @@ public final class PagedIndex {
             pageIndex = ~pageIndex - 1;
             slot = slotMask;
         }
-        while (pageIndex >= first) {
+        while (pageIndex >= startIndex) {
             Page page = pages[pageIndex];
             for (; slot >= 0; slot--) {
                 if (RawMemory.getLong(page.slotsAddress + 8L * slot) != 0) {
@@ -212,16 +209,16 @@ public final class PagedIndex {
 
     /** The position of a page, or the complement of where it would be inserted. */
     private int findPage(long pageNumber) {
-        if (first == last) {
-            return ~first;
+        if (startIndex == endIndex) {
+            return ~startIndex;
         }
-        if (pages[last - 1].number == pageNumber) {
-            return last - 1;
+        if (pages[endIndex - 1].number == pageNumber) {
+            return endIndex - 1;
         }
-        int low = first;
-        int high = last - 1;
+        int low = startIndex;
+        int high = endIndex - 1;
         // Page numbers are usually consecutive, so try the computed position before the binary search.
-        long guess = first + (pageNumber - pages[first].number);
+        long guess = startIndex + (pageNumber - pages[startIndex].number);
         if (guess >= low && guess <= high && pages[(int) guess].number == pageNumber) {
             return (int) guess;
         }
@@ -256,34 +253,35 @@ public final class PagedIndex {
 
     private void insertPage(int pageIndex, Page page) {
         int insertIndex = pageIndex;
-        if (last == pages.length) {
-            if (first > pages.length / 2) {
-                System.arraycopy(pages, first, pages, 0, last - first);
-                Arrays.fill(pages, last - first, last, null);
-                insertIndex -= first;
-                last -= first;
-                first = 0;
+        if (endIndex == pages.length) {
+            if (startIndex > pages.length / 2) {
+                System.arraycopy(pages, startIndex, pages, 0, endIndex - startIndex);
+                Arrays.fill(pages, endIndex - startIndex, endIndex, null);
+                insertIndex -= startIndex;
+                endIndex -= startIndex;
+                startIndex = 0;
             } else {
                 pages = Arrays.copyOf(pages, 2 * pages.length);
             }
         }
-        System.arraycopy(pages, insertIndex, pages, insertIndex + 1, last - insertIndex);
+        System.arraycopy(pages, insertIndex, pages, insertIndex + 1, endIndex - insertIndex);
         pages[insertIndex] = page;
-        last++;
+        endIndex++;
     }
 
-    @SuppressWarnings("NullAway") // Elements outside first and last are never read.
+    @SuppressWarnings("NullAway") // Elements outside the range from startIndex to endIndex are never read.
     private void removePage(int pageIndex) {
-        if (pageIndex - first < last - pageIndex) {
-            System.arraycopy(pages, first, pages, first + 1, pageIndex - first);
-            pages[first++] = null;
+        // Closes the gap by shifting the shorter side.
+        if (pageIndex - startIndex < endIndex - pageIndex) {
+            System.arraycopy(pages, startIndex, pages, startIndex + 1, pageIndex - startIndex);
+            pages[startIndex++] = null;
         } else {
-            System.arraycopy(pages, pageIndex + 1, pages, pageIndex, last - pageIndex - 1);
-            pages[--last] = null;
+            System.arraycopy(pages, pageIndex + 1, pages, pageIndex, endIndex - pageIndex - 1);
+            pages[--endIndex] = null;
         }
-        if (first == last) {
-            first = 0;
-            last = 0;
+        if (startIndex == endIndex) {
+            startIndex = 0;
+            endIndex = 0;
         }
     }
 
@@ -337,7 +335,7 @@ public final class PagedIndex {
 
         @Override
         protected long lastImage() {
-            return owner.lastImage;
+            return owner.lastImageMark;
         }
     }
 }

@@ -8,17 +8,27 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A large collection, stored in up to two B-trees. Its entry's value has three i64s: the logical bytes of the trees
- * (their size as charged to the memory budget), and the addresses of the two roots. For a hash with field deadlines,
- * the trailer that {@link KeyValueEntry#TIMED} describes follows.
+ * A large hash, list, set or sorted set, stored off-heap in up to two B-trees. Its entry's value has three i64s: the
+ * logical bytes of the trees (their size as charged to the memory budget), and the addresses of the two roots. For a
+ * hash with field TTLs ({@link KeyValueEntry#TIMED}), the earliest and latest field deadlines follow.
  *
  * <p>The member tree orders items by the hash of their member or, for a list, by rank. The order tree orders by score.
  * It has all members of a sorted set, or the fields of a hash that have a deadline, with the deadline as their score.
  *
- * <p>When a long range is removed from a sorted set, its members stay in the member tree for a while as
- * <em>leftovers</em>; see {@link SortedSetLazyDeleter}. The order tree alone decides what the set contains.
+ * <p>This object is also a cursor: {@code seek}, {@code step} and {@code find} load the inherited field {@code item}.
+ * The methods {@code put}, {@code removeFound} and {@code rankOfFound} act on the position of the preceding
+ * {@code find}.
+ *
+ * <p>When a long range is removed from a sorted set, its members stay in the member tree as <em>leftovers</em> until
+ * {@link SortedSetLazyDeleter} frees them. The order tree alone decides what the set contains.
  */
 final class BTreeCollection extends EncodedCollection {
+    /** The tie-break mode of a search in which items with equal keys are compared by member. */
+    private static final int COMPARE_MEMBERS = 0;
+
+    /** The tie-break mode that sorts the probe after all items with its score. */
+    private static final int AFTER_EQUAL_SCORES = 1;
+
     static final int VALUE_BYTES_MAX = 3 * Long.BYTES + KeyValueEntry.TIMED_BYTES;
 
     /** The approximate number of a collection's bytes that a sampled digest covers. */
@@ -28,7 +38,10 @@ final class BTreeCollection extends EncodedCollection {
     final BTreeCursor order = new BTreeCursor(true);
 
     private final @Nullable BTreeEditor editor;
-    /** The current member with its score or deadline, as an element of the order tree. */
+    /**
+     * An element for the order tree. It shares its member with {@code item}, and its value is the score or field
+     * deadline.
+     */
     private final CollectionElement orderElement = new CollectionElement(item);
     /** The tree key of the member that was searched last. */
     private long searchedKey;
@@ -45,12 +58,12 @@ final class BTreeCollection extends EncodedCollection {
         this.editor = editor;
     }
 
-    static long membersRoot(long value) {
-        return RawMemory.getLong(value + Long.BYTES);
+    static long membersRoot(long valueAddress) {
+        return RawMemory.getLong(valueAddress + Long.BYTES);
     }
 
-    static long orderRoot(long value) {
-        return RawMemory.getLong(value + 2 * Long.BYTES);
+    static long orderRoot(long valueAddress) {
+        return RawMemory.getLong(valueAddress + 2 * Long.BYTES);
     }
 
     BTreeCollection open(long entry) {
@@ -92,14 +105,14 @@ final class BTreeCollection extends EncodedCollection {
 
     /** Writes the start of the entry's value, and returns its length. */
     int putRoots(long target) {
-        RawMemory.putLong(target, bytes(rankedTree().root) + bytes(order.root));
+        RawMemory.putLong(target, logicalBytes(rankedTree().root) + logicalBytes(order.root));
         RawMemory.putLong(target + Long.BYTES, members.root);
         RawMemory.putLong(target + 2 * Long.BYTES, order.root);
         return 3 * Long.BYTES;
     }
 
     /** The logical bytes of a tree: those of its items, plus half a page of fixed overhead. */
-    private static long bytes(long root) {
+    private static long logicalBytes(long root) {
         return root == 0 ? 0 : BTreePage.weight(root) + BTreePage.BYTES / 2;
     }
 
@@ -120,7 +133,8 @@ final class BTreeCollection extends EncodedCollection {
                 : (int) Math.min(count, Math.ceilDiv(BTreePage.weight(rankedTree().root), SAMPLE_BYTES));
         long sliceSize = Math.ceilDiv(count, sliceCount);
         long from = sliceSize * range.sliceIndex(sliceCount);
-        long digest = KeyHash.mix(KeyHash.mix(state, count), bytes(rankedTree().root) + bytes(order.root));
+        long digest =
+                KeyHash.mix(KeyHash.mix(state, count), logicalBytes(rankedTree().root) + logicalBytes(order.root));
         for (long rank = from; rank < Math.min(count, from + sliceSize); rank++) {
             if (rank == from) {
                 seek(rank);
@@ -159,7 +173,7 @@ final class BTreeCollection extends EncodedCollection {
     @Override
     boolean find(CollectionElement probe) {
         searchedKey = BTreeCursor.keyOf(probe.member);
-        isInMemberTree = members.search(searchedKey, probe, 0);
+        isInMemberTree = members.search(searchedKey, probe, COMPARE_MEMBERS);
         if (isInMemberTree) {
             members.read(item);
         }
@@ -172,22 +186,27 @@ final class BTreeCollection extends EncodedCollection {
 
     /** Whether the item that was read from the member tree has already been removed from the sorted set. */
     boolean isLeftover() {
-        return hasLeftovers() && !searchOrder(item);
+        return hasLeftovers() && !searchOrderTree(item);
     }
 
-    private boolean searchOrder(CollectionElement probe) {
-        return order.search(BTreeCursor.keyOf(probe.value.score()), probe, 0);
+    private boolean searchOrderTree(CollectionElement probe) {
+        return order.search(BTreeCursor.keyOf(probe.value.score()), probe, COMPARE_MEMBERS);
     }
 
     @Override
     long rankOfFound() {
-        var _ = searchOrder(item);
+        var _ = searchOrderTree(item);
         return order.rank();
     }
 
+    /**
+     * Counts the items that sort before the probe's score.
+     *
+     * @param tieBreak 1 to include items with an equal score, -1 to exclude them
+     */
     @Override
-    long countBefore(CollectionElement probe, int tie) {
-        var _ = order.search(BTreeCursor.keyOf(probe.value.score()), probe, tie);
+    long countBefore(CollectionElement probe, int tieBreak) {
+        var _ = order.search(BTreeCursor.keyOf(probe.value.score()), probe, tieBreak);
         return order.rank();
     }
 
@@ -197,33 +216,33 @@ final class BTreeCollection extends EncodedCollection {
             return 0;
         }
         orderElement.value.setScore((double) now);
-        return countBefore(orderElement, 1);
+        return countBefore(orderElement, AFTER_EQUAL_SCORES);
     }
 
     @Override
-    void put(CollectionElement element, boolean found) {
-        if (found) {
-            removeFromOrder();
+    void put(CollectionElement element, boolean memberExists) {
+        if (memberExists) {
+            removeFromOrderTree();
         }
         editor().put(members, hasPairs() ? BTreePage.PAIRS : BTreePage.SINGLES, searchedKey, element, isInMemberTree);
         if (type == ValueType.SORTED_SET) {
-            addToOrder(element);
+            addToOrderTree(element);
         } else if (element.deadline != 0) {
             orderElement.member.setFrom(element.member);
             orderElement.value.setScore((double) element.deadline);
-            addToOrder(orderElement);
+            addToOrderTree(orderElement);
         }
     }
 
-    private void addToOrder(CollectionElement element) {
-        var _ = searchOrder(element);
+    private void addToOrderTree(CollectionElement element) {
+        var _ = searchOrderTree(element);
         editor().put(order, BTreePage.PAIRS, BTreeCursor.keyOf(element.value.score()), element, /* replaces= */ false);
     }
 
-    private void removeFromOrder() {
+    private void removeFromOrderTree() {
         if (type == ValueType.SORTED_SET || item.deadline != 0) {
             orderElement.value.setScore(type == ValueType.SORTED_SET ? item.value.score() : (double) item.deadline);
-            if (!searchOrder(orderElement)) {
+            if (!searchOrderTree(orderElement)) {
                 throw new IllegalStateException("the two trees of a collection differ");
             }
             editor().remove(order);
@@ -232,7 +251,7 @@ final class BTreeCollection extends EncodedCollection {
 
     @Override
     void removeFound() {
-        removeFromOrder();
+        removeFromOrderTree();
         editor().remove(members);
     }
 
@@ -262,6 +281,7 @@ final class BTreeCollection extends EncodedCollection {
      */
     @Override
     void removeRange(long from, long count) {
+        // Members are removed from the member tree one by one. A list skips this, because its only tree is cut below.
         for (long removed = 0; type != ValueType.LIST && removed < count; removed++) {
             if (removed == 0) {
                 order.seek(from);
@@ -269,7 +289,7 @@ final class BTreeCollection extends EncodedCollection {
                 order.step(1);
             }
             order.read(item);
-            if (!members.search(BTreeCursor.keyOf(item.member), item, 0)) {
+            if (!members.search(BTreeCursor.keyOf(item.member), item, COMPARE_MEMBERS)) {
                 throw new IllegalStateException("the two trees of a collection differ");
             }
             editor().remove(members);
@@ -289,7 +309,7 @@ final class BTreeCollection extends EncodedCollection {
         for (long rank = 0; rank < count(); rank++) {
             seek(rank);
             long hash = BTreeCursor.keyOf(item.member);
-            editor().put(members, BTreePage.PAIRS, hash, item, members.search(hash, item, 0));
+            editor().put(members, BTreePage.PAIRS, hash, item, members.search(hash, item, COMPARE_MEMBERS));
         }
         return oldRoot;
     }

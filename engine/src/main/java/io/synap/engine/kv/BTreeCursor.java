@@ -10,6 +10,9 @@ import io.synap.protocol.memory.RawMemory;
  * item of the child, so it takes logarithmic time even if all keys are equal.
  */
 final class BTreeCursor {
+    /** The offset of the item count in an inner page's record, after the child's address. */
+    private static final int CHILD_COUNT_OFFSET = 8;
+
     /** An unreachable height: sparse neighbours are merged, so a tree of this height would not fit in any memory. */
     private static final int LEVELS_MAX = 24;
 
@@ -21,8 +24,11 @@ final class BTreeCursor {
     long root;
 
     private final boolean byScore;
+
+    /** The reusable state of a root-to-leaf search: the current page and level, and an estimate of a hash's slot. */
     private final BTreeDescent descent = new BTreeDescent();
-    private final CollectionElement compared = new CollectionElement();
+
+    private final CollectionElement candidate = new CollectionElement();
 
     /**
      * Creates a cursor.
@@ -34,7 +40,10 @@ final class BTreeCursor {
         this.byScore = byScore;
     }
 
-    /** The key of a member in a hash-ordered tree; never negative. */
+    /**
+     * Returns the key of a member in a hash-ordered tree: the high bits of its hash. The sign bit is clear, and so are
+     * the low bits, in which a slot stores its record's offset.
+     */
     static long keyOf(CollectionScalar member) {
         return member.hash() >>> (BTreePage.OFFSET_BITS + 1) << BTreePage.OFFSET_BITS;
     }
@@ -72,6 +81,8 @@ final class BTreeCursor {
                 }
             } else {
                 index = BTreePage.slots(page);
+                // Counting from the end makes remaining negative. Steps back by at least one child, until remaining is
+                // an offset into that child.
                 for (remaining -= total; remaining < 0 || index == BTreePage.slots(page); ) {
                     remaining += BTreePage.childCount(page, --index);
                 }
@@ -82,6 +93,7 @@ final class BTreeCursor {
         slots[0] = (int) remaining;
     }
 
+    /** Records the page and slot on the path, and returns the child page of that slot. */
     private long descend(int level, long page, int index) {
         pages[level] = page;
         slots[level] = index;
@@ -90,12 +102,12 @@ final class BTreeCursor {
 
     /**
      * Moves to an item and returns true. If the item is absent, moves to its insertion point, which may be after the
-     * last item of a leaf.
+     * last item of a leaf, and returns false.
      *
-     * @param tie if it is not 0, members are not compared: the probe sorts before (-1) or after (1) all items with its
+     * @param tieBreak 0 to compare members; otherwise the probe sorts before (-1) or after (1) all items with its
      *     hash or score
      */
-    boolean search(long key, CollectionElement probe, int tie) {
+    boolean search(long key, CollectionElement probe, int tieBreak) {
         if (root == 0) {
             return false;
         }
@@ -104,12 +116,14 @@ final class BTreeCursor {
             int level = descent.level;
             int index =
                     byScore ? BTreePage.lowerBound(page, descent.firstKeyedSlot(), key) : descent.lowerBoundByHash();
-            int slotOrComplement = descent.hasKeyAt(index) ? searchTies(page, index, key, probe, tie) : ~index;
+            int slotOrComplement = descent.hasKeyAt(index) ? searchTies(page, index, key, probe, tieBreak) : ~index;
             pages[level] = page;
             if (level == 0) {
                 slots[0] = slotOrComplement >= 0 ? slotOrComplement : ~slotOrComplement;
                 return slotOrComplement >= 0;
             }
+            // A negative result is the complement of the insertion point. The probe then belongs to the child before
+            // that point.
             slots[level] = slotOrComplement >= 0 ? slotOrComplement : ~slotOrComplement - 1;
             descent.descend(slots[level]);
         }
@@ -119,12 +133,12 @@ final class BTreeCursor {
      * Searches among slots with equal keys. Returns the slot that starts with the probe, or the complement of the first
      * slot after it.
      */
-    private int searchTies(long page, int from, long key, CollectionElement probe, int tie) {
+    private int searchTies(long page, int from, long key, CollectionElement probe, int tieBreak) {
         int low = from;
         int high = BTreePage.slots(page);
         // Usually only the first slot has the key.
         for (int middle = low; low < high; middle = (low + high) >>> 1) {
-            int comparison = BTreePage.key(page, middle) != key ? -1 : compare(key, probe, tie, page, middle);
+            int comparison = BTreePage.key(page, middle) != key ? -1 : compare(key, probe, tieBreak, page, middle);
             if (comparison == 0) {
                 return middle;
             }
@@ -135,20 +149,21 @@ final class BTreeCursor {
     }
 
     /** Compares the probe with the first item in the subtree of a slot. */
-    private int compare(long key, CollectionElement probe, int tie, long page, int slot) {
+    private int compare(long key, CollectionElement probe, int tieBreak, long page, int slot) {
         long leaf = page;
         int index = slot;
         for (; BTreePage.level(leaf) > 0; index = 0) {
             leaf = BTreePage.child(leaf, index);
         }
+        // An inner key is only a lower bound, so a first item with a different key sorts after the probe.
         if (BTreePage.key(leaf, index) != key) {
             return -1;
         }
-        var _ = compared.read(BTreePage.record(leaf, index), BTreePage.hasPairs(leaf));
+        var _ = candidate.read(BTreePage.record(leaf, index), BTreePage.hasPairs(leaf));
         if (byScore) {
-            return probe.compareByScore(compared, tie);
+            return probe.compareByScore(candidate, tieBreak);
         }
-        return tie != 0 ? tie : probe.member.compareText(compared.member);
+        return tieBreak != 0 ? tieBreak : probe.member.compareText(candidate.member);
     }
 
     /** The number of items before the position. */
@@ -202,11 +217,11 @@ final class BTreeCursor {
     }
 
     /** Adds to the item count and the logical bytes (weight) of the pages on the path, from a level up to the root. */
-    void addTotals(int from, long count, long weight) {
-        BTreePage.addTotals(pages[from], count, weight);
-        for (int level = from + 1, height = height(); level <= height; level++) {
+    void addTotals(int fromLevel, long count, long weight) {
+        BTreePage.addTotals(pages[fromLevel], count, weight);
+        for (int level = fromLevel + 1, height = height(); level <= height; level++) {
             BTreePage.addTotals(pages[level], count, weight);
-            long childCountAddress = BTreePage.record(pages[level], slots[level]) + 8;
+            long childCountAddress = BTreePage.record(pages[level], slots[level]) + CHILD_COUNT_OFFSET;
             RawMemory.putLong(childCountAddress, RawMemory.getLong(childCountAddress) + count);
         }
     }

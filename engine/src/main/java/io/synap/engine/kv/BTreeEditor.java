@@ -16,29 +16,35 @@ import io.synap.protocol.memory.RawMemory;
  * item count, and the <em>weight</em>, which is the logical bytes charged to the memory budget.
  */
 final class BTreeEditor {
-    private static final int SPARSE_BELOW = BTreePage.CAPACITY_BYTES / 4;
-    private static final int MERGED_MAX = BTreePage.CAPACITY_BYTES * 3 / 4;
+    private static final int MERGE_THRESHOLD_BYTES = BTreePage.CAPACITY_BYTES / 4;
+    private static final int MERGED_BYTES_MAX = BTreePage.CAPACITY_BYTES * 3 / 4;
     /** A page that is fuller than this is split instead of compacted, because it would soon need another compaction. */
-    private static final int COMPACTED_MAX = BTreePage.CAPACITY_BYTES * 15 / 16;
+    private static final int COMPACTED_BYTES_MAX = BTreePage.CAPACITY_BYTES * 15 / 16;
 
-    private final BTreePageAllocator pages;
+    private final BTreePageAllocator allocator;
 
     /** The encoded item or child pointer that is being inserted. */
-    private final NativeBuffer record = new NativeBuffer(CollectionElement.TREE_BYTES_MAX);
+    private final NativeBuffer recordBuffer = new NativeBuffer(CollectionElement.TREE_BYTES_MAX);
 
-    private final CollectionElement measured = new CollectionElement();
+    private final CollectionElement scratchElement = new CollectionElement();
 
-    BTreeEditor(BTreePageAllocator pages) {
-        this.pages = pages;
+    BTreeEditor(BTreePageAllocator allocator) {
+        this.allocator = allocator;
     }
 
-    /** Inserts an item at the position, or replaces the item there. */
+    /**
+     * Inserts an item at the position, or replaces the item there. A long text is stored outside the page, as a
+     * reference-counted large value.
+     *
+     * @param shape the record format: LIST, SINGLES (members only) or PAIRS (members with a value or score)
+     * @param key the sort key derived from the item's hash or score; 0 in a list
+     */
     void put(BTreeCursor cursor, int shape, long key, CollectionElement item, boolean replaces) {
-        long recordAddress = record.address();
-        int length = (int) (item.put(recordAddress, shape == BTreePage.PAIRS, pages.largeValues) - recordAddress);
+        long recordAddress = recordBuffer.address();
+        int length = (int) (item.put(recordAddress, shape == BTreePage.PAIRS, allocator.largeValues) - recordAddress);
         long largeBytes = largeBytes(item, shape);
         if (cursor.root == 0) {
-            cursor.root = pages.create(0, shape);
+            cursor.root = allocator.create(0, shape);
             cursor.seek(0);
         }
         unsharePath(cursor, 0);
@@ -47,17 +53,17 @@ final class BTreeEditor {
         if (largeBytes > 0) {
             BTreePage.markLarge(leaf);
         }
-        long weight = weight(length, shape) + largeBytes;
+        long weight = recordWeight(length, shape) + largeBytes;
         if (!replaces) {
             cursor.addTotals(0, 1, weight);
         } else {
-            int oldLength = length(leaf, index);
+            int oldLength = recordLength(leaf, index);
             if (oldLength == length && !BTreePage.hasLarge(leaf)) {
                 RawMemory.copy(recordAddress, BTreePage.record(leaf, index), length);
                 return;
             }
-            cursor.addTotals(0, 0, weight - weight(leaf, index));
-            pages.releaseRecord(leaf, index);
+            cursor.addTotals(0, 0, weight - slotWeight(leaf, index));
+            allocator.releaseRecord(leaf, index);
             BTreePage.removeSlots(leaf, index, 1, oldLength);
         }
         if (tryMakeSpace(leaf, length)) {
@@ -72,63 +78,66 @@ final class BTreeEditor {
         if (BTreePage.gap(page) >= length + BTreePage.SLOT_BYTES) {
             return true;
         }
-        if (BTreePage.usedBytes(page) + length + BTreePage.SLOT_BYTES > COMPACTED_MAX) {
+        if (BTreePage.usedBytes(page) + length + BTreePage.SLOT_BYTES > COMPACTED_BYTES_MAX) {
             return false;
         }
         compact(page);
         return true;
     }
 
-    /** Inserts the record into a full page, whose totals already include it. */
-    private void split(BTreeCursor cursor, int level, int index, long key, int length, boolean atEnd) {
+    /**
+     * Splits a full page, inserts the buffered record, and links the added page into the parent, which may split in
+     * turn. The full page's totals must already include the record.
+     */
+    private void split(BTreeCursor cursor, int level, int index, long key, int length, boolean isAtTreeEdge) {
         long fullPage = cursor.pages[level];
-        long newPage = pages.create(level, BTreePage.shape(fullPage));
+        long newPage = allocator.create(level, BTreePage.shape(fullPage));
         int slots = BTreePage.slots(fullPage);
-        int splitIndex = atEnd ? index : middle(fullPage);
+        int splitIndex = isAtTreeEdge ? index : middleSlot(fullPage);
         // For an insertion before the first item, the new page becomes the left page, and nothing has to move.
         long left = splitIndex == 0 ? newPage : fullPage;
         long right = splitIndex == 0 ? fullPage : newPage;
         int moved = splitIndex == 0 ? 0 : slots - splitIndex;
-        append(fullPage, slots - moved, slots, newPage);
+        appendRecords(fullPage, slots - moved, slots, newPage);
         BTreePage.removeSlots(
                 fullPage, slots - moved, moved, BTreePage.usedBytes(newPage) - moved * BTreePage.SLOT_BYTES);
         if (index <= splitIndex && index < slots) {
             compact(left);
-            BTreePage.insert(left, index, key, record.address(), length);
+            BTreePage.insert(left, index, key, recordBuffer.address(), length);
         } else {
-            BTreePage.insert(right, index - splitIndex, key, record.address(), length);
+            BTreePage.insert(right, index - splitIndex, key, recordBuffer.address(), length);
         }
         for (int i = BTreePage.slots(newPage) - 1; i >= 0; i--) {
-            BTreePage.addTotals(newPage, count(newPage, i), weight(newPage, i));
+            BTreePage.addTotals(newPage, slotItemCount(newPage, i), slotWeight(newPage, i));
         }
         BTreePage.addTotals(fullPage, -BTreePage.count(newPage), -BTreePage.weight(newPage));
         if (fullPage == cursor.root) {
-            cursor.root = pages.create(level + 1, BTreePage.shape(left));
+            cursor.root = allocator.create(level + 1, BTreePage.shape(left));
             BTreePage.addTotals(
                     cursor.root,
                     BTreePage.count(left) + BTreePage.count(right),
                     BTreePage.weight(left) + BTreePage.weight(right));
             // This record is a placeholder. It is overwritten below with the pointer to the left page.
-            BTreePage.insert(cursor.root, 0, 0, record.address(), BTreePage.CHILD_BYTES);
+            BTreePage.insert(cursor.root, 0, 0, recordBuffer.address(), BTreePage.CHILD_BYTES);
             cursor.pages[level + 1] = cursor.root;
             cursor.slots[level + 1] = 0;
         }
         long parent = cursor.pages[level + 1];
         int slot = cursor.slots[level + 1];
         BTreePage.putChild(BTreePage.record(parent, slot), left);
-        BTreePage.putChild(record.address(), right);
+        BTreePage.putChild(recordBuffer.address(), right);
         if (tryMakeSpace(parent, BTreePage.CHILD_BYTES)) {
-            BTreePage.insert(parent, slot + 1, BTreePage.key(right, 0), record.address(), BTreePage.CHILD_BYTES);
+            BTreePage.insert(parent, slot + 1, BTreePage.key(right, 0), recordBuffer.address(), BTreePage.CHILD_BYTES);
         } else {
-            split(cursor, level + 1, slot + 1, BTreePage.key(right, 0), BTreePage.CHILD_BYTES, atEnd);
+            split(cursor, level + 1, slot + 1, BTreePage.key(right, 0), BTreePage.CHILD_BYTES, isAtTreeEdge);
         }
     }
 
     /** The first slot after half of a page's content. */
-    private static int middle(long page) {
+    private static int middleSlot(long page) {
         int index = 0;
         for (int remaining = BTreePage.usedBytes(page) / 2; remaining > 0; index++) {
-            remaining -= length(page, index) + BTreePage.SLOT_BYTES;
+            remaining -= recordLength(page, index) + BTreePage.SLOT_BYTES;
         }
         return index;
     }
@@ -136,15 +145,15 @@ final class BTreeEditor {
     /** Rewrites a page without the gaps that removed records have left. */
     private void compact(long page) {
         if (BTreePage.gap(page) + BTreePage.usedBytes(page) < BTreePage.CAPACITY_BYTES) {
-            long copy = pages.plainCopy(page);
+            long copy = allocator.plainCopy(page);
             BTreePage.clear(page);
-            append(copy, 0, BTreePage.slots(copy), page);
-            pages.free(copy);
+            appendRecords(copy, 0, BTreePage.slots(copy), page);
+            allocator.free(copy);
         }
     }
 
-    /** Copies records to the end of another page; their references go with them. */
-    private static void append(long source, int from, int to, long target) {
+    /** Copies records to the end of another page, which takes over their references to child pages and large values. */
+    private static void appendRecords(long source, int from, int to, long target) {
         if (BTreePage.hasLarge(source)) {
             BTreePage.markLarge(target);
         }
@@ -154,7 +163,7 @@ final class BTreeEditor {
                     BTreePage.slots(target),
                     BTreePage.key(source, index),
                     BTreePage.record(source, index),
-                    length(source, index));
+                    recordLength(source, index));
         }
     }
 
@@ -168,6 +177,7 @@ final class BTreeEditor {
         for (long remaining = count; remaining > 0; ) {
             cursor.seek(from);
             int level = 0;
+            // Climbs while the whole current page lies inside the range.
             while (level < cursor.height()
                     && cursor.slots[level] == 0
                     && BTreePage.count(cursor.pages[level]) <= remaining) {
@@ -175,8 +185,8 @@ final class BTreeEditor {
             }
             long page = cursor.pages[level];
             int end = cursor.slots[level];
-            for (; end < BTreePage.slots(page) && count(page, end) <= remaining; end++) {
-                remaining -= count(page, end);
+            for (; end < BTreePage.slots(page) && slotItemCount(page, end) <= remaining; end++) {
+                remaining -= slotItemCount(page, end);
             }
             int lowestLevel = removeSlots(cursor, level, end - cursor.slots[level]);
             // Rebalance only at the end. An earlier merge would pull the range into the preceding page, leaf after
@@ -196,10 +206,10 @@ final class BTreeEditor {
         long weight = 0;
         int bytes = 0;
         for (int index = from; index < from + slots; index++) {
-            count += count(page, index);
-            weight += weight(page, index);
-            bytes += length(page, index);
-            pages.releaseRecord(page, index);
+            count += slotItemCount(page, index);
+            weight += slotWeight(page, index);
+            bytes += recordLength(page, index);
+            allocator.releaseRecord(page, index);
         }
         cursor.addTotals(level, -count, -weight);
         BTreePage.removeSlots(page, from, slots, bytes);
@@ -211,7 +221,7 @@ final class BTreeEditor {
             } else {
                 BTreePage.removeSlots(cursor.pages[lowestLevel], cursor.slots[lowestLevel], 1, BTreePage.CHILD_BYTES);
             }
-            pages.free(empty);
+            allocator.free(empty);
         }
         return lowestLevel;
     }
@@ -224,14 +234,14 @@ final class BTreeEditor {
         for (int level = lowestLevel; level < cursor.height(); level++) {
             long parent = cursor.pages[level + 1];
             int index = cursor.slots[level + 1];
-            if (BTreePage.usedBytes(cursor.pages[level]) < SPARSE_BELOW && !merge(parent, index)) {
+            if (BTreePage.usedBytes(cursor.pages[level]) < MERGE_THRESHOLD_BYTES && !merge(parent, index)) {
                 var _ = merge(parent, index - 1);
             }
         }
         while (cursor.height() > 0 && BTreePage.slots(cursor.root) == 1) {
             long onlyChild = BTreePage.child(cursor.root, 0);
             BTreePageAllocator.retain(onlyChild);
-            pages.release(cursor.root);
+            allocator.release(cursor.root);
             cursor.root = onlyChild;
         }
     }
@@ -242,18 +252,20 @@ final class BTreeEditor {
                 || index + 1 >= BTreePage.slots(parent)
                 || BTreePage.usedBytes(BTreePage.child(parent, index))
                                 + BTreePage.usedBytes(BTreePage.child(parent, index + 1))
-                        > MERGED_MAX) {
+                        > MERGED_BYTES_MAX) {
             return false;
         }
-        long left = pages.unshare(BTreePage.child(parent, index));
-        long right = pages.unshare(BTreePage.child(parent, index + 1));
+        long left = allocator.unshare(BTreePage.child(parent, index));
+        long right = allocator.unshare(BTreePage.child(parent, index + 1));
         if (BTreePage.level(right) > 0) {
+            // The first key of an inner page is unused. That slot is about to follow others, so it takes its lower
+            // bound from the parent.
             BTreePage.setKey(right, 0, BTreePage.key(parent, index + 1));
         }
         compact(left);
-        append(right, 0, BTreePage.slots(right), left);
+        appendRecords(right, 0, BTreePage.slots(right), left);
         BTreePage.addTotals(left, BTreePage.count(right), BTreePage.weight(right));
-        pages.free(right);
+        allocator.free(right);
         BTreePage.putChild(BTreePage.record(parent, index), left);
         BTreePage.removeSlots(parent, index + 1, 1, BTreePage.CHILD_BYTES);
         return true;
@@ -261,11 +273,11 @@ final class BTreeEditor {
 
     /** Copies the shared pages of the path, from the root down to a level, so that they can be modified. */
     private void unsharePath(BTreeCursor cursor, int lowestLevel) {
-        cursor.root = pages.unshare(cursor.root);
+        cursor.root = allocator.unshare(cursor.root);
         int height = cursor.height();
         cursor.pages[height] = cursor.root;
         for (int level = height - 1; level >= lowestLevel; level--) {
-            long page = pages.unshare(cursor.pages[level]);
+            long page = allocator.unshare(cursor.pages[level]);
             if (page != cursor.pages[level]) {
                 cursor.pages[level] = page;
                 BTreePage.putChild(BTreePage.record(cursor.pages[level + 1], cursor.slots[level + 1]), page);
@@ -273,31 +285,31 @@ final class BTreeEditor {
         }
     }
 
-    private static int length(long page, int index) {
+    private static int recordLength(long page, int index) {
         long recordAddress = BTreePage.record(page, index);
         return BTreePage.level(page) > 0
                 ? BTreePage.CHILD_BYTES
                 : (int) (CollectionElement.skip(recordAddress, BTreePage.hasPairs(page)) - recordAddress);
     }
 
-    private static long count(long page, int index) {
+    private static long slotItemCount(long page, int index) {
         return BTreePage.level(page) > 0 ? BTreePage.childCount(page, index) : 1;
     }
 
-    private long weight(long page, int index) {
+    private long slotWeight(long page, int index) {
         if (BTreePage.level(page) > 0) {
             return BTreePage.weight(BTreePage.child(page, index));
         }
         long recordAddress = BTreePage.record(page, index);
-        int length = (int) (measured.read(recordAddress, BTreePage.hasPairs(page)) - recordAddress);
-        return weight(length, BTreePage.shape(page)) + largeBytes(measured, BTreePage.shape(page));
+        int length = (int) (scratchElement.read(recordAddress, BTreePage.hasPairs(page)) - recordAddress);
+        return recordWeight(length, BTreePage.shape(page)) + largeBytes(scratchElement, BTreePage.shape(page));
     }
 
     /**
      * The logical bytes of a record. They assume a fixed fill factor: full pages for lists, and two thirds for other
      * trees.
      */
-    private static long weight(int length, int shape) {
+    private static long recordWeight(int length, int shape) {
         return (length + BTreePage.SLOT_BYTES) * (shape == BTreePage.LIST ? 2L : 3L) / 2;
     }
 

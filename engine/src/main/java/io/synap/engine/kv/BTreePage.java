@@ -33,15 +33,20 @@ final class BTreePage {
     static final int OFFSET_BITS = 12;
     static final long KEY_MASK = -1L << OFFSET_BITS;
 
+    /** The shape of a list's tree, whose items are ordered by position. */
     static final int LIST = 0;
+
+    /** The shape of a set's tree, whose items have only a member. */
     static final int SINGLES = 1;
+
+    /** The shape of a tree whose items have a member and a value or score. */
     static final int PAIRS = 2;
 
     private static final int HEADER_BYTES = 32;
     static final int CAPACITY_BYTES = BYTES - HEADER_BYTES;
 
     private static final int SLOT_COUNT_OFFSET = 8;
-    private static final int HEAP_START_OFFSET = 10;
+    private static final int RECORDS_START_OFFSET = 10;
     private static final int RECORD_BYTES_OFFSET = 12;
     private static final int COUNT_OFFSET = 16;
     private static final int WEIGHT_OFFSET = 24;
@@ -51,6 +56,7 @@ final class BTreePage {
 
     /** Initializes an empty page with one reference, and returns its address. */
     static long format(long page, int level, int shape) {
+        // One little-endian write sets the reference count (1), the level and the shape.
         RawMemory.putLong(page, 1 | (long) level << 32 | (long) shape << 40);
         clear(page);
         RawMemory.putLong(page + COUNT_OFFSET, 0);
@@ -103,7 +109,7 @@ final class BTreePage {
 
     /** The bytes between the slots and the records. */
     static int gap(long page) {
-        return RawMemory.getUnsignedShort(page + HEAP_START_OFFSET) - HEADER_BYTES - slots(page) * SLOT_BYTES;
+        return RawMemory.getUnsignedShort(page + RECORDS_START_OFFSET) - HEADER_BYTES - slots(page) * SLOT_BYTES;
     }
 
     /** The number of items in the subtree. Address 0 stands for an empty tree. */
@@ -159,13 +165,14 @@ final class BTreePage {
     static int lowerBound(long page, int from, long key) {
         int slots = slots(page);
         int index = from;
-        // Unlike the reads of a binary search, these reads are independent, so their cache misses overlap.
+        // Probes the last slot of each group of eight, then scans one group. Unlike the reads of a binary search, these
+        // reads are independent, so their cache misses overlap.
         for (int probe = from + SLOTS_PER_CACHE_LINE - 1; probe < slots; probe += SLOTS_PER_CACHE_LINE) {
-            index += isBelow(page, probe, key) * SLOTS_PER_CACHE_LINE;
+            index += oneIfBelow(page, probe, key) * SLOTS_PER_CACHE_LINE;
         }
         int end = Math.min(slots, index + SLOTS_PER_CACHE_LINE - 1);
         for (int probe = index; probe < end; probe++) {
-            index += isBelow(page, probe, key);
+            index += oneIfBelow(page, probe, key);
         }
         return index;
     }
@@ -191,34 +198,35 @@ final class BTreePage {
      * Returns 1 if the slot's key is below the given key, otherwise 0. To avoid a branch, it takes the sign bit of the
      * difference; halving both sides prevents overflow.
      */
-    private static int isBelow(long page, int index, long key) {
+    private static int oneIfBelow(long page, int index, long key) {
         return (int) (((RawMemory.getLong(slot(page, index)) >> 1) - (key >> 1)) >>> 63);
     }
 
     /** Copies a record into the gap, which must have capacity for it and its slot. */
     static void insert(long page, int index, long key, long record, int length) {
         int slots = slots(page);
-        int offset = RawMemory.getUnsignedShort(page + HEAP_START_OFFSET) - length;
+        int offset = RawMemory.getUnsignedShort(page + RECORDS_START_OFFSET) - length;
         RawMemory.copy(record, page + offset, length);
         if (index < slots) {
             RawMemory.copy(slot(page, index), slot(page, index + 1), (long) (slots - index) * SLOT_BYTES);
         }
         RawMemory.putLong(slot(page, index), key | offset);
-        RawMemory.putShort(page + HEAP_START_OFFSET, (short) offset);
-        resize(page, 1, length);
+        RawMemory.putShort(page + RECORDS_START_OFFSET, (short) offset);
+        adjustCounts(page, 1, length);
     }
 
     /** Removes slots whose records have this many bytes in all. */
     static void removeSlots(long page, int index, int slots, int recordBytes) {
-        int heap = RawMemory.getUnsignedShort(page + HEAP_START_OFFSET);
-        if (slots == 1 && record(page, index) == page + heap) {
-            RawMemory.putShort(page + HEAP_START_OFFSET, (short) (heap + recordBytes));
+        int recordsStart = RawMemory.getUnsignedShort(page + RECORDS_START_OFFSET);
+        // The lowest record borders the free space, so its bytes are reclaimed at once.
+        if (slots == 1 && record(page, index) == page + recordsStart) {
+            RawMemory.putShort(page + RECORDS_START_OFFSET, (short) (recordsStart + recordBytes));
         }
         RawMemory.copy(slot(page, index + slots), slot(page, index), (long) (slots(page) - index - slots) * SLOT_BYTES);
-        resize(page, -slots, -recordBytes);
+        adjustCounts(page, -slots, -recordBytes);
     }
 
-    private static void resize(long page, int slots, int recordBytes) {
+    private static void adjustCounts(long page, int slots, int recordBytes) {
         RawMemory.putShort(page + SLOT_COUNT_OFFSET, (short) (slots(page) + slots));
         RawMemory.putShort(page + RECORD_BYTES_OFFSET, (short)
                 (RawMemory.getUnsignedShort(page + RECORD_BYTES_OFFSET) + recordBytes));

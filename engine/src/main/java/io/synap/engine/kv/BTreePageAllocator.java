@@ -23,17 +23,20 @@ public final class BTreePageAllocator {
      */
     private static final int COMPACTED_PAGES_MIN = 128;
 
+    /** The allocator for members and values that are too long to be stored inside a page. */
     final LargeValueAllocator largeValues;
 
     private final SlabAllocator slab;
-    private final CollectionElement item = new CollectionElement();
+    private final CollectionElement scratchElement = new CollectionElement();
     /** The roots that readers have released without the lock. */
     private final Queue<Long> pendingReleases = new ConcurrentLinkedQueue<>();
 
     /** Set after a root is added to {@link #pendingReleases}, and cleared before that queue is drained. */
     private volatile boolean hasPendingReleases;
 
+    /** The address of the first page in the linked list of unreferenced pages; 0 if the list is empty. */
     private long unusedHead;
+
     private long allocatedPages;
     /** The most pages that were allocated at once since the last compaction. */
     private long peakPages;
@@ -48,7 +51,7 @@ public final class BTreePageAllocator {
         return slab.pageBytes() + largeValues.slabBytes();
     }
 
-    /** Drops the references of an entry with trees. */
+    /** Releases both tree roots of a large collection's entry. */
     public void releaseTrees(long entry) {
         release(BTreeCollection.membersRoot(KeyValueEntry.value(entry)));
         release(BTreeCollection.orderRoot(KeyValueEntry.value(entry)));
@@ -75,7 +78,10 @@ public final class BTreePageAllocator {
         return slab.allocate(BTreePage.BYTES);
     }
 
-    /** Returns whether defragmentation is worthwhile. If so, the caller must run the {@link BTreeDefragmenter}. */
+    /**
+     * Returns whether defragmentation is worthwhile; if so, the caller must run the {@link BTreeDefragmenter}. Resets
+     * the peak page count once it has been undercut far enough.
+     */
     boolean beginCompaction() {
         if (unusedHead != 0 || peakPages - allocatedPages < Math.max(COMPACTED_PAGES_MIN, peakPages / 4)) {
             return false;
@@ -102,10 +108,10 @@ public final class BTreePageAllocator {
 
     /** Returns the page if it is not shared. Otherwise returns a private copy, and releases the original. */
     long unshare(long page) {
-        return BTreePage.references(page) == 1 ? page : copy(page);
+        return BTreePage.references(page) == 1 ? page : copyAndRelease(page);
     }
 
-    private long copy(long page) {
+    private long copyAndRelease(long page) {
         long copy = allocate();
         RawMemory.copy(page, copy, BTreePage.BYTES);
         BTreePage.setReferences(copy, 1);
@@ -113,9 +119,9 @@ public final class BTreePageAllocator {
             if (BTreePage.level(copy) > 0) {
                 retain(BTreePage.child(copy, slot));
             } else {
-                var _ = item.read(BTreePage.record(copy, slot), BTreePage.hasPairs(copy));
-                retainLarge(item.member.large());
-                retainLarge(BTreePage.hasPairs(copy) ? item.value.large() : 0);
+                var _ = scratchElement.read(BTreePage.record(copy, slot), BTreePage.hasPairs(copy));
+                retainLarge(scratchElement.member.large());
+                retainLarge(BTreePage.hasPairs(copy) ? scratchElement.value.large() : 0);
             }
         }
         release(page);
@@ -171,12 +177,16 @@ public final class BTreePageAllocator {
         if (BTreePage.level(page) > 0) {
             release(BTreePage.child(page, slot));
         } else if (BTreePage.hasLarge(page)) {
-            var _ = item.read(BTreePage.record(page, slot), BTreePage.hasPairs(page));
-            releaseLarge(item.member.large());
-            releaseLarge(BTreePage.hasPairs(page) ? item.value.large() : 0);
+            var _ = scratchElement.read(BTreePage.record(page, slot), BTreePage.hasPairs(page));
+            releaseLarge(scratchElement.member.large());
+            releaseLarge(BTreePage.hasPairs(page) ? scratchElement.value.large() : 0);
         }
     }
 
+    /**
+     * Drops a reference to the large value at this address, unless the address is 0. The last reference is dropped with
+     * {@code disown}, so that the value is freed.
+     */
     private void releaseLarge(long value) {
         if (value != 0 && largeValues.isUnshared(value)) {
             largeValues.disown(value);

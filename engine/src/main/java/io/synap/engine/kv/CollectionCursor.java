@@ -34,18 +34,23 @@ public final class CollectionCursor implements AutoCloseable {
     private final BTreeCollection trees = new BTreeCollection(null);
     private final CollectionElement probe = new CollectionElement();
     /** The allocator to which a retained cursor returns its references; null if it holds none. */
-    private final AtomicReference<@Nullable BTreePageAllocator> retainedFrom = new AtomicReference<>();
+    private final AtomicReference<@Nullable BTreePageAllocator> retainedAllocator = new AtomicReference<>();
 
     private @Nullable PackedCollection packed;
     private @Nullable BTreePageAllocator pages;
     private EncodedCollection collection = trees;
-    private long time;
+    private long readTime;
     private long rankCount;
     private long size;
     private long currentRank;
     private long chunksWritten;
 
-    /** Adds the items of an entry with trees to a digest. */
+    /**
+     * Mixes the items of a B-tree collection into a digest for comparing replicas.
+     *
+     * @param entry the native address of the key's entry
+     * @param state the digest so far
+     */
     public static long digest(long entry, long state, ShardDigestRange range) {
         return new BTreeCollection(null).open(entry).digest(state, range);
     }
@@ -57,11 +62,11 @@ public final class CollectionCursor implements AutoCloseable {
         if (type == ValueType.LIST) {
             return compact && KeyValueEntry.valueLength(entry) <= LISTPACK_LIST_BYTES_MAX ? "listpack" : "quicklist";
         }
-        PackedCollection small = compact ? new PackedCollection().open(entry) : new PackedCollection();
-        for (int rank = 0; rank < small.count(); rank++) {
-            small.seek(rank);
-            compact &= small.item.member.length() <= LISTPACK_TEXT_BYTES_MAX
-                    && (type != ValueType.HASH || small.item.value.length() <= LISTPACK_TEXT_BYTES_MAX);
+        PackedCollection packedItems = compact ? new PackedCollection().open(entry) : new PackedCollection();
+        for (int rank = 0; rank < packedItems.count(); rank++) {
+            packedItems.seek(rank);
+            compact &= packedItems.item.member.length() <= LISTPACK_TEXT_BYTES_MAX
+                    && (type != ValueType.HASH || packedItems.item.value.length() <= LISTPACK_TEXT_BYTES_MAX);
         }
         if (compact) {
             return KeyValueEntry.has(entry, KeyValueEntry.INTEGERS) ? "intset" : "listpack";
@@ -83,6 +88,7 @@ public final class CollectionCursor implements AutoCloseable {
     }
 
     CollectionCursor open(BTreePageAllocator owner, long entry, long now) {
+        // Frees oversized text buffers from the previous collection.
         collection.item.member.shrink();
         collection.item.value.shrink();
         if (entry == 0) {
@@ -91,8 +97,9 @@ public final class CollectionCursor implements AutoCloseable {
             collection = KeyValueEntry.has(entry, KeyValueEntry.TREES) ? trees.open(entry) : packed().open(entry);
         }
         pages = owner;
-        time = now;
+        readTime = now;
         rankCount = collection.count();
+        // The flag TIMED marks a hash with field TTLs.
         boolean hasExpiredFields = entry != 0
                 && KeyValueEntry.has(entry, KeyValueEntry.TIMED)
                 && KeyValueEntry.firstFieldDeadline(entry) <= now;
@@ -134,7 +141,7 @@ public final class CollectionCursor implements AutoCloseable {
         }
         collection.seek(rank);
         currentRank = rank;
-        return !collection.item.isExpired(time) || next();
+        return !collection.item.isExpired(readTime) || next();
     }
 
     /** Moves to the next item, after {@link #seek} or {@link #rankOf}; false at the end. */
@@ -151,7 +158,7 @@ public final class CollectionCursor implements AutoCloseable {
         while (currentRank + direction >= 0 && currentRank + direction < rankCount) {
             collection.step(direction);
             currentRank += direction;
-            if (!collection.item.isExpired(time)) {
+            if (!collection.item.isExpired(readTime)) {
                 return true;
             }
         }
@@ -168,7 +175,7 @@ public final class CollectionCursor implements AutoCloseable {
      */
     public boolean find(long member, int length) {
         probe.member.setText(member, length);
-        return collection.find(probe) && !collection.item.isExpired(time);
+        return collection.find(probe) && !collection.item.isExpired(readTime);
     }
 
     /** Moves to a member of a sorted set and returns its rank; -1 if it is absent. */
@@ -209,9 +216,10 @@ public final class CollectionCursor implements AutoCloseable {
     }
 
     /**
-     * Moves to about as many items as hinted, runs the visitor at each, and returns the next cursor. A scan starts with the cursor 0 and
-     * is complete when 0 is returned; cursors have at most 52 bits. Every item that exists from the first call to the last is visited at
-     * least once. A small collection is visited in one call. Not for lists.
+     * Implements HSCAN, SSCAN and ZSCAN: runs the visitor at about {@code countHint} items, and returns the next scan
+     * cursor. A scan starts with cursor 0 and is complete when 0 is returned; cursors have at most 52 bits. Every item
+     * that exists from the first call to the last is visited at least once. A small collection is visited in one call.
+     * Not for lists.
      */
     public long scan(long cursor, int countHint, Runnable visitor) {
         if (isSmall()) {
@@ -223,6 +231,7 @@ public final class CollectionCursor implements AutoCloseable {
         BTreeCursor members = trees.members;
         // The cursor is a tree key without its offset bits. Restore the key, with the sign bit cleared.
         long key = (cursor << (BTreePage.OFFSET_BITS + 1)) >>> 1;
+        // With -1, the search ignores the probe and stops before the first item with this key.
         var _ = members.search(key, probe, -1);
         long first = members.rank();
         members.seek(first);
@@ -236,7 +245,8 @@ public final class CollectionCursor implements AutoCloseable {
             }
             key = members.key();
             members.read(trees.item);
-            if (!trees.item.isExpired(time) && !trees.isLeftover()) {
+            // A leftover is a removed sorted set member that is still in this tree, awaiting lazy deletion.
+            if (!trees.item.isExpired(readTime) && !trees.isLeftover()) {
                 visitor.run();
             }
         }
@@ -289,10 +299,10 @@ public final class CollectionCursor implements AutoCloseable {
             retained.trees
                     .open(trees.type, trees.members.root, trees.order.root)
                     .retain();
-            retained.retainedFrom.set(pages);
+            retained.retainedAllocator.set(pages);
         }
         retained.pages = pages;
-        retained.time = time;
+        retained.readTime = readTime;
         retained.rankCount = rankCount;
         retained.size = size;
         return retained;
@@ -300,7 +310,7 @@ public final class CollectionCursor implements AutoCloseable {
 
     /** Takes ownership of the caller's references to the roots, so that {@link #close} releases them. */
     void adopt() {
-        retainedFrom.set(pages);
+        retainedAllocator.set(pages);
     }
 
     /**
@@ -325,7 +335,10 @@ public final class CollectionCursor implements AutoCloseable {
         return out.end();
     }
 
-    /** The options of an operation that stores these items. */
+    /**
+     * Returns the option flags of an operation that stores these items: WITH_DEADLINES for a hash that may have field
+     * TTLs, otherwise 0.
+     */
     public int chunkOptions() {
         return type() == ValueType.HASH && (isSmall() || trees.order.root != 0)
                 ? CollectionOperationWriter.WITH_DEADLINES
@@ -351,7 +364,7 @@ public final class CollectionCursor implements AutoCloseable {
      */
     @Override
     public void close() {
-        BTreePageAllocator owner = retainedFrom.getAndSet(null);
+        BTreePageAllocator owner = retainedAllocator.getAndSet(null);
         if (owner != null) {
             owner.releaseLater(trees.members.root);
             owner.releaseLater(trees.order.root);

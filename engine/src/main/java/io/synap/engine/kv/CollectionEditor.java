@@ -20,13 +20,15 @@ final class CollectionEditor {
     private final KeySpace keys;
     private final PackedCollection packed = new PackedCollection();
     private final BTreeCollection trees;
-    private final ValuePatch content = new ValuePatch();
-    private final NativeBuffer roots = new NativeBuffer(BTreeCollection.VALUE_BYTES_MAX);
+    private final ValuePatch valuePatch = new ValuePatch();
+    private final NativeBuffer rootsBuffer = new NativeBuffer(BTreeCollection.VALUE_BYTES_MAX);
 
     private EncodedCollection collection = packed;
     private long key;
     private int keyLength;
     private long hash;
+
+    /** The address of the key's hash table slot; 0 if the key has no entry. */
     private long slot;
     /** Whether the entry's own trees are modified in place. */
     private boolean inPlace;
@@ -87,24 +89,33 @@ final class CollectionEditor {
         collection = KeyValueEntry.has(source, KeyValueEntry.TREES)
                 ? trees.open(source).retain()
                 : packed.open(source).makeWritable();
+        // Leftovers are removed sorted set members that await lazy deletion. The copy shares them, so it needs its own
+        // cleanup.
         if (collection == trees && trees.hasLeftovers()) {
             lazyDeleter.add(key, keyLength, trees.members.root, 0, trees.members.count());
         }
     }
 
-    /** Shares the trees of a {@link StagedCollection}. The edited collection must be empty. */
+    /**
+     * Shares the trees of a collection that was built in advance ({@link StagedCollection}). The edited collection must
+     * be empty.
+     */
     void adopt(BTreeCollection staged) {
         changed = true;
         collection =
                 trees.open(staged.type, staged.members.root, staged.order.root).retain();
     }
 
-    void put(CollectionElement element, boolean found) {
-        if (collection == packed && !packed.canHold(element, found)) {
+    /**
+     * Adds or replaces a member at the position of the preceding {@code find}, whose result is {@code memberExists}.
+     */
+    void put(CollectionElement element, boolean memberExists) {
+        if (collection == packed && !packed.canHold(element, memberExists)) {
             convertToTrees();
+            // Repeats the search to position the tree cursor.
             var _ = trees.find(element);
         }
-        prepareChange().put(element, found);
+        prepareChange().put(element, memberExists);
     }
 
     void putAt(long rank, CollectionElement element, boolean replaces) {
@@ -160,8 +171,8 @@ final class CollectionEditor {
         if (size > 0 || collection == trees) {
             // Trees are stored even before a removal, so that the entry has the current roots to release.
             ValuePatch value = collection == trees
-                    ? trees.toValuePatch(content, roots.address(), inPlace)
-                    : packed.toValuePatch(content);
+                    ? trees.toValuePatch(valuePatch, rootsBuffer.address(), inPlace)
+                    : packed.toValuePatch(valuePatch);
             var _ = keys.store(hash, slot, key, keyLength, version, deadline, value, now);
         }
         long emptiedSlot = size > 0 ? 0 : keys.table.slotOf(hash, key, keyLength);

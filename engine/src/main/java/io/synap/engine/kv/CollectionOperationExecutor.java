@@ -34,7 +34,10 @@ public final class CollectionOperationExecutor {
     private final OperationBodyReader body = new OperationBodyReader();
     private final CollectionElement element = new CollectionElement();
 
-    /** The trees that the next operation may adopt, see {@link StagedCollection#offerTo}. */
+    /**
+     * A collection that was built in advance; null if there is none. If it is the result of the next operation, its
+     * trees are adopted instead of inserting the items one by one.
+     */
     @Nullable
     StagedCollection offered;
 
@@ -44,7 +47,7 @@ public final class CollectionOperationExecutor {
     private long now;
 
     /** The number of items that the current operation has added or removed. */
-    private long resultCount;
+    private long addedOrRemovedCount;
 
     /** The number of existing items whose value, score or deadline the current operation has set. */
     private long updatedCount;
@@ -61,13 +64,13 @@ public final class CollectionOperationExecutor {
      */
     public long growth(long operation, long currentEntry, long time) {
         CollectionVerb verb = CollectionVerb.of(operation);
-        begin(operation, time);
+        beginReading(operation, time);
         if (verb.removes() || isWrongType(currentEntry)) {
             return 0;
         }
         long replacedBytes = currentEntry != 0 && hasOption(REPLACE) ? KeyValueEntry.bytes(currentEntry) : 0;
         if (verb == CollectionVerb.COPY) {
-            long source = source();
+            long source = readCopySource();
             return source == 0
                     ? 0
                     : KeyValueEntry.bytes(source) + EncodedOperation.keyLength(operation) - replacedBytes;
@@ -92,7 +95,7 @@ public final class CollectionOperationExecutor {
         if (EncodedOperation.valueLength(operation) <= valueBytesMax || verb.removes() || verb == CollectionVerb.COPY) {
             return false;
         }
-        for (begin(operation, 0); body.hasMore(); ) {
+        for (beginReading(operation, 0); body.hasMore(); ) {
             readItem(verb);
             boolean hasValue = type == ValueType.HASH && verb == CollectionVerb.PUT;
             if (element.member.length() > valueBytesMax || (hasValue && element.value.length() > valueBytesMax)) {
@@ -109,17 +112,17 @@ public final class CollectionOperationExecutor {
 
     /** Reads the items of a PUT. */
     void forEachItem(long operation, Consumer<CollectionElement> visitor) {
-        for (begin(operation, 0); body.hasMore(); ) {
+        for (beginReading(operation, 0); body.hasMore(); ) {
             readItem(CollectionVerb.PUT);
             visitor.accept(element);
         }
     }
 
-    private void begin(long operation, long time) {
+    private void beginReading(long operation, long time) {
         type = CollectionOperationWriter.type(operation);
         options = CollectionOperationWriter.options(operation);
         now = time;
-        resultCount = 0;
+        addedOrRemovedCount = 0;
         updatedCount = 0;
         body.of(operation).skip(CollectionOperationWriter.HEAD_BYTES);
     }
@@ -133,8 +136,8 @@ public final class CollectionOperationExecutor {
     }
 
     /**
-     * Executes an operation on the key with this hash and slot. Returns true if the key has become a list or sorted
-     * set.
+     * Executes an operation on the key with this hash and slot. Returns true if a list or sorted set was created, so
+     * that the caller wakes blocked pops.
      *
      * @param currentEntry the key's entry; 0 if it is absent or expired
      */
@@ -147,7 +150,7 @@ public final class CollectionOperationExecutor {
             long time,
             OperationOutcome outcome) {
         CollectionVerb verb = CollectionVerb.of(operation);
-        begin(operation, time);
+        beginReading(operation, time);
         if (isWrongType(currentEntry)) {
             outcome.markRejected(ErrorCode.WRONG_TYPE, KeyValueEntry.version(currentEntry));
             return false;
@@ -157,16 +160,18 @@ public final class CollectionOperationExecutor {
                 EncodedOperation.key(operation), EncodedOperation.keyLength(operation), hash, slot, baseEntry, type);
         long deadline = baseEntry == 0 ? EncodedOperation.deadline(operation) : KeyValueEntry.deadline(baseEntry);
         if (verb == CollectionVerb.COPY) {
-            long source = source();
+            long source = readCopySource();
             if (source != 0 && source != currentEntry) {
                 editor.copy(source);
                 deadline = KeyValueEntry.deadline(source);
-                resultCount = editor.size(now);
+                addedOrRemovedCount = editor.size(now);
             }
         } else if (offered != null && hasOption(REPLACE) && offered.isResultOf(operation, now)) {
             editor.adopt(offered.trees);
-            resultCount = editor.size(now);
+            addedOrRemovedCount = editor.size(now);
         } else if (type != ValueType.LIST || currentEntry != 0 || !hasOption(IF_PRESENT)) {
+            // For a list, IF_PRESENT requires the key to exist, as with LPUSHX. For other types it applies to each
+            // member.
             applyItems(verb, EncodedOperation.argument(operation));
         }
         long size = editor.size(now);
@@ -175,25 +180,27 @@ public final class CollectionOperationExecutor {
             editor.store(size, version, deadline, now);
             outcome.markApplied(size == 0 ? 0 : version);
             if (type == ValueType.SORTED_SET) {
+                // Frees more leftovers than members were added, so that the cleanup keeps up with writes.
                 var _ = editor.lazyDeleter.remove(
-                        verb == CollectionVerb.PUT ? LEFTOVERS_PER_NEW_MEMBER * resultCount : 0);
+                        verb == CollectionVerb.PUT ? LEFTOVERS_PER_NEW_MEMBER * addedOrRemovedCount : 0);
             }
         }
         // The outcome carries three counts: items added or removed, items updated, and the resulting size.
-        outcome.setNumber(resultCount);
+        outcome.setNumber(addedOrRemovedCount);
         outcome.addItem(null, updatedCount);
         outcome.addItem(null, size);
         return baseEntry == 0 && size > 0 && (type == ValueType.LIST || type == ValueType.SORTED_SET);
     }
 
     /** Returns the source entry of a COPY; 0 if it is absent or has another type. */
-    private long source() {
+    private long readCopySource() {
         long name = body.bytes();
         long slot = keys.table.slotOf(keys.table.hashOf(name, body.bytesLength()), name, body.bytesLength());
         long entry = slot == 0 ? 0 : KeySpace.entryAt(slot);
         return entry == 0 || KeyValueEntry.isExpired(entry, now) || KeyValueEntry.type(entry) != type ? 0 : entry;
     }
 
+    /** Applies each item in the operation's body. @param rank the list index for SET and INSERT */
     private void applyItems(CollectionVerb verb, long rank) {
         while (body.hasMore()) {
             long count = editor.collection().count();
@@ -207,9 +214,11 @@ public final class CollectionOperationExecutor {
             } else if (verb == CollectionVerb.SET) {
                 updatedCount += putAt(rank, count - 1, /* replaces= */ true);
             } else {
-                long targetRank =
-                        verb == CollectionVerb.PUT ? count : verb == CollectionVerb.INSERT ? rank + resultCount : 0;
-                resultCount += putAt(targetRank, count, /* replaces= */ false);
+                // PUT appends, INSERT continues after the items inserted so far, and the remaining verb prepends.
+                long targetRank = verb == CollectionVerb.PUT
+                        ? count
+                        : verb == CollectionVerb.INSERT ? rank + addedOrRemovedCount : 0;
+                addedOrRemovedCount += putAt(targetRank, count, /* replaces= */ false);
             }
         }
     }
@@ -224,10 +233,10 @@ public final class CollectionOperationExecutor {
         element.deadline = verb == CollectionVerb.EXPIRE || hasOption(WITH_DEADLINES) ? body.getLong() : 0;
     }
 
-    private void removeRange(long from, long countMax, long count) {
-        if (from >= 0 && from < count && countMax > 0) {
-            editor.removeRange(from, Math.min(countMax, count - from));
-            resultCount += Math.min(countMax, count - from);
+    private void removeRange(long from, long countMax, long size) {
+        if (from >= 0 && from < size && countMax > 0) {
+            editor.removeRange(from, Math.min(countMax, size - from));
+            addedOrRemovedCount += Math.min(countMax, size - from);
         }
     }
 
@@ -245,11 +254,11 @@ public final class CollectionOperationExecutor {
         CollectionElement old = editor.collection().item;
         if (!found || old.isExpired(now)) {
             if (verb == CollectionVerb.PUT && !hasOption(IF_PRESENT) && !element.isExpired(now)) {
-                add(found);
+                addMember(found);
             }
         } else if (verb == CollectionVerb.REMOVE) {
             editor.removeFound();
-            resultCount++;
+            addedOrRemovedCount++;
         } else if (verb == CollectionVerb.EXPIRE || shouldReplace(old)) {
             if (verb == CollectionVerb.EXPIRE) {
                 element.value.setFrom(old.value);
@@ -269,15 +278,19 @@ public final class CollectionOperationExecutor {
      * Adds the current element. An expired field of that name is removed first, so that the new field comes last in a
      * small hash.
      */
-    private void add(boolean expired) {
-        if (expired) {
+    private void addMember(boolean replacesExpiredField) {
+        if (replacesExpiredField) {
             editor.removeFound();
             var _ = editor.collection().find(element);
         }
         editor.put(element, /* found= */ false);
-        resultCount++;
+        addedOrRemovedCount++;
     }
 
+    /**
+     * Whether a PUT overwrites an existing item. A set member is never overwritten; a score must differ and satisfy
+     * IF_LESS or IF_GREATER, as with ZADD LT and GT.
+     */
     private boolean shouldReplace(CollectionElement old) {
         if (hasOption(IF_ABSENT) || type != ValueType.SORTED_SET) {
             return !hasOption(IF_ABSENT) && type == ValueType.HASH;
@@ -300,7 +313,8 @@ public final class CollectionOperationExecutor {
 
     /** Restores one chunk of a large collection from an image item. The slot is 0 for the first chunk. */
     public void restorePart(long item, long hash, long slot, long version, long time) {
-        begin(item, Long.MIN_VALUE);
+        // With the earliest possible time, no restored field counts as expired.
+        beginReading(item, Long.MIN_VALUE);
         long entry = slot == 0 ? 0 : KeySpace.entryAt(slot);
         editor.open(EncodedOperation.key(item), EncodedOperation.keyLength(item), hash, slot, entry, type);
         editor.convertToTrees();

@@ -32,32 +32,39 @@ final class CollectionScalar {
     /** The maximum overhead of the encoding, in addition to the bytes of a text. */
     static final int HEAD_BYTES_MAX = 1 + Varint.BYTES_MAX;
 
-    private static final int BYTES = 0;
+    private static final int INLINE_TEXT = 0;
     private static final int INTEGER = 1;
     private static final int NEGATIVE = 2;
-    private static final int LARGE = 6;
+    private static final int LARGE_TEXT = 6;
     private static final int DOUBLE = 10;
     private static final int HUNDREDTHS = 14;
 
+    /** The size of the separately allocated pieces of a long text. */
     private static final int PIECE_BYTES = LargeValueAllocator.CHUNK_BYTES;
 
     /** A double represents every integer up to this magnitude exactly. */
-    private static final long EXACT_MAX = 1L << 53;
+    private static final long EXACT_INTEGER_MAX = 1L << 53;
 
-    /** BYTES, INTEGER, LARGE, DOUBLE or HUNDREDTHS. */
+    /**
+     * The representation: INLINE_TEXT, INTEGER, LARGE_TEXT, DOUBLE or HUNDREDTHS. The last three constants are also
+     * their tags in the encoding.
+     */
     private int kind;
     /** The integer, the address of the large value, the bits of the double, or the hundredths. */
-    private long number;
+    private long payload;
     /** The address of the text as contiguous bytes; 0 until they are needed. */
     private long address;
 
     private int length;
     private @Nullable NativeBuffer textBuffer;
 
+    /**
+     * Refers to the text at a native address, without copying it. A canonical decimal integer is stored as a number.
+     */
     CollectionScalar setText(long text, int textLength) {
         boolean integer = RespText.isLong(text, textLength);
-        kind = integer ? INTEGER : BYTES;
-        number = integer ? RespText.toLong(text, textLength) : 0;
+        kind = integer ? INTEGER : INLINE_TEXT;
+        payload = integer ? RespText.toLong(text, textLength) : 0;
         address = text;
         length = textLength;
         return this;
@@ -68,7 +75,9 @@ final class CollectionScalar {
         long bits = Double.doubleToRawLongBits(score);
         long truncated = (long) score;
         long hundredths = Math.round(score * 100);
-        if (Double.doubleToRawLongBits((double) truncated) == bits && truncated > -EXACT_MAX && truncated < EXACT_MAX) {
+        if (Double.doubleToRawLongBits((double) truncated) == bits
+                && truncated > -EXACT_INTEGER_MAX
+                && truncated < EXACT_INTEGER_MAX) {
             return set(INTEGER, truncated);
         }
         return hundredths > 0 && hundredths < Integer.MAX_VALUE && hundredths / 100.0 == score
@@ -78,24 +87,25 @@ final class CollectionScalar {
 
     /** Takes the content of a decoded scalar. It stays valid as long as that scalar's encoded bytes do. */
     void setFrom(CollectionScalar other) {
-        set(other.kind, other.number);
-        address = kind == BYTES ? other.address : 0;
+        set(other.kind, other.payload);
+        address = kind == INLINE_TEXT ? other.address : 0;
         length = other.length;
     }
 
-    private CollectionScalar set(int newKind, long newNumber) {
+    private CollectionScalar set(int newKind, long newPayload) {
         kind = newKind;
-        number = newNumber;
+        payload = newPayload;
         address = 0;
         return this;
     }
 
     /** Decodes the scalar at an address, and returns the address after it. */
     long read(long encoded) {
-        long cursor = readVarint(encoded);
-        long head = number;
+        long cursor = readVarintIntoPayload(encoded);
+        long head = payload;
+        // The header 4n announces n bytes of text, and an odd header is an integer. Any other header is a tag.
         if ((head & 3) == 0) {
-            kind = BYTES;
+            kind = INLINE_TEXT;
             address = cursor;
             length = (int) (head >>> 2);
             return cursor + length;
@@ -111,7 +121,7 @@ final class CollectionScalar {
     static long skip(long encoded) {
         long cursor = encoded;
         int lastByte = RawMemory.getByte(cursor++);
-        // The low bits 10 identify the tags NEGATIVE, LARGE, DOUBLE and HUNDREDTHS.
+        // The low bits 10 identify the tags NEGATIVE, LARGE_TEXT, DOUBLE and HUNDREDTHS.
         if ((lastByte & 3) == 2) {
             if (lastByte != NEGATIVE && lastByte != HUNDREDTHS) {
                 return cursor + Long.BYTES;
@@ -134,25 +144,25 @@ final class CollectionScalar {
      * compares the last byte of a text, or the first encoded byte of an integer. Only for packed collections.
      */
     boolean mayEqualEncoded(long encoded, long end) {
-        if (kind == BYTES) {
+        if (kind == INLINE_TEXT) {
             return length == 0 || RawMemory.getByte(end - 1) == RawMemory.getByte(address + length - 1);
         }
-        return (RawMemory.getByte(encoded) & 0x7f) == (number < 0 ? NEGATIVE : (number << 1 | 1) & 0x7f);
+        return (RawMemory.getByte(encoded) & 0x7f) == (payload < 0 ? NEGATIVE : (payload << 1 | 1) & 0x7f);
     }
 
     private long readTagged(int head, long cursor) {
         if (head == NEGATIVE || head == HUNDREDTHS) {
-            long end = readVarint(cursor);
-            set(head == NEGATIVE ? INTEGER : HUNDREDTHS, head == NEGATIVE ? ~number : number);
+            long end = readVarintIntoPayload(cursor);
+            set(head == NEGATIVE ? INTEGER : HUNDREDTHS, head == NEGATIVE ? ~payload : payload);
             return end;
         }
         set(head, RawMemory.getLong(cursor));
-        length = head == LARGE ? LargeValueAllocator.length(number) : 0;
+        length = head == LARGE_TEXT ? LargeValueAllocator.length(payload) : 0;
         return cursor + Long.BYTES;
     }
 
-    /** Reads a varint into {@link #number}, and returns the address after it. */
-    private long readVarint(long encoded) {
+    /** Reads a varint into {@link #payload}, and returns the address after it. */
+    private long readVarintIntoPayload(long encoded) {
         long cursor = encoded;
         int lastByte = RawMemory.getByte(cursor++);
         long sum = lastByte & 0x7f;
@@ -160,7 +170,7 @@ final class CollectionScalar {
             lastByte = RawMemory.getByte(cursor++);
             sum |= (long) (lastByte & 0x7f) << shift;
         }
-        number = sum;
+        payload = sum;
         return cursor;
     }
 
@@ -170,35 +180,35 @@ final class CollectionScalar {
      * @param largeValues the allocator for long texts in a tree; null for a packed collection
      */
     long put(long target, @Nullable LargeValueAllocator largeValues) {
-        if (largeValues != null && kind == LARGE) {
-            largeValues.retain(number);
-        } else if (largeValues != null && kind == BYTES && length > INLINE_BYTES_MAX) {
+        if (largeValues != null && kind == LARGE_TEXT) {
+            largeValues.retain(payload);
+        } else if (largeValues != null && kind == INLINE_TEXT && length > INLINE_BYTES_MAX) {
             // Remember the large value, so that the collection's second tree shares it.
-            kind = LARGE;
-            number = largeValues.create(length);
-            LargeValueAllocator.write(number, 0, length, address);
+            kind = LARGE_TEXT;
+            payload = largeValues.create(length);
+            LargeValueAllocator.write(payload, 0, length, address);
         }
-        if (kind == BYTES) {
+        if (kind == INLINE_TEXT) {
             long cursor = Varint.put(target, (long) length << 2);
             RawMemory.copy(address, cursor, length);
             return cursor + length;
         }
         if (kind == INTEGER) {
-            return number >= 0
-                    ? Varint.put(target, number << 1 | 1)
-                    : Varint.put(Varint.put(target, NEGATIVE), ~number);
+            return payload >= 0
+                    ? Varint.put(target, payload << 1 | 1)
+                    : Varint.put(Varint.put(target, NEGATIVE), ~payload);
         }
         long cursor = Varint.put(target, kind);
         if (kind == HUNDREDTHS) {
-            return Varint.put(cursor, number);
+            return Varint.put(cursor, payload);
         }
-        RawMemory.putLong(cursor, number);
+        RawMemory.putLong(cursor, payload);
         return cursor + Long.BYTES;
     }
 
     /** The maximum number of bytes that {@link #put} writes for a packed collection. */
     int bytesMax() {
-        return HEAD_BYTES_MAX + (kind == BYTES ? length : 0);
+        return HEAD_BYTES_MAX + (kind == INLINE_TEXT ? length : 0);
     }
 
     boolean isInteger() {
@@ -206,41 +216,45 @@ final class CollectionScalar {
     }
 
     long integer() {
-        return number;
+        return payload;
     }
 
     double score() {
-        return kind == INTEGER ? (double) number : kind == DOUBLE ? Double.longBitsToDouble(number) : number / 100.0;
+        return kind == INTEGER ? (double) payload : kind == DOUBLE ? Double.longBitsToDouble(payload) : payload / 100.0;
     }
 
     /** The address of the large value that holds the text; 0 if the text is inline. */
     long large() {
-        return kind == LARGE ? number : 0;
+        return kind == LARGE_TEXT ? payload : 0;
     }
 
     /** The length of the text. */
     int length() {
-        return kind == INTEGER ? RespText.length(number) : length;
+        return kind == INTEGER ? RespText.length(payload) : length;
     }
 
     /** The address of the text. It is valid until this scalar is set or decoded again. */
     long address() {
-        return address != 0 || kind == BYTES ? address : materializeText();
+        return address != 0 || kind == INLINE_TEXT ? address : materializeText();
     }
 
+    /**
+     * Returns the address of the text as contiguous bytes, formatting an integer or joining the pieces of a long text
+     * if necessary.
+     */
     private long materializeText() {
-        if (kind == LARGE && length <= PIECE_BYTES) {
-            return LargeValueAllocator.address(number, 0);
+        if (kind == LARGE_TEXT && length <= PIECE_BYTES) {
+            return LargeValueAllocator.address(payload, 0);
         }
         if (textBuffer == null) {
             textBuffer = new NativeBuffer(RespText.LONG_DIGITS_MAX);
         }
         if (kind == INTEGER) {
             address = textBuffer.address();
-            var _ = RespText.putLong(address, number);
+            var _ = RespText.putLong(address, payload);
         } else {
             address = textBuffer.ensure(length, 0);
-            LargeValueAllocator.copy(number, 0, length, address);
+            LargeValueAllocator.copy(payload, 0, length, address);
         }
         return address;
     }
@@ -254,24 +268,24 @@ final class CollectionScalar {
 
     /** The address of the piece of the text that starts at this offset, which must be a multiple of the piece size. */
     private long pieceAddress(int from) {
-        return kind == LARGE ? LargeValueAllocator.address(number, from) : address() + from;
+        return kind == LARGE_TEXT ? LargeValueAllocator.address(payload, from) : address() + from;
     }
 
     boolean hasSameText(CollectionScalar other) {
         if (kind == INTEGER || other.kind == INTEGER) {
-            return kind == other.kind && number == other.number;
+            return kind == other.kind && payload == other.payload;
         }
         if (length != other.length) {
             return false;
         }
-        return (kind == BYTES && other.kind == BYTES)
+        return (kind == INLINE_TEXT && other.kind == INLINE_TEXT)
                 ? RawMemory.same(address, other.address, length)
                 : compareText(other) == 0;
     }
 
     /** Compares two texts lexicographically, as unsigned bytes. */
     int compareText(CollectionScalar other) {
-        if (kind == INTEGER && other.kind == INTEGER && number == other.number) {
+        if (kind == INTEGER && other.kind == INTEGER && payload == other.payload) {
             return 0;
         }
         int common = Math.min(length(), other.length());
@@ -297,8 +311,8 @@ final class CollectionScalar {
 
     /** Mixes a decoded scalar into a digest. */
     long digest(long state, ShardDigestRange range) {
-        return kind == LARGE
-                ? LargeValueAllocator.digest(number, state, range)
-                : KeyHash.mix(state + kind, kind == BYTES ? KeyHash.hash(address, length, 0) : number);
+        return kind == LARGE_TEXT
+                ? LargeValueAllocator.digest(payload, state, range)
+                : KeyHash.mix(state + kind, kind == INLINE_TEXT ? KeyHash.hash(address, length, 0) : payload);
     }
 }

@@ -46,7 +46,13 @@ public final class HashTableSegment {
     private static final long ADDRESS_MASK = (1L << ADDRESS_BITS) - 1;
     private static final int HOME_BITS = 10;
     private static final int HOME_MASK = (1 << HOME_BITS) - 1;
-    private static final int PREFIX_FIRST = 6;
+
+    /**
+     * The first of the high hash bits that a slot stores, so that a split can usually choose the half without rehashing
+     * the key.
+     */
+    private static final int PREFIX_FIRST_BIT = 6;
+
     private static final int PREFIX_BITS = 10;
 
     private HashTableSegment() {}
@@ -97,8 +103,9 @@ public final class HashTableSegment {
         RawMemory.copy(source + MARKS_OFFSET, target + MARKS_OFFSET, 8L * MARKS);
     }
 
+    /** Returns the packed content of a slot, not its address. */
     public static long slot(long segment, int index) {
-        return RawMemory.getLong(address(segment, index));
+        return RawMemory.getLong(slotAddress(segment, index));
     }
 
     static long slotValue(long hash, long entry) {
@@ -110,20 +117,23 @@ public final class HashTableSegment {
         return (slot & ADDRESS_MASK) << 4;
     }
 
-    /** The position where the search for a slot's key starts. */
+    /**
+     * Returns the index at which probing for a slot's key starts: its 10 low hash bits, scaled to the number of slots.
+     */
     static int home(long slot) {
         return ((int) ((slot >>> ADDRESS_BITS) & HOME_MASK) * SLOTS) >>> HOME_BITS;
     }
 
     static boolean storesPrefixBit(int bit) {
-        return bit >= PREFIX_FIRST && bit < PREFIX_FIRST + PREFIX_BITS;
+        return bit >= PREFIX_FIRST_BIT && bit < PREFIX_FIRST_BIT + PREFIX_BITS;
     }
 
     /** Reads a bit of the key's hash, counted from the highest, by shifting it into the slot's sign bit. */
     static boolean prefixBit(long slot, int bit) {
-        return slot << (bit - PREFIX_FIRST) < 0;
+        return slot << (bit - PREFIX_FIRST_BIT) < 0;
     }
 
+    /** Returns the address of the slot for the key, or 0 if it is absent. */
     static long find(long segment, long hash, long key, int keyLength) {
         long tag = tag(hash);
         int index = home(tag);
@@ -133,7 +143,7 @@ public final class HashTableSegment {
                 return 0;
             }
             if ((slot & ~ADDRESS_MASK) == tag && KeyValueEntry.hasKey(entry(slot), key, keyLength)) {
-                return address(segment, index);
+                return slotAddress(segment, index);
             }
             index = next(index);
         }
@@ -141,7 +151,7 @@ public final class HashTableSegment {
 
     /** The address of the slot where the search for a hash starts. */
     public static long homeAddress(long segment, long hash) {
-        return address(segment, home(tag(hash)));
+        return slotAddress(segment, home(tag(hash)));
     }
 
     /**
@@ -164,6 +174,7 @@ public final class HashTableSegment {
         return 0;
     }
 
+    /** Returns the address of the slot whose entry has this hash and version, or 0. */
     static long findVersion(long segment, long hash, long version) {
         long tag = tag(hash);
         int index = home(tag);
@@ -173,7 +184,7 @@ public final class HashTableSegment {
                 return 0;
             }
             if ((slot & ~ADDRESS_MASK) == tag && KeyValueEntry.version(entry(slot)) == version) {
-                return address(segment, index);
+                return slotAddress(segment, index);
             }
             index = next(index);
         }
@@ -185,7 +196,7 @@ public final class HashTableSegment {
         while (true) {
             long slot = slot(segment, index);
             if (slot == slotValue) {
-                return address(segment, index);
+                return slotAddress(segment, index);
             }
             if (slot == 0) {
                 return 0;
@@ -206,7 +217,7 @@ public final class HashTableSegment {
         while (slot(segment, index) != 0) {
             index = next(index);
         }
-        RawMemory.putLong(address(segment, index), slot);
+        RawMemory.putLong(slotAddress(segment, index), slot);
         RawMemory.putInt(segment + COUNT_OFFSET, count(segment) + 1);
     }
 
@@ -219,18 +230,21 @@ public final class HashTableSegment {
         }
     }
 
-    /** Empties a slot, and moves later entries towards their home slots where possible. */
+    /**
+     * Empties a slot with backward-shift deletion, which needs no tombstones: a later entry fills the hole if the hole
+     * lies on its probe path.
+     */
     static void remove(long segment, long slotAddress) {
         int hole = (int) ((slotAddress - segment - HEADER_BYTES) >>> 3);
         int index = next(hole);
         for (long slot = slot(segment, index); slot != 0; slot = slot(segment, index)) {
-            if (distance(home(slot), index) >= distance(hole, index)) {
-                RawMemory.putLong(address(segment, hole), slot);
+            if (probeDistance(home(slot), index) >= probeDistance(hole, index)) {
+                RawMemory.putLong(slotAddress(segment, hole), slot);
                 hole = index;
             }
             index = next(index);
         }
-        RawMemory.putLong(address(segment, hole), 0);
+        RawMemory.putLong(slotAddress(segment, hole), 0);
         RawMemory.putInt(segment + COUNT_OFFSET, count(segment) - 1);
     }
 
@@ -238,17 +252,17 @@ public final class HashTableSegment {
         return index + 1 == SLOTS ? 0 : index + 1;
     }
 
-    private static int distance(int from, int to) {
+    private static int probeDistance(int from, int to) {
         return to >= from ? to - from : to - from + SLOTS;
     }
 
     /** The 20 bits of a hash that a slot stores, shifted to their position in the slot. */
     private static long tag(long hash) {
-        long prefix = hash << PREFIX_FIRST >>> (64 - PREFIX_BITS);
+        long prefix = hash << PREFIX_FIRST_BIT >>> (64 - PREFIX_BITS);
         return (prefix << HOME_BITS | (hash & HOME_MASK)) << ADDRESS_BITS;
     }
 
-    private static long address(long segment, int index) {
+    private static long slotAddress(long segment, int index) {
         return segment + HEADER_BYTES + ((long) index << 3);
     }
 }

@@ -17,15 +17,19 @@ public final class KeyHashTable {
     /** The maximum depth of the directory, which is the number of hash bits that fit into a scan cursor. */
     static final int DEPTH_MAX = 28;
 
-    private static final int MERGED_PER_SLICE = 4;
+    private static final int MERGE_ATTEMPTS_PER_CALL = 4;
 
     private final SlabAllocator slab;
     private final long seed;
+
+    /** The native addresses of the segments, indexed by hash prefix. */
     private long[] directory = new long[1];
+
     private int depth;
     /** Whether sparse segments may remain whose merge was postponed. */
     private boolean hasPendingMerges;
 
+    /** The hash at which {@link #mergeSparse} continues; it wraps around to 0 after the last segment. */
     private long nextMergeHash;
 
     KeyHashTable(SlabAllocator slab, long seed) {
@@ -96,7 +100,7 @@ public final class KeyHashTable {
         HashTableSegment.remove(segment, slot);
         if (HashTableSegment.isSparse(segment)) {
             if (mayMerge) {
-                var _ = merge(segment);
+                var _ = mergeWithBuddy(segment);
             } else {
                 hasPendingMerges = true;
                 nextMergeHash = 0;
@@ -112,9 +116,9 @@ public final class KeyHashTable {
         if (!hasPendingMerges) {
             return false;
         }
-        for (int i = 0; i < MERGED_PER_SLICE && hasPendingMerges; i++) {
+        for (int i = 0; i < MERGE_ATTEMPTS_PER_CALL && hasPendingMerges; i++) {
             long segment = segment(nextMergeHash);
-            if (!HashTableSegment.isSparse(segment) || !merge(segment)) {
+            if (!HashTableSegment.isSparse(segment) || !mergeWithBuddy(segment)) {
                 nextMergeHash = HashTableSegment.end(segment);
                 hasPendingMerges = nextMergeHash != 0;
             }
@@ -147,6 +151,7 @@ public final class KeyHashTable {
         long middle = start | (1L << (63 - localDepth));
         long left = HashTableSegment.create(slab, localDepth + 1, start);
         long right = HashTableSegment.create(slab, localDepth + 1, middle);
+        // The marks record which open snapshots have already saved this segment. Both halves inherit them.
         HashTableSegment.copyMarks(segment, left);
         HashTableSegment.copyMarks(segment, right);
         for (int index = 0; index < HashTableSegment.SLOTS; index++) {
@@ -197,7 +202,11 @@ public final class KeyHashTable {
         depth++;
     }
 
-    private boolean merge(long segment) {
+    /**
+     * Merges a segment with its buddy, whose prefix differs only in the last bit. Returns false unless the buddy is
+     * sparse and has the same depth.
+     */
+    private boolean mergeWithBuddy(long segment) {
         int localDepth = HashTableSegment.depth(segment);
         if (localDepth == 0) {
             return false;

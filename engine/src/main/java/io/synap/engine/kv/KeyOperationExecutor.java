@@ -33,14 +33,18 @@ public final class KeyOperationExecutor {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final KeySpace keys;
-    private final DataTypeStore.ReadinessListener readiness;
+    private final DataTypeStore.ReadinessListener readinessListener;
     /** Reusable arrays for {@link #keyBytes}, indexed by key length. */
     private final byte[][] keyCopies = new byte[128][];
 
-    private final ValuePatch content = new ValuePatch();
+    /**
+     * The reusable description of the value to store: a replacement, a partial overwrite, or the unchanged old value.
+     */
+    private final ValuePatch valuePatch = new ValuePatch();
     /** The result of an operation whose growth is calculated without executing it. */
     private final OperationOutcome dryRunOutcome = new OperationOutcome();
 
+    /** The address of a small buffer for encoding a counter or a rate limiter's state. */
     private final long scratch =
             Arena.global().allocate(RateLimiterValueCodec.BYTES_MAX).address();
 
@@ -50,6 +54,8 @@ public final class KeyOperationExecutor {
     private long key;
     private int keyLength;
     private long hash;
+
+    /** The address of the key's hash table slot, even if its entry is expired; 0 if there is none. */
     private long slot;
     /** The entry of the key, or 0 if the key is absent. */
     private long currentEntry;
@@ -58,8 +64,8 @@ public final class KeyOperationExecutor {
     private long version;
     private int valueBytesMax;
 
-    public KeyOperationExecutor(KeySpace keys, DataTypeStore.ReadinessListener readiness) {
-        this.readiness = readiness;
+    public KeyOperationExecutor(KeySpace keys, DataTypeStore.ReadinessListener readinessListener) {
+        this.readinessListener = readinessListener;
         this.keys = keys;
     }
 
@@ -170,7 +176,8 @@ public final class KeyOperationExecutor {
         if (keys.collections().exceedsValueLimit(operation, valueBytesMax)) {
             outcome.markRejected(ErrorCode.VALUE_TOO_LARGE, currentVersion());
         } else if (keys.collections().execute(operation, hash, slot, currentEntry, version, now, outcome)) {
-            readiness.ready(DataTypeStore.Kind.KEY, keyBytes());
+            // A list or sorted set was created, so clients that block on this key are woken.
+            readinessListener.ready(DataTypeStore.Kind.KEY, keyBytes());
         }
     }
 
@@ -198,7 +205,7 @@ public final class KeyOperationExecutor {
     }
 
     private void set(OperationOutcome outcome, OperationResultSink sink) {
-        if (!reportOld(outcome, sink) || !conditionHolds(outcome)) {
+        if (!emitOldValue(outcome, sink) || !conditionHolds(outcome)) {
             return;
         }
         int length = EncodedOperation.valueLength(operation);
@@ -208,20 +215,21 @@ public final class KeyOperationExecutor {
         }
         long deadline = 0;
         if ((flags & HAS_DEADLINE) != 0) {
-            deadline = deadline();
+            deadline = requestedDeadline();
         } else if ((flags & KEEP_DEADLINE) != 0) {
             deadline = currentDeadline();
         }
-        store(deadline, content.replacing(EncodedOperation.value(operation), length));
+        store(deadline, valuePatch.replacing(EncodedOperation.value(operation), length));
         outcome.markApplied(version);
     }
 
     private void delete(OperationOutcome outcome, OperationResultSink sink) {
-        if (reportOld(outcome, sink) && conditionHolds(outcome) && currentEntry != 0) {
+        if (emitOldValue(outcome, sink) && conditionHolds(outcome) && currentEntry != 0) {
             remove(outcome);
         }
     }
 
+    /** Executes EXPIRE, or PERSIST if the operation has no deadline. The outcome's number is 1 if the key changed. */
     private void expire(OperationOutcome outcome) {
         if (currentEntry == 0) {
             return;
@@ -229,25 +237,26 @@ public final class KeyOperationExecutor {
         long oldDeadline = currentDeadline();
         if ((flags & HAS_DEADLINE) == 0) {
             if (oldDeadline != 0) {
-                change(outcome, 0, content.keeping(currentEntry));
+                storeAndMarkApplied(outcome, 0, valuePatch.keeping(currentEntry));
                 outcome.setNumber(1);
             }
             return;
         }
-        long deadline = deadline();
+        long deadline = requestedDeadline();
         if (!expireConditionHolds(flags, oldDeadline, deadline)) {
             return;
         }
         if (deadline <= now) {
             remove(outcome);
         } else {
-            change(outcome, deadline, content.keeping(currentEntry));
+            storeAndMarkApplied(outcome, deadline, valuePatch.keeping(currentEntry));
             outcome.setNumber(1);
         }
     }
 
     /**
-     * Whether the conditions in the flags of EXPIRE allow a deadline to replace the old deadline, which is 0 for none.
+     * Whether EXPIRE's conditions NX, XX, GT and LT (IF_ABSENT, IF_PRESENT, IF_LATER, IF_EARLIER) allow a deadline to
+     * replace the old one, which is 0 for none.
      */
     public static boolean expireConditionHolds(int flags, long oldDeadline, long deadline) {
         boolean hadNoDeadline = oldDeadline == 0;
@@ -275,7 +284,7 @@ public final class KeyOperationExecutor {
             return;
         }
         int length = (int) (RespText.putLong(scratch, sum) - scratch);
-        change(outcome, currentDeadline(), content.replacing(scratch, length));
+        storeAndMarkApplied(outcome, currentDeadline(), valuePatch.replacing(scratch, length));
         outcome.setNumber(sum);
     }
 
@@ -302,7 +311,7 @@ public final class KeyOperationExecutor {
         try (Arena arena = Arena.ofConfined()) {
             long source = arena.allocate(sum.length).address();
             RawMemory.copy(sum, 0, source, sum.length);
-            change(outcome, currentDeadline(), content.replacing(source, sum.length));
+            storeAndMarkApplied(outcome, currentDeadline(), valuePatch.replacing(source, sum.length));
         }
         sink.value(currentEntry);
     }
@@ -315,7 +324,7 @@ public final class KeyOperationExecutor {
             outcome.markRejected(ErrorCode.VALUE_TOO_LARGE, currentVersion());
             return;
         }
-        change(outcome, currentDeadline(), content.patching(currentEntry, oldLength, source, length));
+        storeAndMarkApplied(outcome, currentDeadline(), valuePatch.patching(currentEntry, oldLength, source, length));
         outcome.setNumber(oldLength + length);
     }
 
@@ -338,9 +347,9 @@ public final class KeyOperationExecutor {
             return;
         }
         long source = EncodedOperation.value(operation);
-        ValuePatch patched = content.patching(currentEntry, (int) offset, source, length);
+        ValuePatch patched = valuePatch.patching(currentEntry, (int) offset, source, length);
         int total = patched.totalLength();
-        change(outcome, currentDeadline(), patched);
+        storeAndMarkApplied(outcome, currentDeadline(), patched);
         outcome.setNumber(total);
     }
 
@@ -350,6 +359,7 @@ public final class KeyOperationExecutor {
      */
     private void takeTokens(OperationOutcome outcome) {
         long fullAtNanos = currentEntry == 0 ? 0 : RateLimiterValueCodec.fullAt(currentEntry);
+        // A negative result means that the string is not a rate limiter's state.
         if (fullAtNanos < 0) {
             outcome.markRejected(ErrorCode.WRONG_TYPE, currentVersion());
             return;
@@ -363,7 +373,7 @@ public final class KeyOperationExecutor {
             refillNanos += cost;
             int length = RateLimiterValueCodec.put(scratch, nowNanos + refillNanos);
             long deadline = now + (refillNanos + NANOS_PER_MILLI - 1) / NANOS_PER_MILLI;
-            change(outcome, deadline, content.replacing(scratch, length));
+            storeAndMarkApplied(outcome, deadline, valuePatch.replacing(scratch, length));
         }
         outcome.setNumber(refillNanos);
     }
@@ -411,7 +421,7 @@ public final class KeyOperationExecutor {
      * Passes the old value to the sink if RETURN_OLD is set. Returns false if the operation is rejected for the key's
      * type.
      */
-    private boolean reportOld(OperationOutcome outcome, OperationResultSink sink) {
+    private boolean emitOldValue(OperationOutcome outcome, OperationResultSink sink) {
         if ((flags & RETURN_OLD) == 0 || currentEntry == 0) {
             return true;
         }
@@ -422,6 +432,10 @@ public final class KeyOperationExecutor {
         return true;
     }
 
+    /**
+     * Checks the compare-and-set version and the NX and XX conditions. A version mismatch also marks the outcome as
+     * rejected.
+     */
     private boolean conditionHolds(OperationOutcome outcome) {
         if ((flags & IF_VERSION) != 0 && EncodedOperation.argument(operation) != currentVersion()) {
             outcome.markRejected(ErrorCode.VERSION_MISMATCH, currentVersion());
@@ -430,13 +444,13 @@ public final class KeyOperationExecutor {
         return ((flags & IF_ABSENT) == 0 || currentEntry == 0) && ((flags & IF_PRESENT) == 0 || currentEntry != 0);
     }
 
-    private void change(OperationOutcome outcome, long deadline, ValuePatch changed) {
-        store(deadline, changed);
+    private void storeAndMarkApplied(OperationOutcome outcome, long deadline, ValuePatch patch) {
+        store(deadline, patch);
         outcome.markApplied(version);
     }
 
-    private void store(long deadline, ValuePatch stored) {
-        currentEntry = keys.store(hash, slot, key, keyLength, version, deadline, stored, now);
+    private void store(long deadline, ValuePatch patch) {
+        currentEntry = keys.store(hash, slot, key, keyLength, version, deadline, patch, now);
     }
 
     private void remove(OperationOutcome outcome) {
@@ -458,7 +472,7 @@ public final class KeyOperationExecutor {
      * The operation's deadline. In an entry, 0 means no deadline, so a deadline of 0 or less becomes 1, which is also
      * in the past.
      */
-    private long deadline() {
+    private long requestedDeadline() {
         return Math.max(1, EncodedOperation.deadline(operation));
     }
 }

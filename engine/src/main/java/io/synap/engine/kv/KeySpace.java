@@ -41,6 +41,8 @@ public final class KeySpace {
     public final SingleWriterCounter expiringBytes = new SingleWriterCounter();
 
     public final KeyHashTable table;
+
+    /** The keys with a TTL. Maps (deadline, entry version) to the key's hash. */
     public final OrderedIndex deadlines;
     /** The hashes that have field deadlines, ordered by their earliest deadline. */
     public final OrderedIndex fieldDeadlines;
@@ -52,24 +54,24 @@ public final class KeySpace {
     /** The shard images (point-in-time snapshots) that are still reading this key space. */
     public final OpenShardImages images = new OpenShardImages();
 
-    private final SlabAllocator entries;
-    private final SlabAllocator segments;
-    private final SlabAllocator timers;
+    private final SlabAllocator entrySlab;
+    private final SlabAllocator segmentSlab;
+    private final SlabAllocator deadlineSlab;
     /** Flushed content that is not freed yet. */
-    private final Queue<LazyFreedKeySpace> detached = new ArrayDeque<>();
+    private final Queue<LazyFreedKeySpace> flushedKeySpaces = new ArrayDeque<>();
 
     private @Nullable CollectionOperationExecutor collections;
-    /** The number of entries with trees. */
+    /** The number of collections that are stored in B-trees. */
     private long treeCount;
 
     public KeySpace(PagePool pool, long hashSeed, LruLfuClock accessClock) {
-        this.entries = new SlabAllocator(pool);
-        this.segments = new SlabAllocator(pool);
-        this.timers = new SlabAllocator(pool);
+        this.entrySlab = new SlabAllocator(pool);
+        this.segmentSlab = new SlabAllocator(pool);
+        this.deadlineSlab = new SlabAllocator(pool);
         this.largeValues = new LargeValueAllocator(pool);
-        this.table = new KeyHashTable(segments, hashSeed);
-        this.deadlines = new OrderedIndex(timers);
-        this.fieldDeadlines = new OrderedIndex(timers);
+        this.table = new KeyHashTable(segmentSlab, hashSeed);
+        this.deadlines = new OrderedIndex(deadlineSlab);
+        this.fieldDeadlines = new OrderedIndex(deadlineSlab);
         this.pages = new BTreePageAllocator(pool);
         this.accessClock = accessClock;
     }
@@ -108,10 +110,10 @@ public final class KeySpace {
 
     /** Counts an access for the eviction policy. */
     public void touch(long entry, long now) {
-        int oldAccess = KeyValueEntry.access(entry);
-        int access = accessClock.afterAccess(oldAccess, now);
-        if (access != oldAccess) {
-            KeyValueEntry.setAccess(entry, access);
+        int oldAccessStats = KeyValueEntry.access(entry);
+        int accessStats = accessClock.afterAccess(oldAccessStats, now);
+        if (accessStats != oldAccessStats) {
+            KeyValueEntry.setAccess(entry, accessStats);
         }
     }
 
@@ -128,49 +130,55 @@ public final class KeySpace {
 
     /** The physical bytes of blocks, without the pieces of large values. */
     public long slabBytes() {
-        long bytes = entries.pageBytes()
-                + segments.pageBytes()
-                + timers.pageBytes()
+        long bytes = entrySlab.pageBytes()
+                + segmentSlab.pageBytes()
+                + deadlineSlab.pageBytes()
                 + largeValues.slabBytes()
                 + pages.slabBytes();
-        for (LazyFreedKeySpace old : detached) {
+        for (LazyFreedKeySpace old : flushedKeySpaces) {
             bytes += old.slabBytes();
         }
         return bytes;
     }
 
     /**
-     * Sets the value, the deadline (0 for none) and the version of a key, and returns its entry. {@code slot} is the
-     * key's slot, or 0 if the key does not exist. The key's address may be inside its current entry.
+     * Sets the value, the deadline (0 for none) and the version of a key, and returns its entry. Keys, slots and
+     * entries are native addresses; the key may lie inside its current entry.
+     *
+     * @param slot the key's hash table slot, or 0 if the key does not exist
+     * @param patch describes the value as {@code length} bytes from {@code source}, written at {@code offset} over
+     *     the value of the entry {@code base}, or over an empty value if that is 0
      */
     public long store(
-            long hash, long slot, long key, int keyLength, long version, long deadline, ValuePatch content, long now) {
-        if (!content.changedInPlace) {
+            long hash, long slot, long key, int keyLength, long version, long deadline, ValuePatch patch, long now) {
+        // For B-trees that were edited in place, beforeTreesChange() has already notified the snapshots.
+        if (!patch.changedInPlace) {
             images.beforeChange(table, hash, slot == 0 ? 0 : entryAt(slot));
         }
-        if (!detached.isEmpty()) {
+        if (!flushedKeySpaces.isEmpty()) {
             // Free flushed content as new keys are stored, so that repeated filling and flushing uses bounded memory.
             var _ = freeDetached();
         }
-        int access;
+        int accessStats;
         if (slot == 0) {
-            access = accessClock.initialAccess(now);
+            accessStats = accessClock.initialAccess(now);
         } else {
             long old = entryAt(slot);
-            access = accessClock.afterAccess(KeyValueEntry.access(old), now);
-            untrack(old, content.base != 0 || content.changedInPlace);
-            if (storeInPlace(old, keyLength, version, deadline, content, access)) {
+            accessStats = accessClock.afterAccess(KeyValueEntry.access(old), now);
+            untrack(old, patch.base != 0 || patch.changedInPlace);
+            if (storeInPlace(old, keyLength, version, deadline, patch, accessStats)) {
                 return track(hash, old);
             }
         }
-        long entry = buildEntry(key, keyLength, version, deadline, content, access);
+        long entry = buildEntry(key, keyLength, version, deadline, patch, accessStats);
         if (slot == 0) {
             table.insert(hash, entry);
         } else {
             long old = entryAt(slot);
             RawMemory.putLong(slot, HashTableSegment.slotValue(hash, entry));
-            if (content.keepsLarge()) {
-                entries.free(old);
+            if (patch.keepsLarge()) {
+                // The large value is unchanged and has passed to the replacement entry, so only the block is freed.
+                entrySlab.free(old);
             } else {
                 free(old);
             }
@@ -183,6 +191,7 @@ public final class KeySpace {
         long entry = entryAt(slot);
         images.beforeChange(table, hash, entry);
         untrack(entry, /* keepsTrees= */ false);
+        // Segments may be merged only while no snapshot scans them.
         table.remove(hash, slot, images.isEmpty());
         free(entry);
     }
@@ -191,10 +200,10 @@ public final class KeySpace {
      * Removes all keys by detaching them. Open images continue to read them; afterwards they are freed incrementally.
      */
     public void clear() {
-        List<SlabAllocator> slabs = List.of(entries.takeAll(), segments.takeAll(), timers.takeAll());
+        List<SlabAllocator> slabs = List.of(entrySlab.takeAll(), segmentSlab.takeAll(), deadlineSlab.takeAll());
         LazyFreedKeySpace old = new LazyFreedKeySpace(table.frozenView(), largeValues, slabs, pages, treeCount);
         images.detachAll(old, usedBytes.get());
-        detached.add(old);
+        flushedKeySpaces.add(old);
         deadlines.clearWithoutFreeing();
         fieldDeadlines.clearWithoutFreeing();
         treeCount = 0;
@@ -214,7 +223,7 @@ public final class KeySpace {
         more |= largeValues.freeUnused(LARGE_VALUES_PER_RECLAIM);
         more |= pages.reclaimMemory();
         more |= collections != null && collections.reclaimMemory();
-        more |= entries.defragment(this::relocate);
+        more |= entrySlab.defragment(this::relocate);
         more |= images.isEmpty() && table.mergeSparse();
         more |= table.defragment();
         return more;
@@ -222,12 +231,12 @@ public final class KeySpace {
 
     /** Frees a slice of the flushed content. Returns true if more can be freed at once. */
     private boolean freeDetached() {
-        for (int i = detached.size(); i > 0; i--) {
-            LazyFreedKeySpace oldest = detached.remove();
+        for (int i = flushedKeySpaces.size(); i > 0; i--) {
+            LazyFreedKeySpace oldest = flushedKeySpaces.remove();
             if (oldest.hasReaders()) {
-                detached.add(oldest);
+                flushedKeySpaces.add(oldest);
             } else if (oldest.freeSlice()) {
-                detached.add(oldest);
+                flushedKeySpaces.add(oldest);
                 return true;
             }
         }
@@ -246,10 +255,10 @@ public final class KeySpace {
         }
         int valueBytes = KeyValueEntry.isLarge(block) ? PIECES_ADDRESS_BYTES : KeyValueEntry.valueLength(block);
         int bytes = KeyValueEntry.blockBytes(keyLength, KeyValueEntry.hasDeadline(block), valueBytes);
-        long entry = entries.allocate(bytes);
+        long entry = entrySlab.allocate(bytes);
         RawMemory.copy(block, entry, bytes);
         RawMemory.putLong(slot, HashTableSegment.slotValue(hash, entry));
-        entries.free(block);
+        entrySlab.free(block);
     }
 
     /** A 64-bit sum over the entries in the range, independent of their order. */
@@ -262,14 +271,14 @@ public final class KeySpace {
             long segment = table.segment(position);
             for (int index = 0; index < HashTableSegment.SLOTS; index++) {
                 long slot = HashTableSegment.slot(segment, index);
-                sum += slot == 0 ? 0 : digest(HashTableSegment.entry(slot), range);
+                sum += slot == 0 ? 0 : entryDigest(HashTableSegment.entry(slot), range);
             }
             position = HashTableSegment.end(segment);
         } while (position != 0 && (!isContiguous || range.containsHash(position)));
         return sum;
     }
 
-    private static long digest(long entry, ShardDigestRange range) {
+    private static long entryDigest(long entry, ShardDigestRange range) {
         long hash = KeyHash.hash(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry), range.seed());
         return range.containsHash(hash) ? KeyValueEntry.digest(entry, range) : 0;
     }
@@ -279,104 +288,106 @@ public final class KeySpace {
      * must not be overwritten.
      */
     private boolean storeInPlace(
-            long entry, int keyLength, long version, long deadline, ValuePatch content, int access) {
-        int valueLength = content.totalLength();
+            long entry, int keyLength, long version, long deadline, ValuePatch patch, int accessStats) {
+        int valueLength = patch.totalLength();
         boolean large = KeyValueEntry.isLarge(entry);
-        boolean expires = deadline != 0;
-        if (expires != KeyValueEntry.hasDeadline(entry) || large != isLarge(valueLength)) {
+        boolean hasDeadline = deadline != 0;
+        if (hasDeadline != KeyValueEntry.hasDeadline(entry) || large != isLarge(valueLength)) {
             return false;
         }
-        if (content.keepsLarge()) {
-            KeyValueEntry.putHeader(entry, version, keyLength, deadline, KeyValueEntry.LARGE, valueLength, access);
+        if (patch.keepsLarge()) {
+            KeyValueEntry.putHeader(entry, version, keyLength, deadline, KeyValueEntry.LARGE, valueLength, accessStats);
             return true;
         }
         if (large) {
             long value = KeyValueEntry.pieces(entry);
-            if (content.base == 0 || !largeValues.isUnshared(value)) {
+            if (patch.base == 0 || !largeValues.isUnshared(value)) {
                 return false;
             }
-            if (valueLength > content.baseLength()) {
+            if (valueLength > patch.baseLength()) {
                 value = largeValues.extend(value, valueLength);
                 KeyValueEntry.setPieces(entry, value);
             }
-            fillGap(value, content);
-            LargeValueAllocator.write(value, content.offset, content.length, content.source);
+            fillGap(value, patch);
+            LargeValueAllocator.write(value, patch.offset, patch.length, patch.source);
         } else {
             // Compare the lengths first, because the block size is in the page header, which is seldom in the CPU
             // cache.
             if (valueLength != KeyValueEntry.valueLength(entry)
-                    && !SlabAllocator.fits(entry, KeyValueEntry.blockBytes(keyLength, expires, valueLength))) {
+                    && !SlabAllocator.fits(entry, KeyValueEntry.blockBytes(keyLength, hasDeadline, valueLength))) {
                 return false;
             }
             long value = KeyValueEntry.value(entry);
-            int gap = content.offset - content.baseLength();
+            int gap = patch.offset - patch.baseLength();
             if (gap > 0) {
-                RawMemory.fill(value + content.baseLength(), gap, (byte) 0);
+                RawMemory.fill(value + patch.baseLength(), gap, (byte) 0);
             }
-            RawMemory.copy(content.source, value + content.offset, content.length);
+            RawMemory.copy(patch.source, value + patch.offset, patch.length);
         }
         KeyValueEntry.putHeader(
                 entry,
                 version,
                 keyLength,
                 deadline,
-                large ? KeyValueEntry.LARGE : content.encodingFlags,
+                large ? KeyValueEntry.LARGE : patch.encodingFlags,
                 valueLength,
-                access);
+                accessStats);
         return true;
     }
 
-    private long buildEntry(long key, int keyLength, long version, long deadline, ValuePatch content, int access) {
-        int valueLength = content.totalLength();
+    private long buildEntry(long key, int keyLength, long version, long deadline, ValuePatch patch, int accessStats) {
+        int valueLength = patch.totalLength();
         boolean large = isLarge(valueLength);
-        long entry = entries.allocate(KeyValueEntry.blockBytes(keyLength, deadline != 0, large ? 8 : valueLength));
+        // For a large value, the entry holds only its 8-byte address.
+        long entry = entrySlab.allocate(KeyValueEntry.blockBytes(keyLength, deadline != 0, large ? 8 : valueLength));
         KeyValueEntry.putHeader(
                 entry,
                 version,
                 keyLength,
                 deadline,
-                large ? KeyValueEntry.LARGE : content.encodingFlags,
+                large ? KeyValueEntry.LARGE : patch.encodingFlags,
                 valueLength,
-                access);
+                accessStats);
         RawMemory.copy(key, KeyValueEntry.key(entry), keyLength);
         if (large) {
-            boolean moved = content.keepsLarge();
+            boolean reusesLargeValue = patch.keepsLarge();
             KeyValueEntry.setPieces(
-                    entry, moved ? KeyValueEntry.pieces(content.base) : buildPieces(valueLength, content));
+                    entry, reusesLargeValue ? KeyValueEntry.pieces(patch.base) : buildPieces(valueLength, patch));
             return entry;
         }
         long value = KeyValueEntry.value(entry);
-        int baseLength = content.baseLength();
+        int baseLength = patch.baseLength();
         if (baseLength > 0) {
-            KeyValueEntry.copyValue(content.base, 0, baseLength, value);
+            KeyValueEntry.copyValue(patch.base, 0, baseLength, value);
         }
-        if (content.offset > baseLength) {
-            RawMemory.fill(value + baseLength, content.offset - baseLength, (byte) 0);
+        if (patch.offset > baseLength) {
+            RawMemory.fill(value + baseLength, patch.offset - baseLength, (byte) 0);
         }
-        RawMemory.copy(content.source, value + content.offset, content.length);
+        RawMemory.copy(patch.source, value + patch.offset, patch.length);
         return entry;
     }
 
     /** Allocates a large value, which is stored in 64 KiB pieces outside its entry, and fills it from the patch. */
-    private long buildPieces(int valueLength, ValuePatch content) {
+    private long buildPieces(int valueLength, ValuePatch patch) {
         long value = largeValues.create(valueLength);
-        int baseLength = content.baseLength();
+        int baseLength = patch.baseLength();
         if (baseLength > 0) {
-            if (KeyValueEntry.isLarge(content.base)) {
-                LargeValueAllocator.copyBetween(KeyValueEntry.pieces(content.base), value, baseLength);
+            if (KeyValueEntry.isLarge(patch.base)) {
+                LargeValueAllocator.copyBetween(KeyValueEntry.pieces(patch.base), value, baseLength);
             } else {
-                LargeValueAllocator.write(value, 0, baseLength, KeyValueEntry.value(content.base));
+                LargeValueAllocator.write(value, 0, baseLength, KeyValueEntry.value(patch.base));
             }
         }
-        fillGap(value, content);
-        LargeValueAllocator.write(value, content.offset, content.length, content.source);
+        fillGap(value, patch);
+        LargeValueAllocator.write(value, patch.offset, patch.length, patch.source);
         return value;
     }
 
-    private static void fillGap(long value, ValuePatch content) {
-        int baseLength = content.baseLength();
-        if (content.offset > baseLength) {
-            LargeValueAllocator.zero(value, baseLength, content.offset - baseLength);
+    /** Zeroes the bytes between the end of the old value and the patch's offset, as SETRANGE requires. */
+    private static void fillGap(long value, ValuePatch patch) {
+        int baseLength = patch.baseLength();
+        if (patch.offset > baseLength) {
+            LargeValueAllocator.zero(value, baseLength, patch.offset - baseLength);
         }
     }
 
@@ -399,6 +410,7 @@ public final class KeySpace {
         return entry;
     }
 
+    /** Counts a B-tree collection (flag TREES), and indexes a hash with field TTLs (flag TIMED). */
     private void trackCollection(long hash, long entry) {
         treeCount += KeyValueEntry.has(entry, KeyValueEntry.TREES) ? 1 : 0;
         if (KeyValueEntry.has(entry, KeyValueEntry.TIMED)) {
@@ -439,6 +451,6 @@ public final class KeySpace {
         if (KeyValueEntry.isLarge(entry)) {
             largeValues.disown(KeyValueEntry.pieces(entry));
         }
-        entries.free(entry);
+        entrySlab.free(entry);
     }
 }

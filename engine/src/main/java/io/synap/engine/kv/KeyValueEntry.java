@@ -24,6 +24,9 @@ import io.synap.protocol.state.ShardDigestRange;
  * </pre>
  */
 public final class KeyValueEntry {
+    /** The size of the address that an entry stores in place of a large value. */
+    private static final int ADDRESS_BYTES = 8;
+
     private static final int KEY_LENGTH_OFFSET = 6;
     private static final int FLAGS_OFFSET = 8;
     private static final int VALUE_LENGTH_OFFSET = 12;
@@ -35,7 +38,7 @@ public final class KeyValueEntry {
     private static final int INDEX_BYTES = 16;
 
     /** The approximate size of a deadline in the index of deadlines. */
-    private static final int DEADLINE_BYTES = 32;
+    private static final int DEADLINE_INDEX_BYTES = 32;
 
     private static final int HEADER_BYTES = 16;
 
@@ -55,6 +58,7 @@ public final class KeyValueEntry {
     /** Encoding flag of a small set that has only ever contained integers. */
     public static final int INTEGERS = 1 << 7;
 
+    /** The size of the trailer of a {@link #TIMED} value. */
     public static final int TIMED_BYTES = 2 * Long.BYTES;
 
     private static final int HAS_DEADLINE = 1;
@@ -167,22 +171,26 @@ public final class KeyValueEntry {
         return true;
     }
 
-    /** The entry's logical size: its blocks, plus its share of the indexes. */
+    /**
+     * Returns the entry's logical size, which is charged to the memory budget: its blocks, plus its share of the
+     * indexes.
+     */
     public static long bytes(long entry) {
         long bytes = bytes(keyLength(entry), hasDeadline(entry), valueLength(entry));
         return has(entry, TREES | TIMED) ? bytes + collectionBytes(entry) : bytes;
     }
 
     private static long collectionBytes(long entry) {
-        return (has(entry, TREES) ? RawMemory.getLong(value(entry)) : 0) + (has(entry, TIMED) ? DEADLINE_BYTES : 0);
+        return (has(entry, TREES) ? RawMemory.getLong(value(entry)) : 0)
+                + (has(entry, TIMED) ? DEADLINE_INDEX_BYTES : 0);
     }
 
     /** The logical size of an entry with a key and a value of these lengths. */
-    public static long bytes(int keyLength, boolean deadline, int valueLength) {
+    public static long bytes(int keyLength, boolean hasDeadline, int valueLength) {
         boolean large = valueLength > INLINE_VALUE_BYTES_MAX;
-        return SizeClasses.blockBytes(blockBytes(keyLength, deadline, large ? 8 : valueLength))
+        return SizeClasses.blockBytes(blockBytes(keyLength, hasDeadline, large ? ADDRESS_BYTES : valueLength))
                 + INDEX_BYTES
-                + (deadline ? DEADLINE_BYTES : 0)
+                + (hasDeadline ? DEADLINE_INDEX_BYTES : 0)
                 + (large ? LargeValueAllocator.bytes(valueLength) : 0);
     }
 
@@ -217,6 +225,7 @@ public final class KeyValueEntry {
         return keyLength(entry) == keyLength && RawMemory.same(key(entry), key, keyLength);
     }
 
+    /** Returns the 24 bits of LRU or LFU statistics, which share an int with the flags. */
     public static int access(long entry) {
         return RawMemory.getInt(entry + FLAGS_OFFSET) >>> 8;
     }
@@ -235,8 +244,8 @@ public final class KeyValueEntry {
     }
 
     /** The size of a block with this content; a large value counts as the 8 bytes of its address. */
-    static int blockBytes(int keyLength, boolean deadline, int contentBytes) {
-        return HEADER_BYTES + (deadline ? 8 : 0) + keyLength + contentBytes;
+    static int blockBytes(int keyLength, boolean hasDeadline, int contentBytes) {
+        return HEADER_BYTES + (hasDeadline ? 8 : 0) + keyLength + contentBytes;
     }
 
     /**

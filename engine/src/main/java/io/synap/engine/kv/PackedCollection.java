@@ -7,8 +7,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A small collection, stored contiguously like a Redis listpack. Its entry's value is a u16 count, followed by the
- * {@link CollectionElement}s in order. For a hash with field deadlines, the trailer that {@link KeyValueEntry#TIMED}
- * describes follows. Changes are made in a scratch copy.
+ * {@link CollectionElement}s in order. For a hash with field TTLs ({@link KeyValueEntry#TIMED}), the earliest and
+ * latest field deadlines follow. Changes are made in a scratch copy.
+ *
+ * <p>This object is also a cursor: {@code seek} and {@code find} load the inherited field {@code item}, and {@code put}
+ * and {@code removeFound} act on the position of the preceding {@code find}.
  */
 final class PackedCollection extends EncodedCollection {
     /** The maximum item count of a hash, a list or a set of integers. */
@@ -30,12 +33,12 @@ final class PackedCollection extends EncodedCollection {
     /** Whether a field may have a deadline. */
     private boolean mayHaveDeadlines;
 
-    private int rank;
-    /** The cached start offsets of the items, valid up to {@link #lastIndexedRank}. */
+    private int currentRank;
+    /** The cached start offsets of the items as unsigned 16-bit numbers, valid up to {@link #lastIndexedRank}. */
     private final char[] offsets = new char[ITEMS_MAX + 1];
 
     private int lastIndexedRank;
-    private @Nullable NativeBuffer copy;
+    private @Nullable NativeBuffer scratchCopy;
 
     PackedCollection open(long entry) {
         create(KeyValueEntry.type(entry));
@@ -76,17 +79,17 @@ final class PackedCollection extends EncodedCollection {
     }
 
     private void makeCopy(int capacity) {
-        if (copy == null) {
-            copy = new NativeBuffer(capacity);
+        if (scratchCopy == null) {
+            scratchCopy = new NativeBuffer(capacity);
         }
-        if (address != copy.address() && count > 0) {
-            RawMemory.copy(address, copy.address(), length);
+        if (address != scratchCopy.address() && count > 0) {
+            RawMemory.copy(address, scratchCopy.address(), length);
         }
-        address = copy.address();
+        address = scratchCopy.address();
     }
 
     /** Finishes the encoding after a change, and returns the patch that stores it in the entry. */
-    ValuePatch toValuePatch(ValuePatch content) {
+    ValuePatch toValuePatch(ValuePatch patch) {
         RawMemory.putShort(address, (short) count);
         long firstDeadline = Long.MAX_VALUE;
         long lastDeadline = 0;
@@ -101,7 +104,7 @@ final class PackedCollection extends EncodedCollection {
         int encodingFlags = KeyValueEntry.encodingFlags(type)
                 | (isIntegerSet ? KeyValueEntry.INTEGERS : 0)
                 | (hasDeadlines ? KeyValueEntry.TIMED : 0);
-        return content.collection(
+        return patch.collection(
                 encodingFlags,
                 address,
                 length
@@ -126,10 +129,10 @@ final class PackedCollection extends EncodedCollection {
 
     @Override
     void seek(long targetRank) {
-        rank = (int) targetRank;
-        int offset = offset(rank);
-        offsets[rank + 1] = (char) (item.read(address + offset, hasPairs()) - address);
-        lastIndexedRank = Math.max(lastIndexedRank, rank + 1);
+        currentRank = (int) targetRank;
+        int offset = offset(currentRank);
+        offsets[currentRank + 1] = (char) (item.read(address + offset, hasPairs()) - address);
+        lastIndexedRank = Math.max(lastIndexedRank, currentRank + 1);
     }
 
     private int offset(int targetRank) {
@@ -145,7 +148,7 @@ final class PackedCollection extends EncodedCollection {
 
     @Override
     void step(int direction) {
-        seek(rank + (long) direction);
+        seek(currentRank + (long) direction);
     }
 
     @Override
@@ -171,18 +174,25 @@ final class PackedCollection extends EncodedCollection {
 
     @Override
     long rankOfFound() {
-        return rank;
+        return currentRank;
     }
 
+    /**
+     * Counts the items of a sorted set or integer set that sort before the probe.
+     *
+     * @param tieBreak for equal scores: 0 compares the members, -1 sorts the probe first, and 1 sorts it last
+     */
     @Override
-    long countBefore(CollectionElement probe, int tie) {
+    long countBefore(CollectionElement probe, int tieBreak) {
         int low = 0;
         for (int high = count; low < high; ) {
             seek((low + high) >>> 1);
-            if (isIntegerSet ? probe.member.integer() > item.member.integer() : probe.compareByScore(item, tie) > 0) {
-                low = rank + 1;
+            if (isIntegerSet
+                    ? probe.member.integer() > item.member.integer()
+                    : probe.compareByScore(item, tieBreak) > 0) {
+                low = currentRank + 1;
             } else {
-                high = rank;
+                high = currentRank;
             }
         }
         return low;
@@ -199,14 +209,15 @@ final class PackedCollection extends EncodedCollection {
     }
 
     @Override
-    void put(CollectionElement element, boolean found) {
+    void put(CollectionElement element, boolean memberExists) {
         isIntegerSet &= element.member.isInteger();
         mayHaveDeadlines |= element.deadline != 0;
+        // Only sorted sets and integer sets are kept sorted. The other types keep their insertion order.
         if (type != ValueType.SORTED_SET && !isIntegerSet) {
-            putAt(found ? rank : count, element, found);
+            putAt(memberExists ? currentRank : count, element, memberExists);
             return;
         }
-        if (found) {
+        if (memberExists) {
             removeFound();
         }
         putAt(countBefore(element, 0), element, /* replaces= */ false);
@@ -214,7 +225,7 @@ final class PackedCollection extends EncodedCollection {
 
     @Override
     void removeFound() {
-        removeRange(rank, 1);
+        removeRange(currentRank, 1);
     }
 
     @Override
@@ -244,18 +255,18 @@ final class PackedCollection extends EncodedCollection {
     }
 
     @Override
-    void removeRange(long from, long items) {
+    void removeRange(long from, long itemCount) {
         makeWritable();
-        var _ = splice((int) from, (int) items, 0);
+        var _ = splice((int) from, (int) itemCount, 0);
     }
 
     /** Replaces items with a gap of this length, and returns its address. */
-    private long splice(int from, int items, int bytes) {
+    private long splice(int from, int itemCount, int bytes) {
         int start = offset(from);
-        int end = offset(from + items);
+        int end = offset(from + itemCount);
         RawMemory.copy(address + end, address + start + bytes, (long) length - end);
         length += bytes - (end - start);
-        count -= items;
+        count -= itemCount;
         lastIndexedRank = Math.min(lastIndexedRank, from);
         return address + start;
     }

@@ -20,9 +20,14 @@ public final class ShardKeyScanner {
     private static final int HOME_BITS = 10;
     private static final int DEPTH_BITS = 5;
     private static final int SLOTS_PER_CALL_MIN = 64;
+
+    /** The number of slots that a scan call may examine per requested item, which bounds its time in a sparse table. */
     private static final int SLOTS_PER_ITEM = 8;
+
     private static final int RANDOM_SLOTS_MAX = 1 << 16;
     private static final int SAMPLES = 8;
+
+    /** The number of neighbouring entries sampled from each random position. */
     private static final int CONSECUTIVE_SAMPLES = 4;
 
     private final KeySpace keys;
@@ -38,57 +43,57 @@ public final class ShardKeyScanner {
      * visited at least once, whatever else happens in the shard.
      */
     public long scan(long cursor, int countHint, long time, KeyScanVisitor visitor) {
-        long position = cursor >>> (HOME_BITS + DEPTH_BITS) << (64 - KeyHashTable.DEPTH_MAX);
+        long segmentHash = cursor >>> (HOME_BITS + DEPTH_BITS) << (64 - KeyHashTable.DEPTH_MAX);
         int depth = (int) ((cursor >>> HOME_BITS) & ((1 << DEPTH_BITS) - 1));
-        int from = (int) (cursor & ((1 << HOME_BITS) - 1));
+        int startSlot = (int) (cursor & ((1 << HOME_BITS) - 1));
         long slotsLeft = Math.max(SLOTS_PER_CALL_MIN, (long) countHint * SLOTS_PER_ITEM);
         int itemsLeft = Math.max(1, countHint);
         while (true) {
-            long segment = keys.table.segment(position);
+            long segment = keys.table.segment(segmentHash);
             // A lower depth means that the segment may have been merged since the cursor was issued, so scan it from
             // its start.
             if (HashTableSegment.depth(segment) < depth) {
-                from = 0;
+                startSlot = 0;
             }
             depth = HashTableSegment.depth(segment);
-            for (int at = from; at < HashTableSegment.SLOTS; at++) {
-                long slot = HashTableSegment.slot(segment, at);
+            for (int slotIndex = startSlot; slotIndex < HashTableSegment.SLOTS; slotIndex++) {
+                long slot = HashTableSegment.slot(segment, slotIndex);
                 slotsLeft--;
-                if (slot == 0 && (itemsLeft <= 0 || slotsLeft <= 0) && at + 1 < HashTableSegment.SLOTS) {
-                    return cursor(HashTableSegment.start(segment), depth, at + 1);
+                if (slot == 0 && (itemsLeft <= 0 || slotsLeft <= 0) && slotIndex + 1 < HashTableSegment.SLOTS) {
+                    return encodeCursor(HashTableSegment.start(segment), depth, slotIndex + 1);
                 }
                 // The home slot is where linear probing for an entry starts. Entries that wrapped around the segment's
                 // end are left to visitWrapped.
-                if (slot != 0 && HashTableSegment.home(slot) <= at && visit(slot, time, visitor)) {
+                if (slot != 0 && HashTableSegment.home(slot) <= slotIndex && visitIfLive(slot, time, visitor)) {
                     itemsLeft--;
                 }
             }
             visitWrapped(segment, time, visitor);
-            position = HashTableSegment.end(segment);
-            from = 0;
-            if (position == 0) {
+            segmentHash = HashTableSegment.end(segment);
+            startSlot = 0;
+            if (segmentHash == 0) {
                 return 0;
             }
             if (itemsLeft <= 0 || slotsLeft <= 0) {
-                return cursor(position, HashTableSegment.depth(keys.table.segment(position)), 0);
+                return encodeCursor(segmentHash, HashTableSegment.depth(keys.table.segment(segmentHash)), 0);
             }
         }
     }
 
     /** Visits entries whose home slot is near the segment's end but that are stored at its start. */
     private static void visitWrapped(long segment, long time, KeyScanVisitor visitor) {
-        for (int at = 0; at < HashTableSegment.SLOTS; at++) {
-            long slot = HashTableSegment.slot(segment, at);
+        for (int slotIndex = 0; slotIndex < HashTableSegment.SLOTS; slotIndex++) {
+            long slot = HashTableSegment.slot(segment, slotIndex);
             if (slot == 0) {
                 return;
             }
-            if (HashTableSegment.home(slot) > at) {
-                var _ = visit(slot, time, visitor);
+            if (HashTableSegment.home(slot) > slotIndex) {
+                var _ = visitIfLive(slot, time, visitor);
             }
         }
     }
 
-    private static boolean visit(long slot, long time, KeyScanVisitor visitor) {
+    private static boolean visitIfLive(long slot, long time, KeyScanVisitor visitor) {
         long entry = HashTableSegment.entry(slot);
         if (KeyValueEntry.isExpired(entry, time)) {
             return false;
@@ -97,33 +102,33 @@ public final class ShardKeyScanner {
         return true;
     }
 
-    private static long cursor(long position, int depth, int home) {
-        return position >>> (64 - KeyHashTable.DEPTH_MAX) << (HOME_BITS + DEPTH_BITS)
+    private static long encodeCursor(long segmentHash, int depth, int home) {
+        return segmentHash >>> (64 - KeyHashTable.DEPTH_MAX) << (HOME_BITS + DEPTH_BITS)
                 | (long) depth << HOME_BITS
                 | home;
     }
 
     /** A random entry that is not expired, or 0 if none is found after a limited search. */
-    public long random(long random, long time) {
-        return random(random, 0, time);
+    public long random(long randomBits, long time) {
+        return random(randomBits, 0, time);
     }
 
-    private long random(long random, long excludedEntry, long time) {
+    private long random(long randomBits, long excludedEntry, long time) {
         if (keys.keyCount.get() == 0) {
             return 0;
         }
-        long position = KeyHash.mix(random, 0);
-        int at = firstSlot(random);
-        long segment = keys.table.segment(position);
+        long segmentHash = KeyHash.mix(randomBits, 0);
+        int slotIndex = randomSlotIndex(randomBits);
+        long segment = keys.table.segment(segmentHash);
         for (int i = 0; i < RANDOM_SLOTS_MAX; i++) {
-            long slot = HashTableSegment.slot(segment, at);
+            long slot = HashTableSegment.slot(segment, slotIndex);
             if (slot != 0
                     && HashTableSegment.entry(slot) != excludedEntry
                     && !KeyValueEntry.isExpired(HashTableSegment.entry(slot), time)) {
                 return HashTableSegment.entry(slot);
             }
-            at = HashTableSegment.next(at);
-            if (at == 0) {
+            slotIndex = HashTableSegment.next(slotIndex);
+            if (slotIndex == 0) {
                 segment = keys.table.segment(HashTableSegment.end(segment));
             }
         }
@@ -131,14 +136,14 @@ public final class ShardKeyScanner {
     }
 
     /** Returns the entry to evict under this policy, or 0 if there is none. Never returns {@code excludedEntry}. */
-    public long evictionCandidate(EvictionPolicy policy, long random, long excludedEntry, long time) {
+    public long evictionCandidate(EvictionPolicy policy, long randomBits, long excludedEntry, long time) {
         return switch (policy) {
             case NOEVICTION -> 0;
-            case ALLKEYS_LRU, ALLKEYS_LFU -> sampleColdest(random, excludedEntry, time);
-            case ALLKEYS_RANDOM -> random(random, excludedEntry, time);
+            case ALLKEYS_LRU, ALLKEYS_LFU -> sampleColdest(randomBits, excludedEntry, time);
+            case ALLKEYS_RANDOM -> random(randomBits, excludedEntry, time);
             case VOLATILE_TTL -> firstToExpire(excludedEntry);
-            case VOLATILE_LRU, VOLATILE_LFU -> sampleColdestExpiring(SAMPLES, random, excludedEntry, time);
-            case VOLATILE_RANDOM -> sampleColdestExpiring(1, random, excludedEntry, time);
+            case VOLATILE_LRU, VOLATILE_LFU -> sampleColdestExpiring(SAMPLES, randomBits, excludedEntry, time);
+            case VOLATILE_RANDOM -> sampleColdestExpiring(1, randomBits, excludedEntry, time);
         };
     }
 
@@ -146,10 +151,10 @@ public final class ShardKeyScanner {
      * Returns the coldest of the sampled keys with a TTL. Samples the deadline index, because few keys in the hash
      * table may have a TTL.
      */
-    private long sampleColdestExpiring(int samples, long random, long excludedEntry, long time) {
+    private long sampleColdestExpiring(int samples, long randomBits, long excludedEntry, long time) {
         long coldest = 0;
         long maxColdness = -1;
-        for (int i = 0; i < samples && keys.deadlines.sample(KeyHash.mix(random, i), deadlineItem); i++) {
+        for (int i = 0; i < samples && keys.deadlines.sample(KeyHash.mix(randomBits, i), deadlineItem); i++) {
             long entry = entryOf(deadlineItem);
             long entryColdness = keys.accessClock.coldness(entry, time);
             if (entry != excludedEntry && entryColdness > maxColdness) {
@@ -161,24 +166,24 @@ public final class ShardKeyScanner {
     }
 
     /** Returns the least recently or least frequently used of a few sampled entries. */
-    private long sampleColdest(long random, long excludedEntry, long time) {
+    private long sampleColdest(long randomBits, long excludedEntry, long time) {
         long coldest = 0;
         long maxColdness = -1;
-        long seed = random;
+        long seed = randomBits;
         for (int i = 0; i < SAMPLES; i += CONSECUTIVE_SAMPLES) {
             seed = KeyHash.mix(seed, i);
             long segment = keys.table.segment(seed);
-            int at = firstSlot(seed);
-            int found = 0;
-            for (int n = 0; n < HashTableSegment.SLOTS && found < CONSECUTIVE_SAMPLES; n++) {
-                long slot = HashTableSegment.slot(segment, at);
-                at = HashTableSegment.next(at);
+            int slotIndex = randomSlotIndex(seed);
+            int sampledCount = 0;
+            for (int n = 0; n < HashTableSegment.SLOTS && sampledCount < CONSECUTIVE_SAMPLES; n++) {
+                long slot = HashTableSegment.slot(segment, slotIndex);
+                slotIndex = HashTableSegment.next(slotIndex);
                 if (slot == 0
                         || HashTableSegment.entry(slot) == excludedEntry
                         || KeyValueEntry.isExpired(HashTableSegment.entry(slot), time)) {
                     continue;
                 }
-                found++;
+                sampledCount++;
                 long entry = HashTableSegment.entry(slot);
                 long entryColdness = keys.accessClock.coldness(entry, time);
                 if (entryColdness > maxColdness) {
@@ -187,11 +192,12 @@ public final class ShardKeyScanner {
                 }
             }
         }
-        return coldest != 0 ? coldest : random(random, excludedEntry, time);
+        return coldest != 0 ? coldest : random(randomBits, excludedEntry, time);
     }
 
     private long firstToExpire(long excludedEntry) {
         boolean found = keys.deadlines.seek(0, 0, deadlineItem);
+        // The index is keyed by (deadline, version), and a version identifies one entry. The excluded entry is skipped.
         if (found && excludedEntry != 0 && deadlineItem.minor == KeyValueEntry.version(excludedEntry)) {
             found = keys.deadlines.seek(deadlineItem.major, deadlineItem.minor + 1, deadlineItem);
         }
@@ -206,7 +212,7 @@ public final class ShardKeyScanner {
         return KeySpace.entryAt(keys.table.slotOfVersion(deadline.payload, deadline.minor));
     }
 
-    private static int firstSlot(long random) {
-        return (int) Long.remainderUnsigned(KeyHash.mix(random, 1), HashTableSegment.SLOTS);
+    private static int randomSlotIndex(long randomBits) {
+        return (int) Long.remainderUnsigned(KeyHash.mix(randomBits, 1), HashTableSegment.SLOTS);
     }
 }

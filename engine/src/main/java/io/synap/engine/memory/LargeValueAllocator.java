@@ -41,7 +41,7 @@ public final class LargeValueAllocator {
      */
     private static final int TAIL_BLOCK_BYTES_MAX = CHUNK_BYTES / 2 - 32;
 
-    private static final int TABLE_BYTES_MAX = 16 << 10;
+    private static final int INLINE_TABLE_BYTES_MAX = 16 << 10;
     private static final int CHUNKS_FREED_PER_CHANGE = 32;
     private static final int SAMPLE_CHUNKS_MAX = 32;
 
@@ -74,21 +74,21 @@ public final class LargeValueAllocator {
      */
     public long extend(long value, int length) {
         int oldLength = length(value);
-        int last = chunkCount(oldLength) - 1;
+        int lastChunk = chunkCount(oldLength) - 1;
         int chunks = chunkCount(length);
-        reclaimBeforeAllocation(chunks - last);
+        reclaimBeforeAllocation(chunks - lastChunk);
         long extended = hasCapacity(value, chunks) ? value : enlargeTable(value, chunks);
-        int tail = chunkBytes(oldLength, last);
-        int extendedTail = chunkBytes(length, last);
-        if (chunkCapacity(tail) != chunkCapacity(extendedTail)) {
-            long slot = chunkSlot(extended, last);
+        int tailBytes = chunkBytes(oldLength, lastChunk);
+        int extendedTailBytes = chunkBytes(length, lastChunk);
+        if (chunkCapacity(tailBytes) != chunkCapacity(extendedTailBytes)) {
+            long slot = chunkSlot(extended, lastChunk);
             long old = RawMemory.getLong(slot);
-            long chunk = allocateChunk(extendedTail);
-            RawMemory.copy(old, chunk, tail);
-            freeChunk(old, tail);
+            long chunk = allocateChunk(extendedTailBytes);
+            RawMemory.copy(old, chunk, tailBytes);
+            freeChunk(old, tailBytes);
             RawMemory.putLong(slot, chunk);
         }
-        addChunks(extended, last + 1, length);
+        addChunks(extended, lastChunk + 1, length);
         return extended;
     }
 
@@ -101,15 +101,15 @@ public final class LargeValueAllocator {
 
     /** Detaches all values that belong to entries. Returns the head of their list for {@link #releaseFirst}, or 0. */
     public long takeOwned() {
-        long chain = ownedHead;
+        long listHead = ownedHead;
         ownedHead = 0;
-        return chain;
+        return listHead;
     }
 
     /** Releases the first value of a chain, and returns the next one or 0. */
-    public long releaseFirst(long chain) {
-        long next = RawMemory.getLong(chain + NEXT_OWNED_OFFSET);
-        releaseFromEntry(chain);
+    public long releaseFirst(long listHead) {
+        long next = RawMemory.getLong(listHead + NEXT_OWNED_OFFSET);
+        releaseFromEntry(listHead);
         return next;
     }
 
@@ -118,11 +118,13 @@ public final class LargeValueAllocator {
         return pool.retainedBytes.get();
     }
 
+    /** Drops the entry's reference. The value counts as retained by readers until its last reference is dropped. */
     private void releaseFromEntry(long value) {
         var _ = pool.retainedBytes.addAndGet(length(value));
         release(value);
     }
 
+    /** Adds a reference. Like all methods, it identifies the value by the address of its header. */
     public void retain(long value) {
         var _ = RawMemory.addLong(value, 1);
     }
@@ -174,30 +176,30 @@ public final class LargeValueAllocator {
     }
 
     public static void copy(long value, int from, int length, long target) {
-        int done = 0;
-        while (done < length) {
-            int offset = from + done;
-            int part = Math.min(length - done, CHUNK_BYTES - offset % CHUNK_BYTES);
-            RawMemory.copy(address(value, offset), target + done, part);
-            done += part;
+        int processedBytes = 0;
+        while (processedBytes < length) {
+            int offset = from + processedBytes;
+            int partBytes = Math.min(length - processedBytes, CHUNK_BYTES - offset % CHUNK_BYTES);
+            RawMemory.copy(address(value, offset), target + processedBytes, partBytes);
+            processedBytes += partBytes;
         }
     }
 
     public static void write(long value, int offset, int length, long source) {
-        int done = 0;
-        while (done < length) {
-            int part = Math.min(length - done, CHUNK_BYTES - (offset + done) % CHUNK_BYTES);
-            RawMemory.copy(source + done, address(value, offset + done), part);
-            done += part;
+        int processedBytes = 0;
+        while (processedBytes < length) {
+            int partBytes = Math.min(length - processedBytes, CHUNK_BYTES - (offset + processedBytes) % CHUNK_BYTES);
+            RawMemory.copy(source + processedBytes, address(value, offset + processedBytes), partBytes);
+            processedBytes += partBytes;
         }
     }
 
     public static void zero(long value, int offset, int length) {
-        int done = 0;
-        while (done < length) {
-            int part = Math.min(length - done, CHUNK_BYTES - (offset + done) % CHUNK_BYTES);
-            RawMemory.fill(address(value, offset + done), part, (byte) 0);
-            done += part;
+        int processedBytes = 0;
+        while (processedBytes < length) {
+            int partBytes = Math.min(length - processedBytes, CHUNK_BYTES - (offset + processedBytes) % CHUNK_BYTES);
+            RawMemory.fill(address(value, offset + processedBytes), partBytes, (byte) 0);
+            processedBytes += partBytes;
         }
     }
 
@@ -211,17 +213,19 @@ public final class LargeValueAllocator {
     /** The size in memory of a value of this length. */
     public static long bytes(int length) {
         int chunks = chunkCount(length);
-        int tail = chunkBytes(length, chunks - 1);
-        long table = hasOwnTable(chunks)
+        int tailBytes = chunkBytes(length, chunks - 1);
+        long table = hasSeparateTablePage(chunks)
                 ? SizeClasses.blockBytes(HEADER_BYTES) + CHUNK_BYTES
                 : SizeClasses.blockBytes(HEADER_BYTES + chunks * 8);
-        return table + (chunks - 1L) * CHUNK_BYTES + chunkCapacity(tail);
+        return table + (chunks - 1L) * CHUNK_BYTES + chunkCapacity(tailBytes);
     }
 
     /** Mixes a value into a digest. A sampled digest covers only some of the chunks. */
     public static long digest(long value, long state, ShardDigestRange range) {
         int length = length(value);
         int chunks = chunkCount(length);
+        // A range with 0 bits means a full digest. Otherwise every stride-th chunk is sampled, from a start that the
+        // range selects.
         int stride = range.bits() == 0 ? 1 : Math.ceilDiv(chunks, SAMPLE_CHUNKS_MAX);
         long digest = KeyHash.mix(state, length);
         for (int chunk = range.sliceIndex(stride); chunk < chunks; chunk += stride) {
@@ -242,10 +246,10 @@ public final class LargeValueAllocator {
      * entry.
      */
     private long allocateDescriptor(int chunks) {
-        boolean ownTable = hasOwnTable(chunks);
-        long value = slab.allocate(HEADER_BYTES + (ownTable ? 0 : chunks * 8));
+        boolean isTableSeparate = hasSeparateTablePage(chunks);
+        long value = slab.allocate(HEADER_BYTES + (isTableSeparate ? 0 : chunks * 8));
         RawMemory.putLong(value, 1);
-        RawMemory.putLong(value + CHUNK_TABLE_OFFSET, ownTable ? pool.allocate(1) : value + HEADER_BYTES);
+        RawMemory.putLong(value + CHUNK_TABLE_OFFSET, isTableSeparate ? pool.allocate(1) : value + HEADER_BYTES);
         linkOwned(value);
         return value;
     }
@@ -262,11 +266,11 @@ public final class LargeValueAllocator {
     /** Whether the value's chunk table has the size for this many chunks. */
     private static boolean hasCapacity(long value, int chunks) {
         int currentChunks = RawMemory.getInt(value + CHUNK_COUNT_OFFSET);
-        return chunks == currentChunks || hasOwnTable(currentChunks);
+        return chunks == currentChunks || hasSeparateTablePage(currentChunks);
     }
 
-    private static boolean hasOwnTable(int chunks) {
-        return chunks * 8 > TABLE_BYTES_MAX;
+    private static boolean hasSeparateTablePage(int chunks) {
+        return chunks * 8 > INLINE_TABLE_BYTES_MAX;
     }
 
     /** Sets the value's length, and allocates the chunks from index {@code from} on. */

@@ -41,7 +41,8 @@ public final class SlabAllocator {
     private static final int PREVIOUS_OFFSET = 32;
 
     /**
-     * The kinds of page lists. A kind plus a size class is an index into {@link #lists}. OPEN pages serve allocations.
+     * The kinds of page lists. A kind plus a size class is an index into {@link #listHeads}. OPEN pages serve
+     * allocations.
      */
     private static final int OPEN = 0;
 
@@ -65,11 +66,11 @@ public final class SlabAllocator {
 
     private final PagePool pool;
     /** The first page of each list. */
-    private long[] lists = NO_LISTS;
+    private long[] listHeads = NO_LISTS;
 
-    private int[] pagesOfClass = NO_PAGES;
-    private int[] sparseOfClass = NO_PAGES;
-    private long pages;
+    private int[] pageCountByClass = NO_PAGES;
+    private int[] sparsePageCountByClass = NO_PAGES;
+    private long pageCount;
     /** The page that is being evacuated, and the offset of its next block to check. */
     private long evacuatingPage;
 
@@ -81,13 +82,13 @@ public final class SlabAllocator {
 
     /** The physical bytes that this slab has allocated from the pool. */
     public long pageBytes() {
-        return pages * PagePool.PAGE_BYTES;
+        return pageCount * PagePool.PAGE_BYTES;
     }
 
     /** Allocates a block of at least this size, at most {@link SizeClasses#BLOCK_BYTES_MAX}. */
     public long allocate(int bytes) {
         int sizeClass = SizeClasses.classOf(bytes);
-        long page = lists[OPEN + sizeClass];
+        long page = listHeads[OPEN + sizeClass];
         if (page == 0) {
             page = openPage(sizeClass);
         }
@@ -95,9 +96,9 @@ public final class SlabAllocator {
         if (block != 0) {
             RawMemory.putLong(page + FREE_LIST_OFFSET, RawMemory.getLong(block));
         } else {
-            int fresh = RawMemory.getInt(page + NEVER_USED_OFFSET);
-            RawMemory.putInt(page + NEVER_USED_OFFSET, fresh + SizeClasses.bytesOf(sizeClass));
-            block = page + fresh;
+            int unusedOffset = RawMemory.getInt(page + NEVER_USED_OFFSET);
+            RawMemory.putInt(page + NEVER_USED_OFFSET, unusedOffset + SizeClasses.bytesOf(sizeClass));
+            block = page + unusedOffset;
         }
         int used = RawMemory.getInt(page + USED_COUNT_OFFSET) + 1;
         RawMemory.putInt(page + USED_COUNT_OFFSET, used);
@@ -119,6 +120,7 @@ public final class SlabAllocator {
             unlink(page);
             dropPage(page, sizeClass);
         } else if (used + 1 == blocks) {
+            // The page was full until this block was freed.
             moveToList(page, OPEN + sizeClass);
         } else if (2 * used < blocks && 2 * (used + 1) >= blocks) {
             // The page has just dropped below half full.
@@ -158,6 +160,7 @@ public final class SlabAllocator {
             }
             long block = evacuatingPage + evacuationOffset;
             evacuationOffset += blockBytes;
+            // Moving the last used block frees the page, which resets evacuatingPage and ends the loop.
             blockOwner.move(block);
         }
         return true;
@@ -166,14 +169,14 @@ public final class SlabAllocator {
     /** Moves all blocks to a separate slab, where they are freed later; this slab is empty then. */
     public SlabAllocator takeAll() {
         SlabAllocator taken = new SlabAllocator(pool);
-        taken.lists = lists;
-        taken.pagesOfClass = pagesOfClass;
-        taken.sparseOfClass = sparseOfClass;
-        taken.pages = pages;
-        lists = NO_LISTS;
-        pagesOfClass = NO_PAGES;
-        sparseOfClass = NO_PAGES;
-        pages = 0;
+        taken.listHeads = listHeads;
+        taken.pageCountByClass = pageCountByClass;
+        taken.sparsePageCountByClass = sparsePageCountByClass;
+        taken.pageCount = pageCount;
+        listHeads = NO_LISTS;
+        pageCountByClass = NO_PAGES;
+        sparsePageCountByClass = NO_PAGES;
+        pageCount = 0;
         evacuatingPage = 0;
         return taken;
     }
@@ -181,9 +184,9 @@ public final class SlabAllocator {
     /** Frees at most this many pages with all their blocks; returns how many. */
     public int freePages(int limit) {
         int freed = 0;
-        for (int list = 0; list < lists.length; list++) {
-            while (lists[list] != 0 && freed < limit) {
-                long page = lists[list];
+        for (int list = 0; list < listHeads.length; list++) {
+            while (listHeads[list] != 0 && freed < limit) {
+                long page = listHeads[list];
                 unlink(page);
                 dropPage(page, RawMemory.getInt(page));
                 freed++;
@@ -194,9 +197,9 @@ public final class SlabAllocator {
 
     private void beginEvacuation() {
         for (int sizeClass = 0; sizeClass < SizeClasses.COUNT; sizeClass++) {
-            int sparse = sparseOfClass[sizeClass];
-            if (sparse > 1 && sparse * SPARSE_ONE_IN >= pagesOfClass[sizeClass]) {
-                evacuatingPage = emptiest(lists[SPARSE + sizeClass]);
+            int sparse = sparsePageCountByClass[sizeClass];
+            if (sparse > 1 && sparse * SPARSE_ONE_IN >= pageCountByClass[sizeClass]) {
+                evacuatingPage = emptiest(listHeads[SPARSE + sizeClass]);
                 evacuationOffset = SizeClasses.HEADER_BYTES;
                 moveToList(evacuatingPage, EVACUATING + sizeClass);
                 return;
@@ -218,7 +221,7 @@ public final class SlabAllocator {
 
     /** Returns a sparse page, or else a new one. */
     private long openPage(int sizeClass) {
-        long page = lists[SPARSE + sizeClass];
+        long page = listHeads[SPARSE + sizeClass];
         if (page == 0) {
             return addPage(sizeClass);
         }
@@ -228,15 +231,15 @@ public final class SlabAllocator {
 
     @SuppressWarnings("ReferenceEquality") // Identity tells the shared read-only array from a slab's own copy.
     private long addPage(int sizeClass) {
-        if (lists == NO_LISTS) {
-            lists = NO_LISTS.clone();
-            pagesOfClass = NO_PAGES.clone();
-            sparseOfClass = NO_PAGES.clone();
+        if (listHeads == NO_LISTS) {
+            listHeads = NO_LISTS.clone();
+            pageCountByClass = NO_PAGES.clone();
+            sparsePageCountByClass = NO_PAGES.clone();
         }
         int count = SizeClasses.pagesOf(sizeClass);
         long page = pool.allocate(count);
-        pages += count;
-        pagesOfClass[sizeClass]++;
+        pageCount += count;
+        pageCountByClass[sizeClass]++;
         RawMemory.putInt(page, sizeClass);
         RawMemory.putInt(page + USED_COUNT_OFFSET, 0);
         RawMemory.putLong(page + FREE_LIST_OFFSET, 0);
@@ -250,8 +253,8 @@ public final class SlabAllocator {
             evacuatingPage = 0;
         }
         int count = SizeClasses.pagesOf(sizeClass);
-        pages -= count;
-        pagesOfClass[sizeClass]--;
+        pageCount -= count;
+        pageCountByClass[sizeClass]--;
         pool.free(page, count);
     }
 
@@ -262,22 +265,22 @@ public final class SlabAllocator {
 
     private void link(long page, int list) {
         if (isSparse(list)) {
-            sparseOfClass[list - SPARSE]++;
+            sparsePageCountByClass[list - SPARSE]++;
         }
-        long next = lists[list];
+        long next = listHeads[list];
         RawMemory.putInt(page + LIST_OFFSET, list);
         RawMemory.putLong(page + NEXT_OFFSET, next);
         RawMemory.putLong(page + PREVIOUS_OFFSET, 0);
         if (next != 0) {
             RawMemory.putLong(next + PREVIOUS_OFFSET, page);
         }
-        lists[list] = page;
+        listHeads[list] = page;
     }
 
     private void unlink(long page) {
         int list = RawMemory.getInt(page + LIST_OFFSET);
         if (isSparse(list)) {
-            sparseOfClass[list - SPARSE]--;
+            sparsePageCountByClass[list - SPARSE]--;
         }
         long next = RawMemory.getLong(page + NEXT_OFFSET);
         long previous = RawMemory.getLong(page + PREVIOUS_OFFSET);
@@ -285,7 +288,7 @@ public final class SlabAllocator {
             RawMemory.putLong(next + PREVIOUS_OFFSET, previous);
         }
         if (previous == 0) {
-            lists[list] = next;
+            listHeads[list] = next;
         } else {
             RawMemory.putLong(previous + NEXT_OFFSET, next);
         }

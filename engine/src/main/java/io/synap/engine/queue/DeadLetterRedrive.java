@@ -24,27 +24,38 @@ final class DeadLetterRedrive {
     /** The redrive's number, counted from 1 in each queue. */
     final int number;
 
-    /** The required reason, 0 for any, combined with {@link QueueOperationCodec#REDRIVES_WITHOUT_TTL}. */
+    /**
+     * The dead-letter reason code to match, or 0 for any, combined with the flag
+     * {@link QueueOperationCodec#REDRIVES_WITHOUT_TTL}.
+     */
     private final int reasonAndFlags;
 
+    /** The text that a message's last error must contain; empty for any error. */
     private final byte[] errorFilter;
+
     private final long deadLetteredFromMillis;
     private final long deadLetteredBeforeMillis;
 
     /** The rate limit in messages per second; 0 for unlimited. */
     private final int perSecond;
     /** Dead letters from this number on are newer than the redrive. */
-    private final long end;
+    private final long endLetterNumber;
 
     /** The number of messages that the redrive may still republish. */
     private long remaining;
     /** The next dead letter to check. */
     private long position;
     /** When the next message may be published. */
-    private long nextMicros;
+    private long nextPublishMicros;
 
+    /** False once the redrive has finished or was stopped. */
     private boolean active = true;
+
+    /**
+     * Whether the circuit breaker has tripped, because at least half of the redriven messages were dead-lettered again.
+     */
     private boolean halted;
+
     private long redriven;
     private long deadLetteredAgain;
 
@@ -56,10 +67,11 @@ final class DeadLetterRedrive {
         deadLetteredBeforeMillis = body.getLong();
         remaining = body.getLong();
         perSecond = body.getInt();
-        end = body.getLong();
+        endLetterNumber = body.getLong();
     }
 
-    private DeadLetterRedrive(int number, int reasonAndFlags, long end, long now, OperationBodyReader body) {
+    private DeadLetterRedrive(
+            int number, int reasonAndFlags, long endLetterNumber, long now, OperationBodyReader body) {
         this.number = number;
         this.reasonAndFlags = reasonAndFlags;
         errorFilter = body.array();
@@ -68,23 +80,24 @@ final class DeadLetterRedrive {
         long limit = body.getLong();
         remaining = limit == 0 ? Long.MAX_VALUE : limit;
         perSecond = body.getInt();
-        this.end = end;
-        nextMicros = now * 1000;
+        this.endLetterNumber = endLetterNumber;
+        nextPublishMicros = now * 1000;
     }
 
     /**
-     * Starts a redrive of the dead letters numbered below {@code end}. The reader is positioned after the first byte of
-     * a BEGIN_REDRIVE body.
+     * Starts a redrive of the dead letters numbered below {@code endLetterNumber}. The reader is positioned after the
+     * first byte of a BEGIN_REDRIVE body.
      */
-    static DeadLetterRedrive begin(int number, int reasonAndFlags, long end, long now, OperationBodyReader body) {
-        return new DeadLetterRedrive(number, reasonAndFlags, end, now, body);
+    static DeadLetterRedrive begin(
+            int number, int reasonAndFlags, long endLetterNumber, long now, OperationBodyReader body) {
+        return new DeadLetterRedrive(number, reasonAndFlags, endLetterNumber, now, body);
     }
 
     /** Reads the format of {@link #write}. */
     static DeadLetterRedrive restore(int number, OperationBodyReader body) {
         DeadLetterRedrive redrive = new DeadLetterRedrive(number, body);
         redrive.position = body.getLong();
-        redrive.nextMicros = body.getLong();
+        redrive.nextPublishMicros = body.getLong();
         redrive.active = body.getByte() != 0;
         redrive.halted = body.getByte() != 0;
         redrive.redriven = body.getLong();
@@ -110,9 +123,9 @@ final class DeadLetterRedrive {
         body.putLong(deadLetteredBeforeMillis);
         body.putLong(remaining);
         body.putInt(perSecond);
-        body.putLong(end);
+        body.putLong(endLetterNumber);
         body.putLong(position);
-        body.putLong(nextMicros);
+        body.putLong(nextPublishMicros);
         body.putByte(active ? 1 : 0);
         body.putByte(halted ? 1 : 0);
         body.putLong(redriven);
@@ -134,20 +147,23 @@ final class DeadLetterRedrive {
 
     /** Returns the time of the next step, or Long.MAX_VALUE if the redrive is not running. */
     long nextMillis() {
-        return isRunning() ? Math.ceilDiv(nextMicros, 1000) : Long.MAX_VALUE;
+        return isRunning() ? Math.ceilDiv(nextPublishMicros, 1000) : Long.MAX_VALUE;
     }
 
-    /** Returns how many messages the rate limit allows. The burst after a pause is at most one second's worth. */
+    /**
+     * Returns how many messages the rate limit allows. After a pause it also moves the schedule forward, so that the
+     * burst is at most one second's worth.
+     */
     long allowedCount(long now) {
         if (perSecond == 0) {
             return Long.MAX_VALUE;
         }
-        long overdueMicros = now * 1000 - nextMicros;
+        long overdueMicros = now * 1000 - nextPublishMicros;
         if (overdueMicros < 0) {
             return 0;
         }
         if (overdueMicros > MICROS_PER_SECOND) {
-            nextMicros = now * 1000 - MICROS_PER_SECOND;
+            nextPublishMicros = now * 1000 - MICROS_PER_SECOND;
             overdueMicros = MICROS_PER_SECOND;
         }
         return Math.max(1, overdueMicros * perSecond / MICROS_PER_SECOND);
@@ -159,7 +175,7 @@ final class DeadLetterRedrive {
      */
     long next(DeadLetterStore letters) {
         long letterNumber = remaining == 0 ? -1 : letters.ceiling(position);
-        if (letterNumber < 0 || letterNumber >= end) {
+        if (letterNumber < 0 || letterNumber >= endLetterNumber) {
             active = false;
             return -1;
         }
@@ -191,14 +207,14 @@ final class DeadLetterRedrive {
         redriven++;
         remaining--;
         if (perSecond > 0) {
-            nextMicros += MICROS_PER_SECOND / perSecond;
+            nextPublishMicros += MICROS_PER_SECOND / perSecond;
         }
     }
 
     /** Schedules a retry of a dead letter for which the queue has no capacity. */
     void postpone(long letterNumber, long now) {
         position = letterNumber;
-        nextMicros = (now + RETRY_MILLIS) * 1000;
+        nextPublishMicros = (now + RETRY_MILLIS) * 1000;
     }
 
     /** Counts a redriven message that was dead-lettered again, and halts the redrive if there are too many. */
@@ -212,7 +228,7 @@ final class DeadLetterRedrive {
     long digest(long state) {
         long digest = KeyHash.mix(state, number);
         digest = KeyHash.mix(digest, position);
-        digest = KeyHash.mix(digest, nextMicros);
+        digest = KeyHash.mix(digest, nextPublishMicros);
         digest = KeyHash.mix(digest, remaining);
         digest = KeyHash.mix(digest, redriven);
         digest = KeyHash.mix(digest, deadLetteredAgain);

@@ -22,6 +22,9 @@ import io.synap.protocol.state.ShardDigestRange;
  * </pre>
  */
 final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.BlockOwner {
+    /** The size of the record number that precedes a block in a snapshot item. */
+    private static final int RECORD_NUMBER_BYTES = 8;
+
     private static final int MESSAGE_ID_OFFSET = 8;
     private static final int ID_LENGTH_OFFSET = 16;
     private static final int HEADER_BYTES = 18;
@@ -39,7 +42,10 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
 
     private final QueueMemory memory;
     private final byte[] queueName;
+
+    /** Performs the index inserts and removals, and charges their memory to the shard. */
     private final QueueByteCounter byteCounter;
+
     private final PagedIndex records;
     /** The records, keyed by (hash of the deduplication id, {@link #newestFirst} of the record number). */
     private final OrderedIndex byHash;
@@ -66,33 +72,33 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
      * Returns the id of the message that was published with this deduplication id, or 0 if there is no valid record.
      * Only the newest record for an id can be valid, because it was added only when no earlier record was valid.
      */
-    long find(Queue owner, long id, int length, long now) {
+    long find(Queue queue, long id, int length, long now) {
         long hash = KeyHash.hash(id, length, memory.hashSeed);
         long from = Long.MIN_VALUE;
         while (byHash.seek(hash, from, indexItem) && indexItem.major == hash) {
             from = indexItem.minor + 1;
             long block = records.get(newestFirst(indexItem.minor));
-            if (length(block) == length && RawMemory.same(block + HEADER_BYTES, id, length)) {
-                return expiryMillis(block) > now && isValid(owner, block) ? messageId(block) : 0;
+            if (idLength(block) == length && RawMemory.same(block + HEADER_BYTES, id, length)) {
+                return expiryMillis(block) > now && isValid(queue, block) ? messageId(block) : 0;
             }
         }
         return 0;
     }
 
-    private boolean isValid(Queue owner, long block) {
+    private boolean isValid(Queue queue, long block) {
         long flag = RawMemory.getLong(block + MESSAGE_ID_OFFSET) & (DEQUEUED | INVALIDATED);
         return flag == DEQUEUED
-                || (flag == 0 && (messageId(block) >= purgedBelow || owner.find(messageId(block)) != 0));
+                || (flag == 0 && (messageId(block) >= purgedBelow || queue.find(messageId(block)) != 0));
     }
 
     /** Records that a message has left the queue other than by a purge. */
     void onMessageRemoved(long messageId) {
-        mark(messageId, DEQUEUED);
+        setFlag(messageId, DEQUEUED);
     }
 
     /** Invalidates the deduplication id of a removed message, so that it can be reused. */
     void invalidate(long messageId) {
-        mark(messageId, INVALIDATED);
+        setFlag(messageId, INVALIDATED);
     }
 
     /** Records that all messages with lower ids were purged, so that their deduplication ids can be reused. */
@@ -105,7 +111,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
     }
 
     /** Sets a flag in a message's record. Uses binary search, because record numbers increase with message ids. */
-    private void mark(long messageId, long flag) {
+    private void setFlag(long messageId, long flag) {
         long low = 0;
         long high = records.size() == 0 ? -1 : records.floor(Long.MAX_VALUE);
         while (low <= high) {
@@ -126,10 +132,10 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
     }
 
     /** Marks all missing messages as dequeued, not purged. Used for older shard images, which have no purge state. */
-    void markMissingAsDequeued(Queue owner) {
+    void markMissingAsDequeued(Queue queue) {
         for (long number = records.ceiling(0); number >= 0; number = records.ceiling(number + 1)) {
             long messageId = messageId(records.get(number));
-            if (owner.find(messageId) == 0) {
+            if (queue.find(messageId) == 0) {
                 RawMemory.putLong(records.get(number) + MESSAGE_ID_OFFSET, messageId | DEQUEUED);
             }
         }
@@ -142,7 +148,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
         RawMemory.putShort(block + ID_LENGTH_OFFSET, (short) length);
         RawMemory.copy(id, block + HEADER_BYTES, length);
         store(number, block);
-        index(number, block);
+        addToIndexes(number, block);
     }
 
     /** Returns the earliest expiry time, or Long.MAX_VALUE if the index is empty. */
@@ -163,9 +169,9 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
 
     /** Stores a shard image item, which is a record number and a block. {@link #finishRestore} indexes it. */
     void restore(long body, int length) {
-        long source = body + 8;
-        int blockLength = length - 8;
-        if (blockLength < HEADER_BYTES || blockLength != HEADER_BYTES + length(source)) {
+        long source = body + RECORD_NUMBER_BYTES;
+        int blockLength = length - RECORD_NUMBER_BYTES;
+        if (blockLength < HEADER_BYTES || blockLength != HEADER_BYTES + idLength(source)) {
             throw new IllegalStateException("a deduplication id of an image is malformed");
         }
         long number = RawMemory.getLong(body);
@@ -180,7 +186,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
     /** Builds the indexes after all records of a shard image were restored. */
     void finishRestore() {
         for (long number = records.ceiling(0); number >= 0; number = records.ceiling(number + 1)) {
-            index(number, records.get(number));
+            addToIndexes(number, records.get(number));
         }
     }
 
@@ -191,7 +197,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
                 number = range.next(number + 1, records::ceiling)) {
             long block = records.get(number);
             digest = KeyHash.mix(digest, number);
-            digest = KeyHash.mix(digest, KeyHash.hash(block, HEADER_BYTES + length(block), 0));
+            digest = KeyHash.mix(digest, KeyHash.hash(block, HEADER_BYTES + idLength(block), 0));
         }
         return digest;
     }
@@ -206,6 +212,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
         var _ = records.retire();
     }
 
+    /** Frees up to this many items of each structure of a closed index, and returns whether any remain. */
     @Override
     public boolean free(int limit) {
         boolean more = byHash.removeFirst(limit);
@@ -221,7 +228,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
 
     @Override
     public long imageBytes(long block) {
-        return ShardImageBuffer.itemBytes(0, queueName.length, 8 + HEADER_BYTES + length(block));
+        return ShardImageBuffer.itemBytes(0, queueName.length, RECORD_NUMBER_BYTES + HEADER_BYTES + idLength(block));
     }
 
     @Override
@@ -244,10 +251,10 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
                         /* deadline= */ 0,
                         /* argument= */ 0);
                 RawMemory.copy(queueName, 0, at, queueName.length);
-                int length = HEADER_BYTES + length(block);
+                int length = HEADER_BYTES + idLength(block);
                 RawMemory.putLong(at + queueName.length, number);
-                RawMemory.copy(block, at + queueName.length + 8, length);
-                target.end(at + queueName.length + 8 + length);
+                RawMemory.copy(block, at + queueName.length + RECORD_NUMBER_BYTES, length);
+                target.end(at + queueName.length + RECORD_NUMBER_BYTES + length);
             }
         }
     }
@@ -257,7 +264,7 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
         byteCounter.add(bytes(block));
     }
 
-    private void index(long number, long block) {
+    private void addToIndexes(long number, long block) {
         byteCounter.insert(byExpiry, expiryMillis(block), number, 0);
         byteCounter.insert(byHash, hash(block), newestFirst(number), 0);
     }
@@ -270,9 +277,12 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
         return ~number;
     }
 
-    /** The seed prevents clients from choosing ids with the same hash. The result of a search does not depend on it. */
+    /**
+     * Hashes a record's deduplication id. The seed prevents clients from choosing colliding ids, and does not affect
+     * lookup results.
+     */
     private long hash(long block) {
-        return KeyHash.hash(block + HEADER_BYTES, length(block), memory.hashSeed);
+        return KeyHash.hash(block + HEADER_BYTES, idLength(block), memory.hashSeed);
     }
 
     private static long expiryMillis(long block) {
@@ -283,11 +293,11 @@ final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.Bl
         return RawMemory.getLong(block + MESSAGE_ID_OFFSET) & ~(DEQUEUED | INVALIDATED);
     }
 
-    private static int length(long block) {
+    private static int idLength(long block) {
         return RawMemory.getUnsignedShort(block + ID_LENGTH_OFFSET);
     }
 
     private static long bytes(long block) {
-        return SizeClasses.blockBytes(HEADER_BYTES + length(block));
+        return SizeClasses.blockBytes(HEADER_BYTES + idLength(block));
     }
 }

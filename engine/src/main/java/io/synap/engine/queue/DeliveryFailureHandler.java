@@ -6,7 +6,12 @@ import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 
-/** Handles deliveries that were not acknowledged, and creates dead letters. Stateless. */
+/**
+ * Requeues or dead-letters messages whose delivery was not acknowledged, and redrives dead letters. Stateless.
+ *
+ * <p>Messages and error texts are native addresses. Adding a history event copies the message to another block, after
+ * which the old address is freed.
+ */
 final class DeliveryFailureHandler {
     /** The maximum number of dead letters evicted for each added one, so that a lowered limit is reached gradually. */
     private static final int EVICTED_PER_DEAD_LETTER = 2;
@@ -17,9 +22,10 @@ final class DeliveryFailureHandler {
      * Handles a lease that ended without an ack. Requeues the message, or dead-letters it if this was its last allowed
      * delivery.
      *
-     * @param delay the redelivery delay in milliseconds, 0 for none, or a negative code of
+     * @param delayOrCode the redelivery delay in milliseconds, 0 for none, or a negative code of
      *     {@link QueueOperationCodec}: BACKOFF (use the queue's backoff), REQUEUE_AT_TAIL, RELEASE (returned
-     *     unprocessed), LOST (the consumer's subscription ended) and others
+     *     unprocessed), LOST (the consumer's subscription ended), or LOST_EIGHT_TIMES (like LOST, but at most eight
+     *     losses count for the backoff). Any other code means that the message was returned.
      */
     static void onLeaseEnded(
             Queue queue,
@@ -27,9 +33,9 @@ final class DeliveryFailureHandler {
             DeliveryHistoryEventType event,
             long error,
             int errorLength,
-            long delay,
+            long delayOrCode,
             long now) {
-        DeliveryFailureKind failureKind = failureKindOf(delay);
+        DeliveryFailureKind failureKind = failureKindOf(delayOrCode);
         int messageMaxDeliveries = QueueMessageBlock.maxDeliveries(message);
         if (failureKind.exhaustsDeliveries(
                 QueueMessageBlock.deliveryCount(message),
@@ -38,53 +44,56 @@ final class DeliveryFailureHandler {
             return;
         }
         long updated = QueueMessageBlockFactory.withEvent(
-                queue.memory, message, eventOf(delay, event), error, errorLength, 0, now);
+                queue.memory, message, eventOf(delayOrCode, event), error, errorLength, 0, now);
         queue.backlog.replace(message, updated);
-        if (delay == QueueOperationCodec.REQUEUE_AT_TAIL) {
+        if (delayOrCode == QueueOperationCodec.REQUEUE_AT_TAIL) {
             queue.backlog.requeueAtTail(updated, queue.nextId - 1, ++queue.requeuedToTail, now);
             return;
         }
-        long delayMillis =
-                delay >= 0 ? delay : backoffMillis(queue, updated, failureKind, consecutiveLosses(updated, delay));
-        if (failureKind == DeliveryFailureKind.LOST || delay == QueueOperationCodec.RELEASE) {
+        long delayMillis = delayOrCode >= 0
+                ? delayOrCode
+                : backoffMillis(queue, updated, failureKind, consecutiveLosses(updated, delayOrCode));
+        if (failureKind == DeliveryFailureKind.LOST || delayOrCode == QueueOperationCodec.RELEASE) {
             // A lost or released delivery does not count towards the delivery limit.
             QueueMessageBlock.uncountDelivery(updated);
         }
         queue.backlog.requeue(updated, delayMillis == 0 ? 0 : now + delayMillis, now);
     }
 
-    private static DeliveryFailureKind failureKindOf(long delay) {
-        if (delay >= QueueOperationCodec.BACKOFF || delay == QueueOperationCodec.REQUEUE_AT_TAIL) {
+    private static DeliveryFailureKind failureKindOf(long delayOrCode) {
+        // BACKOFF is the highest negative code, so the comparison also covers every explicit delay.
+        if (delayOrCode >= QueueOperationCodec.BACKOFF || delayOrCode == QueueOperationCodec.REQUEUE_AT_TAIL) {
             return DeliveryFailureKind.FAILED;
         }
-        return isLost(delay) ? DeliveryFailureKind.LOST : DeliveryFailureKind.RETURNED;
+        return isLost(delayOrCode) ? DeliveryFailureKind.LOST : DeliveryFailureKind.RETURNED;
     }
 
-    private static DeliveryHistoryEventType eventOf(long delay, DeliveryHistoryEventType event) {
-        if (delay == QueueOperationCodec.RELEASE) {
+    private static DeliveryHistoryEventType eventOf(long delayOrCode, DeliveryHistoryEventType event) {
+        if (delayOrCode == QueueOperationCodec.RELEASE) {
             return DeliveryHistoryEventType.RELEASED;
         }
-        return isLost(delay) ? DeliveryHistoryEventType.SUBSCRIPTION_ENDED : event;
+        return isLost(delayOrCode) ? DeliveryHistoryEventType.SUBSCRIPTION_ENDED : event;
     }
 
-    private static boolean isLost(long delay) {
-        return delay == QueueOperationCodec.LOST || delay == QueueOperationCodec.LOST_EIGHT_TIMES;
+    private static boolean isLost(long delayOrCode) {
+        return delayOrCode == QueueOperationCodec.LOST || delayOrCode == QueueOperationCodec.LOST_EIGHT_TIMES;
     }
 
     /**
      * Returns the number of consecutive deliveries that were lost with their subscription. The history holds only eight
      * events; if all are losses, the total delivery count is used instead.
      */
-    private static int consecutiveLosses(long message, long delay) {
+    private static int consecutiveLosses(long message, long delayOrCode) {
         int recorded = DeliveryHistory.countTrailing(
                 QueueMessageBlock.historyAt(message), DeliveryHistoryEventType.SUBSCRIPTION_ENDED);
-        return delay == QueueOperationCodec.LOST && recorded == DeliveryHistory.EVENTS_MAX
+        return delayOrCode == QueueOperationCodec.LOST && recorded == DeliveryHistory.EVENTS_MAX
                 ? QueueMessageBlock.deliveriesTotal(message)
                 : recorded;
     }
 
     private static long backoffMillis(
             Queue queue, long message, DeliveryFailureKind failureKind, int consecutiveLosses) {
+        // The last argument seeds the jitter, so that all replicas compute the same delay.
         return failureKind.backoffMillis(
                 QueueMessageBlock.deliveryCount(message),
                 consecutiveLosses,
@@ -119,10 +128,10 @@ final class DeliveryFailureHandler {
             queue.onMessageRemoved(message);
             return;
         }
-        long letter = QueueMessageBlockFactory.withEvent(
+        long deadLetter = QueueMessageBlockFactory.withEvent(
                 queue.memory, message, event, error, errorLength, reason.code(), now);
         queue.memory.messages.free(message);
-        queue.deadLetters.add(letter, queue.nextDeadLetterNumber++);
+        queue.deadLetters.add(deadLetter, queue.nextDeadLetterNumber++);
         for (int i = 0; i < EVICTED_PER_DEAD_LETTER && queue.deadLetters.size() > deadLettersMax; i++) {
             dropOldestDeadLetter(queue);
         }
@@ -130,30 +139,30 @@ final class DeliveryFailureHandler {
 
     /** Removes the oldest dead letter; there must be one. */
     static void dropOldestDeadLetter(Queue queue) {
-        long letter = queue.deadLetters.first();
-        queue.deadLetters.remove(letter);
-        queue.onMessageRemoved(letter);
+        long deadLetter = queue.deadLetters.first();
+        queue.deadLetters.remove(deadLetter);
+        queue.onMessageRemoved(deadLetter);
         queue.increment(QueueCounter.DEAD_LETTERS_DROPPED, 1);
     }
 
     /**
      * Moves a dead letter back to the backlog, and resets its delivery count.
      *
-     * @param job the redrive's number, or 0 for a redrive by message id
-     * @param withoutTtl see {@link QueueOperationCodec#WITHOUT_TTL}
+     * @param redriveNumber the redrive's number, or 0 for a redrive by message id
+     * @param withoutTtl whether to remove the message's TTL
      */
-    static void republish(Queue queue, long letter, int job, boolean withoutTtl, long now) {
-        queue.deadLetters.remove(letter);
+    static void republish(Queue queue, long deadLetter, int redriveNumber, boolean withoutTtl, long now) {
+        queue.deadLetters.remove(deadLetter);
         long message = QueueMessageBlockFactory.withEvent(
                 queue.memory,
-                letter,
+                deadLetter,
                 DeliveryHistoryEventType.REDRIVEN,
                 /* error= */ 0,
                 /* errorLength= */ 0,
                 /* reason= */ 0,
                 now);
-        queue.memory.messages.free(letter);
-        DeliveryHistory.setJob(QueueMessageBlock.historyAt(message), job);
+        queue.memory.messages.free(deadLetter);
+        DeliveryHistory.setJob(QueueMessageBlock.historyAt(message), redriveNumber);
         QueueMessageBlock.resetDeliveryCount(message);
         if (QueueMessageBlock.ttlDeadline(message) <= now
                 || (withoutTtl && QueueMessageBlock.has(message, QueueMessageBlock.HAS_TTL))) {
@@ -174,13 +183,13 @@ final class DeliveryFailureHandler {
             if (number < 0) {
                 break;
             }
-            long letter = queue.deadLetters.get(number);
-            if (redrive.matches(letter)) {
+            long deadLetter = queue.deadLetters.get(number);
+            if (redrive.matches(deadLetter)) {
                 if (queue.isFull()) {
                     redrive.postpone(number, now);
                     break;
                 }
-                republish(queue, letter, redrive.number, redrive.withoutTtl(), now);
+                republish(queue, deadLetter, redrive.number, redrive.withoutTtl(), now);
                 redrive.onRedriven();
                 allowed--;
             }

@@ -63,6 +63,7 @@ final class DeliveryHistory {
         return RawMemory.getUnsignedByte(history + EVENT_COUNT_OFFSET);
     }
 
+    /** Returns the address of the last error text, which follows the events. */
     static long error(long history) {
         return history + HEADER_BYTES + (long) eventCount(history) * EVENT_BYTES;
     }
@@ -88,9 +89,10 @@ final class DeliveryHistory {
     /** The number of consecutive events of this kind at the end. */
     static int countTrailing(long history, DeliveryHistoryEventType event) {
         int count = 0;
-        long last = history + HEADER_BYTES + (long) (eventCount(history) - 1) * EVENT_BYTES;
+        long lastEventAddress = history + HEADER_BYTES + (long) (eventCount(history) - 1) * EVENT_BYTES;
         while (count < eventCount(history)
-                && RawMemory.getUnsignedByte(last - (long) count * EVENT_BYTES + EVENT_TYPE_OFFSET) == event.code()) {
+                && RawMemory.getUnsignedByte(lastEventAddress - (long) count * EVENT_BYTES + EVENT_TYPE_OFFSET)
+                        == event.code()) {
             count++;
         }
         return count;
@@ -104,18 +106,19 @@ final class DeliveryHistory {
     /** Adds an event; if there are eight already, the oldest is removed. The section must have capacity for it. */
     static void add(long history, DeliveryHistoryEventType event, long now, int deliveryNumber) {
         int eventCount = eventCount(history);
-        long first = history + HEADER_BYTES;
+        long firstEventAddress = history + HEADER_BYTES;
         if (eventCount == EVENTS_MAX) {
-            RawMemory.copy(first + EVENT_BYTES, first, (long) (EVENTS_MAX - 1) * EVENT_BYTES);
+            RawMemory.copy(firstEventAddress + EVENT_BYTES, firstEventAddress, (long) (EVENTS_MAX - 1) * EVENT_BYTES);
             eventCount--;
         } else {
             long error = error(history);
+            // Shifts the error text to make space for the event.
             RawMemory.copy(error, error + EVENT_BYTES, errorLength(history));
         }
-        long at = first + (long) eventCount * EVENT_BYTES;
-        RawMemory.putLong(at, now);
-        RawMemory.putInt(at + EVENT_DELIVERY_OFFSET, deliveryNumber);
-        RawMemory.putByte(at + EVENT_TYPE_OFFSET, (byte) event.code());
+        long eventAddress = firstEventAddress + (long) eventCount * EVENT_BYTES;
+        RawMemory.putLong(eventAddress, now);
+        RawMemory.putInt(eventAddress + EVENT_DELIVERY_OFFSET, deliveryNumber);
+        RawMemory.putByte(eventAddress + EVENT_TYPE_OFFSET, (byte) event.code());
         RawMemory.putByte(history + EVENT_COUNT_OFFSET, (byte) (eventCount + 1));
     }
 

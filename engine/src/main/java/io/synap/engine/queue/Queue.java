@@ -38,7 +38,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
      * The cost ratio that selects the purge strategy: carrying this many leased messages over to an empty backlog takes
      * about as long as removing one message.
      */
-    private static final int KEPT_PER_REMOVAL = 8;
+    private static final int LEASE_TRANSFERS_PER_REMOVAL = 8;
 
     private static final int ID_EPOCH_SHIFT = 40;
     private static final int ID_EPOCH_MAX = 2047;
@@ -71,7 +71,10 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     final QueueRedriveRegistry redrives = new QueueRedriveRegistry();
 
-    /** Whether the restored shard image included the purge state of the deduplication ids. */
+    /**
+     * Whether the restored snapshot recorded which deduplication ids belong to purged messages. Older snapshot formats
+     * do not.
+     */
     boolean hasPurgeState;
 
     /** The deadline in the schedule of {@link ShardQueueStore}. */
@@ -192,6 +195,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     /** The name of the consumer of a LEASED message; must not be modified. */
     public byte[] consumerOf(long message) {
+        // The second state word of a leased message holds its consumer's number.
         return consumers.ofNumber(QueueMessageBlock.secondStateWord(message)).name();
     }
 
@@ -243,6 +247,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     /** Returns the time at which the oldest dead letter must be removed, or Long.MAX_VALUE for never. */
     long nextDeadLetterExpiry() {
+        // Above the limit, removal is due at once.
         if (deadLetters.size() > setting(QueueSetting.DEAD_LETTERS_MAX)) {
             return 0;
         }
@@ -260,12 +265,13 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     /**
-     * Removes all messages of the scope in one step, and returns their number.
+     * Removes all messages of the scope in one step, and returns their number. READY covers all unleased messages, ALL
+     * covers everything, and the remaining scope covers only dead letters.
      *
      * @param clearsDedupIds whether their deduplication ids may be reused
      */
     long purge(Scope scope, boolean clearsDedupIds, long now) {
-        long before = backlog.size() + deadLetters.size();
+        long countBefore = backlog.size() + deadLetters.size();
         if (scope != Scope.READY && deadLetters.size() > 0) {
             deadLetters.close();
             memory.retire(deadLetters);
@@ -275,14 +281,15 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         if (scope == Scope.ALL) {
             consumers.clear();
             replaceBacklog(new QueueBacklog(memory, imageCodec));
-        } else if (scope == Scope.READY && (backlog.size() - leased) * KEPT_PER_REMOVAL <= leased) {
+        } else if (scope == Scope.READY && (backlog.size() - leased) * LEASE_TRANSFERS_PER_REMOVAL <= leased) {
+            // Nearly all messages are leased, so removing the others one by one is cheaper than replacing the backlog.
             removeUnleased(now);
         } else if (scope == Scope.READY) {
             QueueBacklog replacement = new QueueBacklog(memory, imageCodec);
             replacement.takeLeased(backlog);
             replaceBacklog(replacement);
         }
-        long purged = before - backlog.size() - deadLetters.size();
+        long purged = countBefore - backlog.size() - deadLetters.size();
         increment(QueueCounter.PURGED, purged);
         if (clearsDedupIds && purged > 0) {
             dedup.onPurged(nextId);

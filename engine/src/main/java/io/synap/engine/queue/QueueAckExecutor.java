@@ -19,10 +19,10 @@ final class QueueAckExecutor {
     private static final int DEAD_LETTERS_ONLY = 1;
 
     private final OperationBodyReader body = new OperationBodyReader();
-    /** Why the last receipt was not accepted. */
+    /** The error of the current item; null if it succeeded. */
     private @Nullable ErrorCode error;
 
-    private long id;
+    private long currentId;
     private long successCount;
 
     void ack(Queue queue, long operation, long now, OperationOutcome outcome) {
@@ -37,31 +37,31 @@ final class QueueAckExecutor {
             reportItem(outcome);
         }
         queue.increment(QueueCounter.ACKED, successCount);
-        end(outcome);
+        completeOutcome(outcome);
     }
 
     void nack(Queue queue, long operation, long now, OperationOutcome outcome) {
         begin(operation);
         long delay = body.getLong();
         long errorText = body.bytes();
-        int length = body.bytesLength();
+        int errorLength = body.bytesLength();
         while (body.hasMore()) {
             long message = readReceipt(queue);
             if (message != 0) {
                 queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
                 DeliveryFailureHandler.onLeaseEnded(
-                        queue, message, DeliveryHistoryEventType.NACKED, errorText, length, delay, now);
+                        queue, message, DeliveryHistoryEventType.NACKED, errorText, errorLength, delay, now);
             }
             reportItem(outcome);
         }
         queue.increment(QueueCounter.NACKED, successCount);
-        end(outcome);
+        completeOutcome(outcome);
     }
 
     void reject(Queue queue, long operation, long now, OperationOutcome outcome) {
         begin(operation);
         long errorText = body.bytes();
-        int length = body.bytesLength();
+        int errorLength = body.bytesLength();
         while (body.hasMore()) {
             long message = readReceipt(queue);
             if (message != 0) {
@@ -72,13 +72,13 @@ final class QueueAckExecutor {
                         DeathReason.REJECTED,
                         DeliveryHistoryEventType.REJECTED,
                         errorText,
-                        length,
+                        errorLength,
                         now);
             }
             reportItem(outcome);
         }
         queue.increment(QueueCounter.REJECTED, successCount);
-        end(outcome);
+        completeOutcome(outcome);
     }
 
     void extend(Queue queue, long operation, long now, OperationOutcome outcome) {
@@ -91,22 +91,23 @@ final class QueueAckExecutor {
             }
             reportItem(outcome);
         }
-        end(outcome);
+        completeOutcome(outcome);
     }
 
     void redrive(Queue queue, long operation, long now, OperationOutcome outcome) {
         begin(operation);
         while (body.hasMore()) {
             long idWithFlag = body.getLong();
-            id = idWithFlag & ~QueueOperationCodec.WITHOUT_TTL;
-            long letter = queue.deadLetters.find(id);
+            currentId = idWithFlag & ~QueueOperationCodec.WITHOUT_TTL;
+            long letter = queue.deadLetters.find(currentId);
             error = letter == 0 ? ErrorCode.MESSAGE_NOT_FOUND : queue.isFull() ? ErrorCode.QUEUE_FULL : null;
             if (error == null) {
-                DeliveryFailureHandler.republish(queue, letter, 0, id != idWithFlag, now);
+                // Job number 0 means a redrive by id. The two ids differ if the WITHOUT_TTL flag was set.
+                DeliveryFailureHandler.republish(queue, letter, 0, currentId != idWithFlag, now);
             }
             reportItem(outcome);
         }
-        end(outcome);
+        completeOutcome(outcome);
     }
 
     void remove(Queue queue, long operation, long now, OperationOutcome outcome) {
@@ -114,22 +115,22 @@ final class QueueAckExecutor {
         int flags = body.getByte();
         boolean deadLettersOnly = (flags & DEAD_LETTERS_ONLY) != 0;
         while (body.hasMore()) {
-            id = body.getLong();
-            long message = deadLettersOnly ? queue.deadLetters.find(id) : queue.find(id);
+            currentId = body.getLong();
+            long message = deadLettersOnly ? queue.deadLetters.find(currentId) : queue.find(currentId);
             error = message == 0 ? ErrorCode.MESSAGE_NOT_FOUND : null;
             if (message != 0) {
-                remove(queue, message, now);
+                removeMessage(queue, message, now);
                 if ((flags & QueueOperationCodec.CLEARS_DEDUP_IDS) != 0) {
-                    queue.dedup.invalidate(id);
+                    queue.dedup.invalidate(currentId);
                 }
             }
             reportItem(outcome);
         }
         queue.increment(QueueCounter.REMOVED, successCount);
-        end(outcome);
+        completeOutcome(outcome);
     }
 
-    private static void remove(Queue queue, long message, long now) {
+    private static void removeMessage(Queue queue, long message, long now) {
         QueueMessageState state = QueueMessageBlock.state(message);
         if (state == QueueMessageState.DEAD) {
             queue.deadLetters.remove(message);
@@ -152,9 +153,9 @@ final class QueueAckExecutor {
      * lease expires only when an operation processes its timer, so a late receipt that arrives before that is accepted.
      */
     private long readReceipt(Queue queue) {
-        id = body.getLong();
+        currentId = body.getLong();
         int delivery = body.getInt();
-        long message = queue.find(id);
+        long message = queue.find(currentId);
         if (message == 0) {
             error = ErrorCode.MESSAGE_NOT_FOUND;
             return 0;
@@ -165,12 +166,13 @@ final class QueueAckExecutor {
         return leaseValid ? message : 0;
     }
 
+    /** Adds the current item's id and error to the outcome, and counts a success. */
     private void reportItem(OperationOutcome outcome) {
-        outcome.addItem(error, id);
+        outcome.addItem(error, currentId);
         successCount += error == null ? 1 : 0;
     }
 
-    private void end(OperationOutcome outcome) {
+    private void completeOutcome(OperationOutcome outcome) {
         if (successCount > 0) {
             outcome.markApplied(0);
         }

@@ -17,7 +17,13 @@ import io.synap.engine.index.PagedIndex;
  */
 final class QueueBacklog implements QueueMemory.Reclaimable {
     private final QueueMemory memory;
+
+    /**
+     * Performs the index inserts and removals, and charges their memory to the shard. An insert takes a two-part key
+     * (major, minor) and a payload, which is always 0 here.
+     */
     private final QueueByteCounter byteCounter;
+
     private final PagedIndex messages;
     private final ReadyMessages ready;
     /** The leases of LEASED messages, keyed by (deadline, message id). */
@@ -30,11 +36,14 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     private final OrderedIndex heldBack;
 
     private final OrderedIndex.Item indexItem = new OrderedIndex.Item();
-    private final long[] counts = new long[QueueMessageState.COUNT];
+    private final long[] countsByState = new long[QueueMessageState.COUNT];
     private long bytes;
     private long leasedBytes;
 
-    /** See {@link Queue#largestPayloadBytes}. */
+    /**
+     * An upper bound on the payload size of the stored messages. It is reset when a message is added to an empty
+     * backlog.
+     */
     int largestPayloadBytes;
 
     /** Whether a message has become READY since the last {@link #takeBecameReady}. */
@@ -56,7 +65,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     long count(QueueMessageState state) {
-        return counts[state.code()];
+        return countsByState[state.code()];
     }
 
     /** The size of the messages without indexes. */
@@ -83,6 +92,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         return messages.ceiling(id);
     }
 
+    /** Returns whether a message has become READY since the last call, and clears that flag. */
     boolean takeBecameReady() {
         boolean became = becameReady;
         becameReady = false;
@@ -137,9 +147,9 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         }
         long id = QueueMessageBlock.id(message);
         long chain = QueueMessageBlock.chain(message);
-        long head = headOf(chain);
+        long headId = chainHeadId(chain);
         byteCounter.insert(chains, chain, id, 0);
-        if (head == 0 || (id < head && demoteToWaiting(messages.get(head)))) {
+        if (headId == 0 || (id < headId && demoteToWaiting(messages.get(headId)))) {
             activate(message, notBefore, now);
         } else {
             enterState(message, QueueMessageState.WAITING, notBefore);
@@ -158,7 +168,12 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         return true;
     }
 
-    /** Leases a READY message to a consumer. */
+    /**
+     * Leases a READY message to a consumer.
+     *
+     * @param idEpoch the queue's epoch, which becomes part of the delivery number, so that receipts from before a
+     *     crash do not match
+     */
     void lease(long message, long deadline, int consumer, int idEpoch) {
         leaveState(message);
         QueueMessageBlock.countDelivery(message, idEpoch);
@@ -170,7 +185,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         QueueMessageBlock.setState(message, QueueMessageState.LEASED);
         QueueMessageBlock.setFirstStateWord(message, deadline);
         byteCounter.insert(leases, deadline, QueueMessageBlock.id(message), 0);
-        counts[QueueMessageState.LEASED.code()]++;
+        countsByState[QueueMessageState.LEASED.code()]++;
         leasedBytes += QueueMessageBlock.bytes(message);
     }
 
@@ -185,10 +200,10 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         leaveState(message);
         if (QueueMessageBlock.has(message, QueueMessageBlock.HAS_KEY)) {
             long chain = QueueMessageBlock.chain(message);
-            if (headOf(chain) != QueueMessageBlock.id(message)) {
+            if (chainHeadId(chain) != QueueMessageBlock.id(message)) {
                 // An older message was redriven meanwhile and is next.
                 enterState(message, QueueMessageState.WAITING, notBefore);
-                promote(chain, now);
+                activateChainHead(chain, now);
                 return;
             }
         }
@@ -226,7 +241,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
             long chain = QueueMessageBlock.chain(message);
             byteCounter.remove(chains, chain, id);
             if (active) {
-                promote(chain, now);
+                activateChainHead(chain, now);
             }
         }
     }
@@ -259,23 +274,23 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     /** Takes over the LEASED messages of a backlog that is about to be closed. This backlog must be empty. */
-    void takeLeased(QueueBacklog other) {
-        leases = other.leases;
-        other.leases = new OrderedIndex(memory.nodes);
+    void takeLeased(QueueBacklog source) {
+        leases = source.leases;
+        source.leases = new OrderedIndex(memory.nodes);
         boolean isImageOpen = memory.units.hasOpenImage(memory.units.lastImage());
-        boolean hasKeys = !other.chains.isEmpty();
+        boolean hasKeys = !source.chains.isEmpty();
         leases.forEachMinor(id -> {
             // Move a whole index page if all its messages are leased, otherwise only this message. It may already have
             // moved with its page.
-            if (messages.get(id) == 0 && !other.messages.movePageIfAll(id, QueueBacklog::isLeased, messages)) {
-                messages.put(id, other.transfer(id, isImageOpen));
+            if (messages.get(id) == 0 && !source.messages.movePageIfAll(id, QueueBacklog::isLeased, messages)) {
+                messages.put(id, source.transfer(id, isImageOpen));
             }
             if (hasKeys && QueueMessageBlock.has(messages.get(id), QueueMessageBlock.HAS_KEY)) {
                 byteCounter.insert(chains, QueueMessageBlock.chain(messages.get(id)), id, 0);
             }
         });
-        counts[QueueMessageState.LEASED.code()] = size();
-        leasedBytes = other.leasedBytes;
+        countsByState[QueueMessageState.LEASED.code()] = size();
+        leasedBytes = source.leasedBytes;
         bytes = leasedBytes;
         byteCounter.add(bytes + size() * QueueMemory.INDEX_ITEM_BYTES);
         byteCounter.addPages(messages.pages());
@@ -286,8 +301,8 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     /**
-     * Returns a message for another backlog to own. While a shard image is open the result is a copy, so that the image
-     * need not save the message's page.
+     * Returns a message for another backlog to own. While a shard snapshot (image) is open, the result is a copy, so
+     * that the index page that the snapshot reads stays unchanged.
      */
     private long transfer(long id, boolean isImageOpen) {
         long message = messages.get(id);
@@ -337,6 +352,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         var _ = messages.retire();
     }
 
+    /** Frees up to this many items of each structure of a closed backlog, and returns whether any remain. */
     @Override
     public boolean free(int limit) {
         boolean more = ready.free(limit);
@@ -361,6 +377,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         byteCounter.add(size);
     }
 
+    /** Makes a message READY, or DELAYED if {@code notBefore} is in the future. */
     private void activate(long message, long notBefore, long now) {
         if (notBefore > now) {
             enterState(message, QueueMessageState.DELAYED, notBefore);
@@ -375,7 +392,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
      */
     private void enterState(long message, QueueMessageState state, long notBefore) {
         QueueMessageBlock.setState(message, state);
-        counts[state.code()]++;
+        countsByState[state.code()]++;
         if (state == QueueMessageState.READY) {
             ready.add(message);
             becameReady = true;
@@ -395,7 +412,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
         long id = QueueMessageBlock.id(message);
         messages.beforeChange(id);
         QueueMessageState state = QueueMessageBlock.state(message);
-        counts[state.code()]--;
+        countsByState[state.code()]--;
         if (state == QueueMessageState.LEASED) {
             byteCounter.remove(leases, QueueMessageBlock.firstStateWord(message), id);
             leasedBytes -= QueueMessageBlock.bytes(message);
@@ -413,12 +430,12 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     /** Activates the oldest message of a chain without an active one. */
-    private void promote(long chain, long now) {
-        long head = headOf(chain);
-        if (head == 0) {
+    private void activateChainHead(long chain, long now) {
+        long headId = chainHeadId(chain);
+        if (headId == 0) {
             return;
         }
-        long message = messages.get(head);
+        long message = messages.get(headId);
         if (QueueMessageBlock.state(message) == QueueMessageState.WAITING) {
             long notBefore = QueueMessageBlock.firstStateWord(message);
             leaveState(message);
@@ -427,7 +444,7 @@ final class QueueBacklog implements QueueMemory.Reclaimable {
     }
 
     /** The id of the oldest message of a chain; 0 if there is none. */
-    private long headOf(long chain) {
+    private long chainHeadId(long chain) {
         return chains.seek(chain, 0, indexItem) && indexItem.major == chain ? indexItem.minor : 0;
     }
 }

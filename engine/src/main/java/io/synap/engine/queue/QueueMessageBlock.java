@@ -155,8 +155,8 @@ public final class QueueMessageBlock {
 
     /** The address of the payload; only if it is not large. */
     public static long payload(long message) {
-        long at = historyAt(message);
-        return has(message, HAS_HISTORY) ? at + DeliveryHistory.bytes(at) : at;
+        long address = historyAt(message);
+        return has(message, HAS_HISTORY) ? address + DeliveryHistory.bytes(address) : address;
     }
 
     /** Copies a part of the payload, large or not. */
@@ -170,6 +170,7 @@ public final class QueueMessageBlock {
 
     /** The address of the ordering key, see {@link #orderingKeyLength}. */
     public static long orderingKey(long message) {
+        // Skips the optional i64 TTL deadline and the key's u16 length.
         return message + HEADER_BYTES + (has(message, HAS_TTL) ? 8 : 0) + 2;
     }
 
@@ -183,15 +184,16 @@ public final class QueueMessageBlock {
         if (!has(message, HAS_HEADERS)) {
             return;
         }
-        long at = headers(message);
-        long end = at + 4 + RawMemory.getInt(at);
-        at += 4;
-        while (at < end) {
-            int nameLength = RawMemory.getUnsignedShort(at);
-            long value = at + 2 + nameLength;
+        long address = headersAddress(message);
+        // The section starts with its u32 length. Each name and each value starts with a u16 length.
+        long end = address + 4 + RawMemory.getInt(address);
+        address += 4;
+        while (address < end) {
+            int nameLength = RawMemory.getUnsignedShort(address);
+            long value = address + 2 + nameLength;
             int valueLength = RawMemory.getUnsignedShort(value);
-            visitor.header(at + 2, nameLength, value + 2, valueLength);
-            at = value + 2 + valueLength;
+            visitor.header(address + 2, nameLength, value + 2, valueLength);
+            address = value + 2 + valueLength;
         }
     }
 
@@ -273,12 +275,13 @@ public final class QueueMessageBlock {
     }
 
     /**
-     * Counts a delivery in the lower 20 bits of its number. The upper bits are the queue's {@link Queue#idEpoch}, so a
-     * delivery that was lost in a crash has a different number.
+     * Counts a delivery in the lower 20 bits of the delivery number. The upper bits hold the queue's
+     * {@link Queue#idEpoch}, which changes after a crash, so that a receipt of a lost delivery cannot match.
      */
     static void countDelivery(long message, int idEpoch) {
-        int last = idEpoch == 0 ? deliveryNumber(message) : idEpoch << DELIVERY_BITS | deliveriesTotal(message);
-        RawMemory.putInt(message + DELIVERY_NUMBER_OFFSET, last + 1);
+        int previousNumber =
+                idEpoch == 0 ? deliveryNumber(message) : idEpoch << DELIVERY_BITS | deliveriesTotal(message);
+        RawMemory.putInt(message + DELIVERY_NUMBER_OFFSET, previousNumber + 1);
         RawMemory.putShort(message + DELIVERY_COUNT_OFFSET, (short) Math.min(0xffff, deliveryCount(message) + 1));
     }
 
@@ -301,9 +304,9 @@ public final class QueueMessageBlock {
     }
 
     /** The address of the headers, or where they would be. */
-    private static long headers(long message) {
-        long at = orderingKey(message) - 2;
-        return has(message, HAS_KEY) ? at + 2 + RawMemory.getUnsignedShort(at) : at;
+    private static long headersAddress(long message) {
+        long address = orderingKey(message) - 2;
+        return has(message, HAS_KEY) ? address + 2 + RawMemory.getUnsignedShort(address) : address;
     }
 
     /** The address of the history, or where it would be. */
@@ -312,8 +315,8 @@ public final class QueueMessageBlock {
         if (RawMemory.getByte(message + FLAGS_OFFSET) == 0) {
             return message + HEADER_BYTES;
         }
-        long at = headers(message);
-        return has(message, HAS_HEADERS) ? at + 4 + RawMemory.getInt(at) : at;
+        long address = headersAddress(message);
+        return has(message, HAS_HEADERS) ? address + 4 + RawMemory.getInt(address) : address;
     }
 
     /** The used bytes of its block. */
@@ -346,12 +349,12 @@ public final class QueueMessageBlock {
     static void putHeader(
             long message,
             long id,
-            int queue,
+            int queueNumber,
             long published,
             int maxDeliveries,
             int payloadLength,
             int priorityAndFlags) {
-        RawMemory.putLong(message, id | (long) queue << 48);
+        RawMemory.putLong(message, id | (long) queueNumber << 48);
         RawMemory.putLong(message + PUBLISHED_OFFSET, (published & MILLIS_MASK) | (long) maxDeliveries << 48);
         RawMemory.putInt(message + PAYLOAD_LENGTH_OFFSET, payloadLength);
         RawMemory.putInt(message + DELIVERY_NUMBER_OFFSET, 0);
@@ -360,7 +363,10 @@ public final class QueueMessageBlock {
         RawMemory.putLong(message + SECOND_STATE_WORD_OFFSET, 0);
     }
 
-    /** Combines priority and flags for {@link #putHeader}. */
+    /**
+     * Packs header bytes 24 to 27 for {@link #putHeader}: a delivery count of 0, the state DELAYED with the priority,
+     * and the flags.
+     */
     static int priorityAndFlags(int priority, int flags) {
         return (QueueMessageState.DELAYED.code() | priority << 4) << 16 | flags << 24;
     }

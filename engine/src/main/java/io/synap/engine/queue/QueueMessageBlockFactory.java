@@ -30,25 +30,25 @@ final class QueueMessageBlockFactory {
                 newMessage.maxDeliveries,
                 newMessage.payloadLength,
                 QueueMessageBlock.priorityAndFlags(newMessage.priority(queue), flags));
-        long at = message + QueueMessageBlock.HEADER_BYTES;
+        long writeAddress = message + QueueMessageBlock.HEADER_BYTES;
         if (ttl > 0) {
-            RawMemory.putLong(at, now + ttl);
-            at += 8;
+            RawMemory.putLong(writeAddress, now + ttl);
+            writeAddress += 8;
         }
         if (newMessage.orderingKeyLength > 0) {
-            RawMemory.putShort(at, (short) newMessage.orderingKeyLength);
-            RawMemory.copy(newMessage.orderingKey, at + 2, newMessage.orderingKeyLength);
-            at += 2 + newMessage.orderingKeyLength;
+            RawMemory.putShort(writeAddress, (short) newMessage.orderingKeyLength);
+            RawMemory.copy(newMessage.orderingKey, writeAddress + 2, newMessage.orderingKeyLength);
+            writeAddress += 2 + newMessage.orderingKeyLength;
         }
         if (newMessage.headersLength > 0) {
-            RawMemory.putInt(at, newMessage.headersLength);
-            RawMemory.copy(newMessage.headers, at + 4, newMessage.headersLength);
-            at += 4 + newMessage.headersLength;
+            RawMemory.putInt(writeAddress, newMessage.headersLength);
+            RawMemory.copy(newMessage.headers, writeAddress + 4, newMessage.headersLength);
+            writeAddress += 4 + newMessage.headersLength;
         }
         if (large) {
-            RawMemory.putLong(at, allocateLargePayload(memory, newMessage.payload, newMessage.payloadLength));
+            RawMemory.putLong(writeAddress, allocateLargePayload(memory, newMessage.payload, newMessage.payloadLength));
         } else {
-            RawMemory.copy(newMessage.payload, at, newMessage.payloadLength);
+            RawMemory.copy(newMessage.payload, writeAddress, newMessage.payloadLength);
         }
         return message;
     }
@@ -90,20 +90,21 @@ final class QueueMessageBlockFactory {
             long now) {
         boolean hasHistory = QueueMessageBlock.has(message, QueueMessageBlock.HAS_HISTORY);
         long oldHistory = QueueMessageBlock.historyAt(message);
-        int oldBytes = hasHistory ? DeliveryHistory.bytes(oldHistory) : 0;
+        int oldHistoryBytes = hasHistory ? DeliveryHistory.bytes(oldHistory) : 0;
         int events =
                 Math.min(DeliveryHistory.EVENTS_MAX, (hasHistory ? DeliveryHistory.eventCount(oldHistory) : 0) + 1);
         int oldErrorLength = hasHistory ? DeliveryHistory.errorLength(oldHistory) : 0;
         int newErrorLength = errorLength > 0 ? ErrorTextTruncator.truncatedLength(error, errorLength) : oldErrorLength;
-        int newBytes = DeliveryHistory.HEADER_BYTES + events * DeliveryHistory.EVENT_BYTES + newErrorLength;
-        int headLength = (int) (oldHistory - message);
-        int tailLength = QueueMessageBlock.length(message) - headLength - oldBytes;
-        long copy = memory.messages.allocate(headLength + newBytes + tailLength);
-        RawMemory.copy(message, copy, headLength);
+        int newHistoryBytes = DeliveryHistory.HEADER_BYTES + events * DeliveryHistory.EVENT_BYTES + newErrorLength;
+        int bytesBeforeHistory = (int) (oldHistory - message);
+        int bytesAfterHistory = QueueMessageBlock.length(message) - bytesBeforeHistory - oldHistoryBytes;
+        long copy = memory.messages.allocate(bytesBeforeHistory + newHistoryBytes + bytesAfterHistory);
+        RawMemory.copy(message, copy, bytesBeforeHistory);
         QueueMessageBlock.setFlag(copy, QueueMessageBlock.HAS_HISTORY, /* on= */ true);
-        long history = copy + headLength;
+        long history = copy + bytesBeforeHistory;
         if (hasHistory) {
-            RawMemory.copy(oldHistory, history, oldBytes - (errorLength > 0 ? oldErrorLength : 0));
+            // The error text ends the history. It is not copied if another error replaces it.
+            RawMemory.copy(oldHistory, history, oldHistoryBytes - (errorLength > 0 ? oldErrorLength : 0));
         } else {
             DeliveryHistory.clear(history);
         }
@@ -117,7 +118,7 @@ final class QueueMessageBlockFactory {
         if (reason != 0) {
             DeliveryHistory.recordDeadLettering(history, reason, now);
         }
-        RawMemory.copy(oldHistory + oldBytes, history + newBytes, tailLength);
+        RawMemory.copy(oldHistory + oldHistoryBytes, history + newHistoryBytes, bytesAfterHistory);
         return copy;
     }
 }

@@ -23,17 +23,19 @@ final class QueuePublishExecutor {
      * Publishing stops when fewer ids remain. This exceeds what one operation can need; at a million messages per
      * second, the ids last for years.
      */
-    private static final long IDS_LEFT_MIN = 1L << 32;
+    private static final long REMAINING_IDS_MIN = 1L << 32;
 
     /** The maximum size of a message's items in the indexes. */
     private static final int INDEXES_BYTES_MAX = 4 * QueueMemory.INDEX_ITEM_BYTES;
 
     private final OperationBodyReader body = new OperationBodyReader();
+
+    /** The reusable view of the message that was last read from the operation. */
     private final IncomingQueueMessage newMessage = new IncomingQueueMessage();
 
     /** Publishes all messages of a PUBLISH, or none. */
     void publish(Queue queue, long operation, long now, OperationOutcome outcome) {
-        if (queue.nextId > QueueMessageBlock.ID_MAX - IDS_LEFT_MIN) {
+        if (queue.nextId > QueueMessageBlock.ID_MAX - REMAINING_IDS_MIN) {
             outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
             return;
         }
@@ -46,7 +48,7 @@ final class QueuePublishExecutor {
         boolean hasMessages = false;
         while (body.hasMore()) {
             newMessage.read(body);
-            outcome.addItem(null, publish(queue, now));
+            outcome.addItem(null, publishCurrentMessage(queue, now));
             hasMessages = true;
         }
         if (!hasMessages) {
@@ -62,7 +64,10 @@ final class QueuePublishExecutor {
         outcome.setNumber(outcome.count());
     }
 
-    /** See {@link io.synap.engine.family.DataTypeStore#growth}. */
+    /**
+     * Estimates the bytes that the operation adds to the used memory; 0 if it would be rejected. For a single message,
+     * the bytes that drop-oldest frees are subtracted.
+     */
     long growth(Queue queue, long operation, long now) {
         if (checkCapacity(queue, operation, now, null) != null) {
             return 0;
@@ -82,6 +87,7 @@ final class QueuePublishExecutor {
                 : bytes;
     }
 
+    /** Whether the operation is flagged to bypass the queue's depth and byte limits. */
     private static boolean mayExceedLimits(long operation) {
         return EncodedOperation.has(operation, OperationFlags.OVERSHOOTS);
     }
@@ -100,6 +106,11 @@ final class QueuePublishExecutor {
         return dropped == 0 ? 0 : QueueMessageBlock.bytes(dropped);
     }
 
+    /**
+     * Dead-letters unleased messages until the queue is within its limits.
+     *
+     * @param byId whether to drop strictly in id order; otherwise READY messages go before delayed and waiting ones
+     */
     private static void dropOldest(Queue queue, boolean byId, long now) {
         for (int i = 0; i < DROPPED_MAX && queue.exceedsBounds(); i++) {
             long oldest = byId ? queue.backlog.oldestUnleased() : queue.backlog.oldestReadyFirst();
@@ -112,7 +123,7 @@ final class QueuePublishExecutor {
     }
 
     /** Publishes the current message and returns its id. For a duplicate, returns the negated id of the original. */
-    private long publish(Queue queue, long now) {
+    private long publishCurrentMessage(Queue queue, long now) {
         long originalId = findOriginalId(queue, now);
         if (originalId != 0) {
             queue.increment(QueueCounter.DEDUPLICATED, 1);
@@ -160,8 +171,8 @@ final class QueuePublishExecutor {
             return ErrorCode.MESSAGE_TOO_LARGE;
         }
         boolean dropsOldest = queue.setting(QueueSetting.OVERFLOW) != 0;
-        // Count only messages that cannot be dropped to make space. A drop-oldest queue counts the bytes of its leased
-        // messages only with DROPS_BY_ID.
+        // Counts only messages that cannot be dropped to make space. A drop-oldest queue counts the bytes of its leased
+        // messages only if the operation asks to drop in id order.
         long depth = dropsOldest ? queue.count(QueueMessageState.LEASED) : queue.depth();
         long retainedBytes = !dropsOldest ? queue.bytes() : newMessage.dropsById() ? queue.backlog.leasedBytes() : 0;
         if (planned != null && !dropsOldest) {

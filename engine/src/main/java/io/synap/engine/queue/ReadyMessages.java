@@ -19,11 +19,13 @@ import io.synap.engine.memory.SlabAllocator;
 final class ReadyMessages {
     static final int PRIORITIES = 10;
 
+    /** Performs index inserts and removals, and charges their memory to the shard. */
     private final QueueByteCounter byteCounter;
+
     private final PagedIndex messages;
     /**
-     * The messages that are in no list. Maps the key (priority and position, requeue number) to the message id, see
-     * {@link #major}.
+     * The messages that are in no list. Maps the two-part key (major, minor) to the message id: major combines priority
+     * and position, and minor is the requeue number.
      */
     private final OrderedIndex outOfOrder;
     /** The messages that were requeued at the tail, keyed by (message id, 0). */
@@ -56,19 +58,19 @@ final class ReadyMessages {
 
     /** The first message of the highest priority; 0 if there is none. */
     long highest() {
-        return priorityMask == 0 ? 0 : first(31 - Integer.numberOfLeadingZeros(priorityMask));
+        return priorityMask == 0 ? 0 : firstOfPriority(31 - Integer.numberOfLeadingZeros(priorityMask));
     }
 
     /** The first message of the lowest priority; 0 if there is none. */
     long lowest() {
-        return priorityMask == 0 ? 0 : first(Integer.numberOfTrailingZeros(priorityMask));
+        return priorityMask == 0 ? 0 : firstOfPriority(Integer.numberOfTrailingZeros(priorityMask));
     }
 
     /** The oldest message; 0 if there is none. */
     long oldest() {
         long oldest = requeuedAtTail.isEmpty() ? 0 : messages.get(requeuedAtTail.firstMajor());
         for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
-            long message = first(Integer.numberOfTrailingZeros(bits));
+            long message = firstOfPriority(Integer.numberOfTrailingZeros(bits));
             if (oldest == 0 || QueueMessageBlock.id(message) < QueueMessageBlock.id(oldest)) {
                 oldest = message;
             }
@@ -76,7 +78,7 @@ final class ReadyMessages {
         return oldest;
     }
 
-    private long first(int priority) {
+    private long firstOfPriority(int priority) {
         long head = heads[priority];
         if (outOfOrderCounts[priority] == 0) {
             return head;
@@ -115,7 +117,7 @@ final class ReadyMessages {
 
     private void addOutOfOrder(long message) {
         QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ true);
-        outOfOrder.insert(major(message), minor(message), QueueMessageBlock.id(message));
+        outOfOrder.insert(major(message), requeueNumberOf(message), QueueMessageBlock.id(message));
         outOfOrderCounts[QueueMessageBlock.priority(message)]++;
     }
 
@@ -132,7 +134,7 @@ final class ReadyMessages {
         int priority = QueueMessageBlock.priority(message);
         if (QueueMessageBlock.has(message, QueueMessageBlock.OUT_OF_ORDER)) {
             QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, /* on= */ false);
-            if (!outOfOrder.remove(major(message), minor(message))) {
+            if (!outOfOrder.remove(major(message), requeueNumberOf(message))) {
                 throw new IllegalStateException("a returned message is missing");
             }
             outOfOrderCounts[priority]--;
@@ -168,6 +170,7 @@ final class ReadyMessages {
         return requeuedAtTail.removeFirst(limit) || more;
     }
 
+    /** Links a message between two neighbours; 0 stands for the end of the list. */
     private void link(long previous, long message, long next, int priority) {
         QueueMessageBlock.setFirstStateWord(message, previous);
         QueueMessageBlock.setSecondStateWord(message, next);
@@ -199,7 +202,7 @@ final class ReadyMessages {
     }
 
     /** Returns the requeue number, or 0 if the message was not requeued at the tail. */
-    private static long minor(long message) {
+    private static long requeueNumberOf(long message) {
         return QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)
                 ? QueueMessageBlock.secondStateWord(message)
                 : 0;

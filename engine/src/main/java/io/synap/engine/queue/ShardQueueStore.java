@@ -43,8 +43,10 @@ public final class ShardQueueStore implements DataTypeStore {
     private static final int REDRIVE_FIRST_BATCH = 1_000;
 
     private final QueueMemory memory;
-    private final ReadinessListener readiness;
+    private final ReadinessListener readinessListener;
     private final NameTable<Queue> queues;
+
+    /** The next message ids of deleted queues, so that a recreated queue can continue its ids. */
     private final DeletedQueueTombstones tombstones;
     /** The queues by number. The numbers of deleted queues are reused. */
     private final List<@Nullable Queue> byNumber = new ArrayList<>();
@@ -58,10 +60,10 @@ public final class ShardQueueStore implements DataTypeStore {
     private final QueueAckExecutor ackExecutor = new QueueAckExecutor();
     private volatile int count;
 
-    public ShardQueueStore(ShardResources parts) {
-        memory = new QueueMemory(parts);
-        readiness = parts.readiness();
-        queues = new NameTable<>(parts.hashSeed());
+    public ShardQueueStore(ShardResources resources) {
+        memory = new QueueMemory(resources);
+        readinessListener = resources.readiness();
+        queues = new NameTable<>(resources.hashSeed());
         tombstones = new DeletedQueueTombstones(memory.units);
         schedule = new OrderedIndex(memory.nodes);
     }
@@ -149,10 +151,11 @@ public final class ShardQueueStore implements DataTypeStore {
         };
     }
 
+    /** Creates a queue or changes its settings. The outcome's number is 1 if the queue was created. */
     private void configure(@Nullable Queue existing, long operation, OperationOutcome outcome) {
         body.of(operation);
-        int code = body.getByte();
-        Mode mode = Mode.ofCode(code);
+        int modeAndFlags = body.getByte();
+        Mode mode = Mode.ofCode(modeAndFlags);
         if (existing == null ? mode == Mode.UPDATE : mode == Mode.CREATE) {
             outcome.markRejected(existing == null ? ErrorCode.QUEUE_NOT_FOUND : ErrorCode.QUEUE_EXISTS, 0);
             return;
@@ -167,7 +170,7 @@ public final class ShardQueueStore implements DataTypeStore {
             byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
             queue = add(name, number);
             long nextId = tombstones.takeNextId(name);
-            queue.nextId = (code & QueueOperationCodec.CONTINUES_IDS) != 0 ? nextId : 1;
+            queue.nextId = (modeAndFlags & QueueOperationCodec.CONTINUES_IDS) != 0 ? nextId : 1;
             outcome.markApplied(0);
             outcome.setNumber(1);
         } else {
@@ -225,7 +228,7 @@ public final class ShardQueueStore implements DataTypeStore {
         byNumber.set(queue.number, null);
         count = queues.size();
         // Clients that wait for the queue must learn that it was deleted.
-        readiness.ready(Kind.QUEUE, queue.name());
+        readinessListener.ready(Kind.QUEUE, queue.name());
     }
 
     private void purge(Queue queue, long operation, long now, OperationOutcome outcome) {
@@ -260,14 +263,14 @@ public final class ShardQueueStore implements DataTypeStore {
 
     /** Reschedules the queue and notifies waiting consumers. Must be called after each change of a queue. */
     private void afterChange(Queue queue, boolean mayReceiveMore) {
-        schedule(queue);
+        reschedule(queue);
         boolean becameReady = queue.backlog.takeBecameReady();
         if ((becameReady || mayReceiveMore) && queue.hasReady()) {
-            readiness.ready(Kind.QUEUE, queue.name());
+            readinessListener.ready(Kind.QUEUE, queue.name());
         }
     }
 
-    private void schedule(Queue queue) {
+    private void reschedule(Queue queue) {
         long deadline = queue.nextDeadline();
         if (deadline == queue.scheduledDeadline) {
             return;
@@ -281,6 +284,7 @@ public final class ShardQueueStore implements DataTypeStore {
         queue.scheduledDeadline = deadline;
     }
 
+    /** Advances the message ids of all queues, so that ids that a crash may have lost are not reused. */
     @Override
     public void skip() {
         for (Queue queue : queues.all()) {
@@ -294,11 +298,12 @@ public final class ShardQueueStore implements DataTypeStore {
         return schedule.firstMajor();
     }
 
+    /** Fires at most {@code limit} due timers, and returns how many. */
     @Override
     public long advance(long limit, long sequence, long now) {
         long processed = 0;
         while (processed < limit && schedule.firstMajor() <= now) {
-            Queue queue = ofNumber((int) schedule.firstMinor());
+            Queue queue = queueByNumber((int) schedule.firstMinor());
             memory.units.beforeChange(queue);
             long fired = QueueTimerProcessor.advance(queue, limit - processed, now);
             if (fired == 0) {
@@ -311,7 +316,7 @@ public final class ShardQueueStore implements DataTypeStore {
         return processed;
     }
 
-    private Queue ofNumber(int number) {
+    private Queue queueByNumber(int number) {
         Queue queue = number < byNumber.size() ? byNumber.get(number) : null;
         if (queue == null) {
             throw new IllegalStateException("no queue has number " + number);
@@ -329,6 +334,8 @@ public final class ShardQueueStore implements DataTypeStore {
         Queue queue = queues.find(EncodedOperation.key(item), EncodedOperation.keyLength(item));
         if (queue == null) {
             byte[] name = RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item));
+            // Messages can precede their queue's metadata in a snapshot. Number 0 marks a queue whose metadata is not
+            // restored yet.
             queue = new Queue(memory, name, 0);
             queues.add(queue);
             memory.units.add(queue);
@@ -364,7 +371,7 @@ public final class ShardQueueStore implements DataTypeStore {
                     "two queues have the same number");
             indexByNumber(queue);
             queue.finishRestore();
-            schedule(queue);
+            reschedule(queue);
         }
         count = queues.size();
     }

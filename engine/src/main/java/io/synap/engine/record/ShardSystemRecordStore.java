@@ -25,15 +25,17 @@ import org.jspecify.annotations.Nullable;
  * does not remove them.
  */
 public final class ShardSystemRecordStore implements DataTypeStore {
+    /** The registry through which open snapshots copy a record before it changes. */
     private final CopyOnWriteUnitRegistry units;
-    private final ReadinessListener readiness;
+
+    private final ReadinessListener changeListener;
     private final NameTable<StoredSystemRecord> records;
     private final SingleWriterCounter usedBytes = new SingleWriterCounter();
 
-    public ShardSystemRecordStore(ShardResources parts) {
-        units = parts.units();
-        readiness = parts.readiness();
-        records = new NameTable<>(parts.hashSeed());
+    public ShardSystemRecordStore(ShardResources resources) {
+        units = resources.units();
+        changeListener = resources.readiness();
+        records = new NameTable<>(resources.hashSeed());
     }
 
     /** The record with this name, null if there is none. */
@@ -60,8 +62,8 @@ public final class ShardSystemRecordStore implements DataTypeStore {
         StoredSystemRecord existing =
                 records.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         long version = existing == null ? 0 : existing.version();
-        long expected = EncodedOperation.argument(operation);
-        if (expected != SystemRecordOperation.ANY_VERSION && expected != version) {
+        long expectedVersion = EncodedOperation.argument(operation);
+        if (expectedVersion != SystemRecordOperation.ANY_VERSION && expectedVersion != version) {
             outcome.markRejected(ErrorCode.VERSION_MISMATCH, version);
             return;
         }
@@ -81,13 +83,13 @@ public final class ShardSystemRecordStore implements DataTypeStore {
         if (existing == null) {
             byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
             add(new StoredSystemRecord(name, value, sequence));
-            readiness.ready(Kind.RECORD, name);
+            changeListener.ready(Kind.RECORD, name);
         } else {
             units.beforeChange(existing);
             usedBytes.add(-existing.usedBytes());
             existing.set(value, sequence);
             usedBytes.add(existing.usedBytes());
-            readiness.ready(Kind.RECORD, existing.name());
+            changeListener.ready(Kind.RECORD, existing.name());
         }
         outcome.markApplied(sequence);
     }
@@ -106,7 +108,7 @@ public final class ShardSystemRecordStore implements DataTypeStore {
         units.remove(existing);
         records.remove(existing);
         usedBytes.add(-existing.usedBytes());
-        readiness.ready(Kind.RECORD, existing.name());
+        changeListener.ready(Kind.RECORD, existing.name());
         outcome.markApplied(0);
     }
 

@@ -31,7 +31,7 @@ public final class RedriveJob {
 
     private final int number;
     private final int reason;
-    private final byte[] error;
+    private final byte[] errorFilter;
     private final long deadLetteredFromMillis;
     private final long deadLetteredBeforeMillis;
     private final long itemsMax;
@@ -44,18 +44,20 @@ public final class RedriveJob {
     private boolean active = true;
     private boolean paused;
     /**
-     * The token bucket of the rate limit, in thousandths of an item, as of {@code creditAt}. It gains {@code perSecond}
-     * every millisecond.
+     * The token bucket of the rate limit, in thousandths of an item, as of {@code creditUpdatedMillis}. It gains
+     * {@code perSecond} every millisecond.
      */
     private long credit;
 
-    private long creditAt;
+    private long creditUpdatedMillis;
     private long dueMillis;
 
     /**
+     * Starts a job.
+     *
      * @param number identifies the job within its queue or group, 1 or more
      * @param reason the code of a dead-letter reason, 0 for any
-     * @param error a substring of the last error; empty for any error
+     * @param errorFilter a substring of the last error; empty for any error
      * @param deadLetteredBeforeMillis milliseconds since 1970; 0 for no limit
      * @param itemsMax 0 for all
      * @param perSecond 0 for no limit
@@ -63,7 +65,7 @@ public final class RedriveJob {
     public RedriveJob(
             int number,
             int reason,
-            byte[] error,
+            byte[] errorFilter,
             long deadLetteredFromMillis,
             long deadLetteredBeforeMillis,
             long itemsMax,
@@ -71,14 +73,14 @@ public final class RedriveJob {
             long now) {
         this.number = number;
         this.reason = reason;
-        this.error = error;
+        this.errorFilter = errorFilter;
         this.deadLetteredFromMillis = deadLetteredFromMillis;
         this.deadLetteredBeforeMillis = deadLetteredBeforeMillis;
         this.itemsMax = itemsMax;
         this.perSecond = perSecond;
         this.startedMillis = now;
         this.credit = CREDIT_PER_ITEM;
-        this.creditAt = now;
+        this.creditUpdatedMillis = now;
         this.dueMillis = now;
     }
 
@@ -139,14 +141,14 @@ public final class RedriveJob {
 
     /** The text that the last error must contain; empty for any error. */
     public byte[] error() {
-        return error;
+        return errorFilter;
     }
 
-    /** The number of dead letters to redrive now. */
+    /** Refills the token bucket, and returns how many dead letters may be redriven in this step. */
     public int nextBatchSize(long now) {
         if (perSecond > 0) {
-            credit += Math.min(CATCH_UP_MILLIS_MAX, now - creditAt) * perSecond;
-            creditAt = now;
+            credit += Math.min(CATCH_UP_MILLIS_MAX, now - creditUpdatedMillis) * perSecond;
+            creditUpdatedMillis = now;
         }
         long limit = perSecond == 0 ? STEP_MAX : Math.min(STEP_MAX, credit / CREDIT_PER_ITEM);
         return (int) (itemsMax == 0 ? limit : Math.min(limit, itemsMax - redriven));
@@ -162,8 +164,9 @@ public final class RedriveJob {
             return;
         }
         credit -= (long) items * CREDIT_PER_ITEM;
-        long missing = CREDIT_PER_ITEM - credit;
-        dueMillis = missing <= 0 ? now : now + Math.max(STEP_MILLIS_MIN, (missing + perSecond - 1) / perSecond);
+        long missingCredit = CREDIT_PER_ITEM - credit;
+        dueMillis =
+                missingCredit <= 0 ? now : now + Math.max(STEP_MILLIS_MIN, (missingCredit + perSecond - 1) / perSecond);
     }
 
     /** Counts a redriven message that was processed successfully. */
@@ -174,9 +177,9 @@ public final class RedriveJob {
     /** Counts a redriven message that was dead-lettered again, and returns true if that opened the circuit. */
     public boolean recordDeadLetter() {
         deadLetteredAgain++;
-        boolean opens = active && !paused && shouldHalt(redriven, deadLetteredAgain);
-        paused |= opens;
-        return opens;
+        boolean opensCircuit = active && !paused && shouldHalt(redriven, deadLetteredAgain);
+        paused |= opensCircuit;
+        return opensCircuit;
     }
 
     /** Whether too many of the items became dead letters again, so the cause probably still exists. */
@@ -193,14 +196,14 @@ public final class RedriveJob {
         }
         paused = false;
         deadLetteredAgain = 0;
-        creditAt = now;
+        creditUpdatedMillis = now;
         dueMillis = now;
         return true;
     }
 
     /** The maximum number of bytes that {@link #write} writes. */
     public int bytes() {
-        return FIXED_BYTES + error.length;
+        return FIXED_BYTES + errorFilter.length;
     }
 
     /** Writes the job to a shard image. */
@@ -219,9 +222,9 @@ public final class RedriveJob {
                         succeeded,
                         deadLetteredAgain,
                         credit,
-                        creditAt,
+                        creditUpdatedMillis,
                         dueMillis)
-                .putBytes(error);
+                .putBytes(errorFilter);
     }
 
     /** Reads the format of {@link #write}. */
@@ -230,6 +233,7 @@ public final class RedriveJob {
         int reason = body.getByte();
         int perSecond = body.getInt();
         int state = body.getByte();
+        // The eleven longs are in the order in which write() passes them to putLongs().
         long[] fields = new long[11];
         for (int i = 0; i < fields.length; i++) {
             fields[i] = body.getLong();
@@ -243,7 +247,7 @@ public final class RedriveJob {
         job.succeeded = fields[6];
         job.deadLetteredAgain = fields[7];
         job.credit = fields[8];
-        job.creditAt = fields[9];
+        job.creditUpdatedMillis = fields[9];
         job.dueMillis = fields[10];
         return job;
     }
@@ -258,7 +262,7 @@ public final class RedriveJob {
             deadLetteredAgain,
             (paused ? 1 : 0) | (active ? 2 : 0),
             credit,
-            creditAt,
+            creditUpdatedMillis,
             dueMillis
         }) {
             digest = KeyHash.mix(digest, field);

@@ -20,12 +20,13 @@ final class IdempotencySession extends CopyOnWriteUnit {
     /** The logical size of a session without its results. */
     private static final int OVERHEAD_BYTES = 400;
 
+    /** The size of the five longs that precede the results in a snapshot item. */
     private static final int BODY_BYTES = 5 * 8;
 
     /** The upper and lower half of the 128-bit session id. */
-    final long high;
+    final long idHigh;
 
-    final long low;
+    final long idLow;
     final IdempotentResultList results;
     /** The time and sequence of the session's last operation. */
     long lastMillis;
@@ -33,9 +34,9 @@ final class IdempotencySession extends CopyOnWriteUnit {
     long lastSequence;
 
     /** The results of request numbers up to this one were discarded. */
-    long floor;
+    long discardedUpTo;
     /** The highest request number and part that was executed. */
-    private long highest;
+    private long highestRequestNumber;
 
     private int highestPart;
 
@@ -46,9 +47,9 @@ final class IdempotencySession extends CopyOnWriteUnit {
     @Nullable
     IdempotencySession newer;
 
-    IdempotencySession(long high, long low, SlabAllocator slab) {
-        this.high = high;
-        this.low = low;
+    IdempotencySession(long idHigh, long idLow, SlabAllocator slab) {
+        this.idHigh = idHigh;
+        this.idLow = idLow;
         this.results = new IdempotentResultList(slab);
     }
 
@@ -58,8 +59,8 @@ final class IdempotencySession extends CopyOnWriteUnit {
         IdempotencySession restored = new IdempotencySession(session.high(), session.low(), slab);
         restored.lastMillis = body.getLong();
         restored.lastSequence = body.getLong();
-        restored.floor = body.getLong();
-        restored.highest = body.getLong();
+        restored.discardedUpTo = body.getLong();
+        restored.highestRequestNumber = body.getLong();
         restored.highestPart = (int) body.getLong();
         while (body.hasMore()) {
             long result = body.position();
@@ -68,6 +69,7 @@ final class IdempotencySession extends CopyOnWriteUnit {
                     || length > IdempotentResult.HEAD_BYTES + IdempotencyLimits.RESULT_BYTES_MAX) {
                 throw new IllegalStateException("a session of an image has a result of " + length + " bytes");
             }
+            // A result's length includes the 4-byte length field that was just read.
             body.skip(length - 4);
             RawMemory.copy(result, restored.results.append(length), length);
         }
@@ -75,18 +77,18 @@ final class IdempotencySession extends CopyOnWriteUnit {
     }
 
     boolean hasId(long otherHigh, long otherLow) {
-        return high == otherHigh && low == otherLow;
+        return idHigh == otherHigh && idLow == otherLow;
     }
 
     /** Whether neither this operation nor a later one was executed. This is the usual case, and it needs no search. */
-    boolean isAboveHighest(long number, int part) {
-        return number > highest || (number == highest && part > highestPart);
+    boolean isAboveHighest(long requestNumber, int part) {
+        return requestNumber > highestRequestNumber || (requestNumber == highestRequestNumber && part > highestPart);
     }
 
     /** The cached result of an operation; 0 if there is none. */
-    long find(long number, int part) {
+    long find(long requestNumber, int part) {
         return results.find(
-                result -> IdempotentResult.number(result) == number && IdempotentResult.part(result) == part);
+                result -> IdempotentResult.number(result) == requestNumber && IdempotentResult.part(result) == part);
     }
 
     /**
@@ -95,24 +97,26 @@ final class IdempotencySession extends CopyOnWriteUnit {
      *
      * @param answeredBelow the client has received the responses to all lower request numbers
      */
-    void advanceWindow(long number, int part, long answeredBelow) {
-        if (isAboveHighest(number, part)) {
-            highest = number;
+    void advanceWindow(long requestNumber, int part, long answeredBelow) {
+        if (isAboveHighest(requestNumber, part)) {
+            highestRequestNumber = requestNumber;
             highestPart = part;
         }
-        floor = Math.max(floor, Math.max(Math.min(answeredBelow, number) - 1, highest - IdempotencyLimits.WINDOW));
-        while (!results.isEmpty() && IdempotentResult.number(results.first()) <= floor) {
+        discardedUpTo = Math.max(
+                discardedUpTo,
+                Math.max(Math.min(answeredBelow, requestNumber) - 1, highestRequestNumber - IdempotencyLimits.WINDOW));
+        while (!results.isEmpty() && IdempotentResult.number(results.first()) <= discardedUpTo) {
             results.dropFirst();
         }
     }
 
     /** Removes results of lower request numbers until this many bytes fit; false if they do not. */
-    boolean evictUntilFits(int bytes, long number) {
+    boolean evictUntilFits(int bytes, long requestNumber) {
         while (results.bytes() + bytes > IdempotencyLimits.SESSION_BYTES_MAX) {
-            if (results.isEmpty() || IdempotentResult.number(results.first()) >= number) {
+            if (results.isEmpty() || IdempotentResult.number(results.first()) >= requestNumber) {
                 return false;
             }
-            floor = Math.max(floor, IdempotentResult.number(results.first()));
+            discardedUpTo = Math.max(discardedUpTo, IdempotentResult.number(results.first()));
             results.dropFirst();
         }
         return true;
@@ -123,9 +127,9 @@ final class IdempotencySession extends CopyOnWriteUnit {
     }
 
     long digest(long seed) {
-        long[] digest = {KeyHash.mix(KeyHash.mix(seed, high), low)};
+        long[] digest = {KeyHash.mix(KeyHash.mix(seed, idHigh), idLow)};
         digest[0] = KeyHash.mix(KeyHash.mix(digest[0], lastMillis), lastSequence);
-        digest[0] = KeyHash.mix(KeyHash.mix(KeyHash.mix(digest[0], floor), highest), highestPart);
+        digest[0] = KeyHash.mix(KeyHash.mix(KeyHash.mix(digest[0], discardedUpTo), highestRequestNumber), highestPart);
         // The predicate never matches, so find visits every result.
         var _ = results.find(result -> {
             digest[0] = KeyHash.mix(digest[0], KeyHash.hash(result, IdempotentResult.length(result), 0));
@@ -149,17 +153,17 @@ final class IdempotencySession extends CopyOnWriteUnit {
                 /* valueLength= */ 0,
                 /* deadline= */ 0,
                 /* argument= */ 0);
-        RawMemory.copy(new IdempotencySessionId(high, low).toArray(), 0, at, IdempotencySessionId.BYTES);
-        long[] end = {at + IdempotencySessionId.BYTES};
-        for (long field : new long[] {lastMillis, lastSequence, floor, highest, highestPart}) {
-            RawMemory.putLong(end[0], field);
-            end[0] += 8;
+        RawMemory.copy(new IdempotencySessionId(idHigh, idLow).toArray(), 0, at, IdempotencySessionId.BYTES);
+        long[] writeAddress = {at + IdempotencySessionId.BYTES};
+        for (long field : new long[] {lastMillis, lastSequence, discardedUpTo, highestRequestNumber, highestPart}) {
+            RawMemory.putLong(writeAddress[0], field);
+            writeAddress[0] += 8;
         }
         var _ = results.find(result -> {
-            RawMemory.copy(result, end[0], IdempotentResult.length(result));
-            end[0] += IdempotentResult.length(result);
+            RawMemory.copy(result, writeAddress[0], IdempotentResult.length(result));
+            writeAddress[0] += IdempotentResult.length(result);
             return false;
         });
-        target.end(end[0]);
+        target.end(writeAddress[0]);
     }
 }

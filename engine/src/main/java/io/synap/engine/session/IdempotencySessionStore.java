@@ -68,18 +68,22 @@ public final class IdempotencySessionStore implements DataTypeStore {
     private final SingleWriterCounter retries = new SingleWriterCounter();
 
     // The ends of the list of sessions, ordered by last use.
-    private @Nullable IdempotencySession earliest;
-    private @Nullable IdempotencySession latest;
+    private @Nullable IdempotencySession leastRecentlyUsed;
+    private @Nullable IdempotencySession mostRecentlyUsed;
 
-    // The lookup state of the operation that is being executed.
-    private @Nullable IdempotencySession current;
+    // The session that the last status check found; null if it does not exist yet.
+    private @Nullable IdempotencySession currentSession;
+
+    /** The address of the result that the last status check found; valid only for DONE and TYPE_MISMATCH. */
     private long cachedResult;
-    private boolean executed;
 
-    public IdempotencySessionStore(ShardResources parts) {
-        units = parts.units();
-        slab = new SlabAllocator(parts.pool());
-        table = new IdempotencySessionTable(parts.hashSeed());
+    /** Set by {@link #replayOrReject}: true if the operation was neither replayed nor rejected. */
+    private boolean wasLastOperationExecuted;
+
+    public IdempotencySessionStore(ShardResources resources) {
+        units = resources.units();
+        slab = new SlabAllocator(resources.pool());
+        table = new IdempotencySessionTable(resources.hashSeed());
     }
 
     /** Returns the number of sessions. Thread-safe. */
@@ -98,9 +102,9 @@ public final class IdempotencySessionStore implements DataTypeStore {
     }
 
     /** Whether a result of this request is cached. */
-    public boolean hasResult(IdempotencySessionId id, long number) {
+    public boolean hasResult(IdempotencySessionId id, long requestNumber) {
         IdempotencySession session = table.find(id.high(), id.low());
-        return session != null && session.results.find(result -> IdempotentResult.number(result) == number) != 0;
+        return session != null && session.results.find(result -> IdempotentResult.number(result) == requestNumber) != 0;
     }
 
     /** Whether the session of an operation with IN_SESSION exists. */
@@ -109,38 +113,41 @@ public final class IdempotencySessionStore implements DataTypeStore {
     }
 
     /** Whether a request with a higher number was executed. */
-    public boolean hasExecutedAfter(IdempotencySessionId id, long number) {
+    public boolean hasExecutedAfter(IdempotencySessionId id, long requestNumber) {
         IdempotencySession session = table.find(id.high(), id.low());
-        return session != null && !session.isAboveHighest(number, Integer.MAX_VALUE);
+        return session != null && !session.isAboveHighest(requestNumber, Integer.MAX_VALUE);
     }
 
-    /** Checks an operation with IN_SESSION before it, or its batch, is executed. */
+    /**
+     * Checks an operation that belongs to a session (flag IN_SESSION) before it, or its batch, is executed. It also
+     * sets {@code currentSession} and {@code cachedResult}.
+     */
     public RequestStatus requestStatus(long operation) {
-        return requestStatus(operation, IdempotencyLimits.SESSION_BYTES_MAX);
+        return lookUpRequest(operation, IdempotencyLimits.SESSION_BYTES_MAX);
     }
 
-    private RequestStatus requestStatus(long operation, int bytesMax) {
+    private RequestStatus lookUpRequest(long operation, int bytesMax) {
         long high = IdempotencyHeader.high(operation);
         long low = IdempotencyHeader.low(operation);
-        IdempotencySession session = latest;
+        IdempotencySession session = mostRecentlyUsed;
         if (session == null || !session.hasId(high, low)) {
             session = table.find(high, low);
         }
-        current = session;
+        currentSession = session;
         if (session == null) {
             return table.size() < IdempotencyLimits.SESSIONS_PER_SHARD_MAX
                     ? RequestStatus.NEW
                     : RequestStatus.TOO_MANY_SESSIONS;
         }
-        long number = IdempotencyHeader.number(operation);
+        long requestNumber = IdempotencyHeader.number(operation);
         int part = IdempotencyHeader.part(operation);
-        if (session.isAboveHighest(number, part)) {
+        if (session.isAboveHighest(requestNumber, part)) {
             return RequestStatus.NEW;
         }
-        if (number <= session.floor) {
+        if (requestNumber <= session.discardedUpTo) {
             return RequestStatus.OUT_OF_WINDOW;
         }
-        cachedResult = session.find(number, part);
+        cachedResult = session.find(requestNumber, part);
         if (cachedResult == 0) {
             // The operation arrived out of order. Caching a result evicts only results of lower request numbers, so
             // such operations could grow the session without limit. They are refused once it is full.
@@ -158,8 +165,8 @@ public final class IdempotencySessionStore implements DataTypeStore {
     public boolean replayOrReject(long operation, OperationOutcome outcome, OperationResultSink sink) {
         // The size limit was checked before the batch began. Use a higher limit here, so that an accepted batch is not
         // refused halfway.
-        RequestStatus status = requestStatus(operation, IdempotencyLimits.SESSION_BYTES_MAX + BATCH_BYTES_MAX);
-        executed = status == RequestStatus.NEW;
+        RequestStatus status = lookUpRequest(operation, IdempotencyLimits.SESSION_BYTES_MAX + BATCH_BYTES_MAX);
+        wasLastOperationExecuted = status == RequestStatus.NEW;
         switch (status) {
             case NEW -> {
                 return false;
@@ -186,9 +193,9 @@ public final class IdempotencySessionStore implements DataTypeStore {
 
     /** Caches the result of an operation that was executed directly after {@link #replayOrReject}. */
     public void cacheResult(long operation, long sequence, long now, OperationOutcome outcome) {
-        long number = IdempotencyHeader.number(operation);
+        long requestNumber = IdempotencyHeader.number(operation);
         int part = IdempotencyHeader.part(operation);
-        IdempotencySession session = current;
+        IdempotencySession session = currentSession;
         if (session == null) {
             session = new IdempotencySession(IdempotencyHeader.high(operation), IdempotencyHeader.low(operation), slab);
             add(session);
@@ -200,12 +207,18 @@ public final class IdempotencySessionStore implements DataTypeStore {
         session.lastMillis = now;
         session.lastSequence = sequence;
         link(session);
-        session.advanceWindow(number, part, IdempotencyHeader.answeredBelow(operation));
+        session.advanceWindow(requestNumber, part, IdempotencyHeader.answeredBelow(operation));
         writer.collect(outcome, recorder);
-        if (!session.evictUntilFits(writer.length(), number)) {
+        if (!session.evictUntilFits(writer.length(), requestNumber)) {
+            // The result does not fit, so only a header is cached, which still prevents a second execution.
             writer.discard();
         }
-        writer.write(session.results.append(writer.length()), EncodedOperation.type(operation), number, part, outcome);
+        writer.write(
+                session.results.append(writer.length()),
+                EncodedOperation.type(operation),
+                requestNumber,
+                part,
+                outcome);
         usedBytes.add(session.usedBytes() - bytesBefore);
     }
 
@@ -223,7 +236,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
      * @return 0 if the last operation changed the state, or if {@link #replayOrReject} handled it
      */
     public long noOpRecord(long operation, OperationOutcome outcome) {
-        if (!executed || outcome.applied()) {
+        if (!wasLastOperationExecuted || outcome.applied()) {
             return 0;
         }
         writer.collect(outcome, recorder);
@@ -247,27 +260,27 @@ public final class IdempotencySessionStore implements DataTypeStore {
     }
 
     private void link(IdempotencySession session) {
-        IdempotencySession last = latest;
+        IdempotencySession last = mostRecentlyUsed;
         session.older = last;
         session.newer = null;
         if (last == null) {
-            earliest = session;
+            leastRecentlyUsed = session;
         } else {
             last.newer = session;
         }
-        latest = session;
+        mostRecentlyUsed = session;
     }
 
     private void unlink(IdempotencySession session) {
         IdempotencySession previous = session.older;
         IdempotencySession next = session.newer;
         if (previous == null) {
-            earliest = next;
+            leastRecentlyUsed = next;
         } else {
             previous.newer = next;
         }
         if (next == null) {
-            latest = previous;
+            mostRecentlyUsed = previous;
         } else {
             next.older = previous;
         }
@@ -286,7 +299,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
 
     @Override
     public long nextDeadline() {
-        IdempotencySession first = earliest;
+        IdempotencySession first = leastRecentlyUsed;
         return first == null ? Long.MAX_VALUE : first.lastMillis + IdempotencyLimits.IDLE_MILLIS;
     }
 
@@ -294,7 +307,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
     public long advance(long limit, long sequence, long now) {
         long expired = 0;
         while (expired < limit && nextDeadline() <= now) {
-            IdempotencySession first = earliest;
+            IdempotencySession first = leastRecentlyUsed;
             if (first == null) {
                 break;
             }
@@ -317,7 +330,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
             throw new IllegalStateException("a session id in a shard image has " + id.length + " bytes");
         }
         IdempotencySession session = IdempotencySession.read(id, new OperationBodyReader().of(item), slab);
-        if (table.find(session.high, session.low) != null) {
+        if (table.find(session.idHigh, session.idLow) != null) {
             throw new IllegalStateException("a session occurs twice in a shard image");
         }
         add(session);
@@ -330,8 +343,8 @@ public final class IdempotencySessionStore implements DataTypeStore {
     public void restoreEnd() {
         IdempotencySession[] all = table.all();
         Arrays.sort(all, Comparator.comparingLong(session -> session.lastSequence));
-        earliest = null;
-        latest = null;
+        leastRecentlyUsed = null;
+        mostRecentlyUsed = null;
         for (IdempotencySession session : all) {
             link(session);
         }
@@ -350,8 +363,8 @@ public final class IdempotencySessionStore implements DataTypeStore {
     @Override
     public long digest(ShardDigestRange range) {
         long digest = table.size();
-        for (IdempotencySession session = earliest; session != null; session = session.newer) {
-            digest = range.contains(session.low) ? session.digest(digest) : digest;
+        for (IdempotencySession session = leastRecentlyUsed; session != null; session = session.newer) {
+            digest = range.contains(session.idLow) ? session.digest(digest) : digest;
         }
         return digest;
     }
@@ -359,9 +372,9 @@ public final class IdempotencySessionStore implements DataTypeStore {
     @Override
     public void reset() {
         table.clear();
-        earliest = null;
-        latest = null;
-        current = null;
+        leastRecentlyUsed = null;
+        mostRecentlyUsed = null;
+        currentSession = null;
         var _ = slab.takeAll().freePages(Integer.MAX_VALUE);
         usedBytes.reset();
         count.reset();

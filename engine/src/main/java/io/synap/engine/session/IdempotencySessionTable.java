@@ -43,7 +43,7 @@ final class IdempotencySessionTable {
 
     void remove(IdempotencySession session) {
         int mask = slots.length - 1;
-        int hole = hash(session.high, session.low) & mask;
+        int hole = hash(session.idHigh, session.idLow) & mask;
         while (slots[hole] != session) {
             hole = (hole + 1) & mask;
         }
@@ -55,7 +55,7 @@ final class IdempotencySessionTable {
             if (next == null) {
                 break;
             }
-            int home = hash(next.high, next.low) & mask;
+            int home = hash(next.idHigh, next.idLow) & mask;
             if (((index - home) & mask) >= ((index - hole) & mask)) {
                 slots[hole] = next;
                 hole = index;
@@ -82,7 +82,7 @@ final class IdempotencySessionTable {
 
     private void insert(IdempotencySession session) {
         int mask = slots.length - 1;
-        int index = hash(session.high, session.low) & mask;
+        int index = hash(session.idHigh, session.idLow) & mask;
         while (slots[index] != null) {
             index = (index + 1) & mask;
         }

@@ -79,7 +79,7 @@ final class ConsumerGroupImageCodec {
         group.lastRedriveNumber = item.getInt();
         group.counters.read(item);
         group.redrive = item.getByte() == 0 ? null : RedriveJob.read(item);
-        for (int left = item.getInt(); left > 0; left--) {
+        for (int remainingConsumers = item.getInt(); remainingConsumers > 0; remainingConsumers--) {
             int number = item.getInt();
             GroupConsumer consumer = new GroupConsumer(item.array(), number, item.getLong());
             consumer.activeMillis = item.getLong();
@@ -91,19 +91,19 @@ final class ConsumerGroupImageCodec {
      * Reads a pending entry into a block. Until the block is attached to its group, its slot field holds the consumer's
      * number.
      */
-    static long readEntry(OperationBodyReader item, int group, ConsumerGroupMemory memory) {
+    static long readEntry(OperationBodyReader item, int groupNumber, ConsumerGroupMemory memory) {
         long offset = item.getLong();
-        long block = memory.blocks.allocate(PendingStreamEntry.BYTES);
-        PendingStreamEntry.create(block, group, offset, item.getLong(), item.getLong());
-        PendingStreamEntry.setDeliveredAt(block, item.getLong());
-        PendingStreamEntry.setDeadline(block, item.getLong());
-        PendingStreamEntry.setDeliveryNumber(block, item.getLong());
-        PendingStreamEntry.setFirstDeliveredAt(block, item.getLong());
-        PendingStreamEntry.setSlot(block, item.getInt());
-        PendingStreamEntry.setDeliveries(block, item.getInt());
-        PendingStreamEntry.setRedrive(block, item.getInt());
-        PendingStreamEntry.setState(block, item.getByte());
-        PendingStreamEntry.setReason(block, item.getByte());
+        long entry = memory.blocks.allocate(PendingStreamEntry.BYTES);
+        PendingStreamEntry.create(entry, groupNumber, offset, item.getLong(), item.getLong());
+        PendingStreamEntry.setDeliveredAt(entry, item.getLong());
+        PendingStreamEntry.setDeadline(entry, item.getLong());
+        PendingStreamEntry.setDeliveryNumber(entry, item.getLong());
+        PendingStreamEntry.setFirstDeliveredAt(entry, item.getLong());
+        PendingStreamEntry.setSlot(entry, item.getInt());
+        PendingStreamEntry.setDeliveries(entry, item.getInt());
+        PendingStreamEntry.setRedrive(entry, item.getInt());
+        PendingStreamEntry.setState(entry, item.getByte());
+        PendingStreamEntry.setReason(entry, item.getByte());
         long failures = item.bytes();
         int length = item.bytesLength();
         if (length > DeliveryFailureHistory.BYTES_MAX
@@ -113,9 +113,9 @@ final class ConsumerGroupImageCodec {
         if (length > 0) {
             long copy = memory.failures.allocate(length);
             RawMemory.copy(failures, copy, length);
-            PendingStreamEntry.setFailures(block, copy);
+            PendingStreamEntry.setFailures(entry, copy);
         }
-        return block;
+        return entry;
     }
 
     private static ShardImageItemWriter begin(ShardImageBuffer target, byte type, SharedConsumerGroup group) {
@@ -132,15 +132,20 @@ final class ConsumerGroupImageCodec {
                 .putInt(config.pendingMax());
     }
 
-    /** Saves pages of a group's pending events or dead letters. */
+    /**
+     * Writes pages of a group's entries to a snapshot.
+     *
+     * @param dead true for the dead letters, false for the pending entries
+     */
     record Entries(SharedConsumerGroup group, boolean dead) implements PagedIndex.BlockOwner {
         @Override
-        public long imageBytes(long block) {
-            return ENTRY_BYTES + (long) DeliveryFailureHistory.bytes(PendingStreamEntry.failures(block));
+        public long imageBytes(long entry) {
+            return ENTRY_BYTES + (long) DeliveryFailureHistory.bytes(PendingStreamEntry.failures(entry));
         }
 
         @Override
         public long pageBytes() {
+            // Each page starts an item with the 4-byte group number.
             return group.room.itemBytes(4);
         }
 
@@ -148,9 +153,9 @@ final class ConsumerGroupImageCodec {
         public void write(PagedIndex.Page page, ShardImageBuffer target) {
             ShardImageItemWriter body = begin(target, type(), group);
             for (int slot = 0; slot < page.slots(); slot++) {
-                long block = page.block(slot);
-                if (block != 0) {
-                    write(block, body);
+                long entry = page.block(slot);
+                if (entry != 0) {
+                    write(entry, body);
                 }
             }
             target.end(body);
@@ -175,21 +180,21 @@ final class ConsumerGroupImageCodec {
             return dead ? OperationType.SHARED_DEAD_IMAGE : OperationType.SHARED_PENDING_IMAGE;
         }
 
-        private void write(long block, ShardImageItemWriter body) {
-            GroupConsumer holder = group.holder(block);
-            long failures = PendingStreamEntry.failures(block);
-            body.putLong(PendingStreamEntry.offset(block))
-                    .putLong(PendingStreamEntry.idMillis(block))
-                    .putLong(PendingStreamEntry.idNumber(block))
-                    .putLong(PendingStreamEntry.deliveredAt(block))
-                    .putLong(PendingStreamEntry.deadline(block))
-                    .putLong(PendingStreamEntry.deliveryNumber(block))
-                    .putLong(PendingStreamEntry.firstDeliveredAt(block))
-                    .putInt(holder == null ? 0 : holder.number)
-                    .putInt(PendingStreamEntry.deliveries(block))
-                    .putInt(PendingStreamEntry.redrive(block))
-                    .putByte(PendingStreamEntry.state(block))
-                    .putByte(PendingStreamEntry.reasonCode(block))
+        private void write(long entry, ShardImageItemWriter body) {
+            GroupConsumer consumer = group.holder(entry);
+            long failures = PendingStreamEntry.failures(entry);
+            body.putLong(PendingStreamEntry.offset(entry))
+                    .putLong(PendingStreamEntry.idMillis(entry))
+                    .putLong(PendingStreamEntry.idNumber(entry))
+                    .putLong(PendingStreamEntry.deliveredAt(entry))
+                    .putLong(PendingStreamEntry.deadline(entry))
+                    .putLong(PendingStreamEntry.deliveryNumber(entry))
+                    .putLong(PendingStreamEntry.firstDeliveredAt(entry))
+                    .putInt(consumer == null ? 0 : consumer.number)
+                    .putInt(PendingStreamEntry.deliveries(entry))
+                    .putInt(PendingStreamEntry.redrive(entry))
+                    .putByte(PendingStreamEntry.state(entry))
+                    .putByte(PendingStreamEntry.reasonCode(entry))
                     .putBytes(failures, DeliveryFailureHistory.bytes(failures));
         }
     }

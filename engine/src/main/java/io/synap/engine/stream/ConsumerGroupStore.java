@@ -56,6 +56,7 @@ final class ConsumerGroupStore {
     /** Removed groups that are not freed yet, in the order of their removal. */
     private final ArrayDeque<RetiredGroup> retiredGroups = new ArrayDeque<>();
 
+    /** The last delivery numbers of deleted groups, so that a recreated group does not accept their receipts. */
     final DeletedGroupDeliveries deletedDeliveries = new DeletedGroupDeliveries();
 
     private volatile int count;
@@ -69,9 +70,7 @@ final class ConsumerGroupStore {
     private final GroupAckExecutor ackExecutor;
     private final GroupDeadLetterExecutor deadLetterExecutor;
 
-    /**
-     * @param usage receives the change of the logical size
-     */
+    /** Creates an empty store. @param usage receives each change of the used bytes */
     ConsumerGroupStore(DataTypeStore.ShardResources parts, ShardStreamStore rooms, LongConsumer usage) {
         this.rooms = rooms;
         this.units = parts.units();
@@ -95,17 +94,17 @@ final class ConsumerGroupStore {
         StreamRoom room = rooms.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         body.of(operation);
         long name = body.bytes();
-        int length = body.bytesLength();
+        int nameLength = body.bytesLength();
         byte type = EncodedOperation.type(operation);
         if (type == OperationType.SHARED_CREATE) {
-            adminExecutor.create(operation, room, name, length, sequence, now, outcome);
+            adminExecutor.create(operation, room, name, nameLength, sequence, now, outcome);
             return;
         }
         if (room == null) {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        SharedConsumerGroup group = find(room, name, length);
+        SharedConsumerGroup group = find(room, name, nameLength);
         if (group == null) {
             outcome.markRejected(ErrorCode.GROUP_NOT_FOUND, 0);
             return;
@@ -116,32 +115,40 @@ final class ConsumerGroupStore {
             return;
         }
         units.beforeChange(group);
-        long protectedBefore = group.protectedOffset();
-        if (execute(type, group, now, outcome, sink)) {
+        long previousProtectedOffset = group.protectedOffset();
+        if (dispatch(type, group, now, outcome, sink)) {
             outcome.markApplied(sequence);
-            afterChange(group, protectedBefore);
+            afterChange(group, previousProtectedOffset);
         }
     }
 
-    /** See {@link DataTypeStore#growth}. Events that become pending are not included, see {@link #throttle}. */
+    /**
+     * Returns the bytes that creating a group or consumer would add; 0 for other operations. Pending entries are not
+     * counted, because {@link #throttle} limits them.
+     */
     long growth(long operation) {
         int roomLength = EncodedOperation.keyLength(operation);
         StreamRoom room = rooms.find(EncodedOperation.key(operation), roomLength);
         body.of(operation);
         long name = body.bytes();
-        int length = body.bytesLength();
+        int nameLength = body.bytesLength();
         if (EncodedOperation.type(operation) == OperationType.SHARED_CREATE) {
-            long growth = adminExecutor.growth(room, name, length);
+            long growth = adminExecutor.growth(room, name, nameLength);
             return room != null || growth == 0 ? growth : growth + StreamRoom.OVERHEAD_BYTES + roomLength;
         }
-        SharedConsumerGroup group = find(room, name, length);
+        SharedConsumerGroup group = find(room, name, nameLength);
         boolean createsConsumer = EncodedOperation.type(operation) == OperationType.SHARED_CREATE_CONSUMER
                 && group != null
                 && group.consumer(body.bytes(), body.bytesLength()) == null;
         return createsConsumer ? SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) body.bytesLength() : 0;
     }
 
-    /** See {@link ShardStreamStore#throttle}. */
+    /**
+     * Limits a read or claim under memory pressure, by lowering the count in the encoded operation. Returns false if
+     * the operation must not be applied.
+     *
+     * @param period identifies the period of memory pressure; each period gets its own throttle
+     */
     boolean throttle(long operation, long period) {
         StreamRoom room = rooms.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         SharedConsumerGroup group = find(room, body.of(operation).bytes(), body.bytesLength());
@@ -156,13 +163,13 @@ final class ConsumerGroupStore {
         return throttle.admits(EncodedOperation.type(operation), body);
     }
 
-    private static @Nullable SharedConsumerGroup find(@Nullable StreamRoom room, long name, int length) {
+    private static @Nullable SharedConsumerGroup find(@Nullable StreamRoom room, long name, int nameLength) {
         RoomConsumerGroups roomGroups = room == null ? null : room.groups;
-        return roomGroups == null ? null : roomGroups.find(name, length);
+        return roomGroups == null ? null : roomGroups.find(name, nameLength);
     }
 
     /** Returns whether anything changed. */
-    private boolean execute(
+    private boolean dispatch(
             byte type, SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         return switch (type) {
             case OperationType.SHARED_SET_POSITION -> adminExecutor.setPosition(group, outcome);
@@ -191,13 +198,17 @@ final class ConsumerGroupStore {
         return rooms.historyFiles.fieldReader.staged(event);
     }
 
-    private void afterChange(SharedConsumerGroup group, long protectedBefore) {
+    /**
+     * Reschedules the group, wakes throttled readers that may resume, and reapplies retention if the lowest offset that
+     * the group needs has changed.
+     */
+    private void afterChange(SharedConsumerGroup group, long previousProtectedOffset) {
         reschedule(group);
         GroupDeliveryThrottle throttle = group.throttle;
         if (throttle != null && throttle.tryResume()) {
             rooms.notifyReady(group.room);
         }
-        if (group.protectedOffset() != protectedBefore) {
+        if (group.protectedOffset() != previousProtectedOffset) {
             rooms.onProtectionChanged(group.room);
         }
     }
@@ -242,7 +253,7 @@ final class ConsumerGroupStore {
                 throw new IllegalStateException("something is due in a group that does not exist");
             }
             units.beforeChange(group);
-            long protectedBefore = group.protectedOffset();
+            long previousProtectedOffset = group.protectedOffset();
             RedriveJob job = group.redrive;
             if (job != null && job.dueMillis() <= group.pendingEntries.firstDeadline()) {
                 processed += deadLetterExecutor.step(group, job, now);
@@ -250,7 +261,7 @@ final class ConsumerGroupStore {
                 ackExecutor.fireFirstTimer(group, now);
                 processed++;
             }
-            afterChange(group, protectedBefore);
+            afterChange(group, previousProtectedOffset);
         }
         return processed;
     }
@@ -295,14 +306,19 @@ final class ConsumerGroupStore {
      */
     @Nullable
     GroupConsumer findOrCreateConsumer(
-            SharedConsumerGroup group, long name, int length, int consumersMax, long now, OperationOutcome outcome) {
-        GroupConsumer consumer = group.consumer(name, length);
+            SharedConsumerGroup group,
+            long name,
+            int nameLength,
+            int consumersMax,
+            long now,
+            OperationOutcome outcome) {
+        GroupConsumer consumer = group.consumer(name, nameLength);
         if (consumer == null) {
             if (group.consumerCount() >= consumersMax) {
                 outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
                 return null;
             }
-            consumer = createConsumer(group, RawMemory.toArray(name, length), now);
+            consumer = createConsumer(group, RawMemory.toArray(name, nameLength), now);
         }
         consumer.markSeen(now);
         return consumer;
@@ -365,31 +381,35 @@ final class ConsumerGroupStore {
         return numberOverride == 0 ? storedNumber : numberOverride;
     }
 
-    /** Restores a group's metadata. See {@link #readGroupNumber} for {@code numberOverride}. */
+    /**
+     * Restores a group's metadata from a snapshot item.
+     *
+     * @param numberOverride the number for the group of a copied room; 0 to keep the stored number
+     */
     void restoreGroup(StreamRoom room, long item, int numberOverride) {
         int number = readGroupNumber(item, numberOverride);
         byte[] name = body.array();
-        PartlyRestoredGroup parts = restoring.computeIfAbsent(number, _ -> new PartlyRestoredGroup());
+        PartlyRestoredGroup partialGroup = restoring.computeIfAbsent(number, _ -> new PartlyRestoredGroup());
         SharedConsumerGroup group = newGroup(room, name, number, SharedGroupOperationCodec.readConfig(body));
-        if (parts.group != null || number <= 0) {
+        if (partialGroup.group != null || number <= 0) {
             throw new IllegalStateException("image: a group occurs twice");
         }
-        parts.group = group;
+        partialGroup.group = group;
         ConsumerGroupImageCodec.read(group, body);
     }
 
     /** Restores pending events or dead letters. */
     void restoreEntries(long item, int numberOverride) {
         int number = readGroupNumber(item, numberOverride);
-        PartlyRestoredGroup parts = restoring.computeIfAbsent(number, _ -> new PartlyRestoredGroup());
+        PartlyRestoredGroup partialGroup = restoring.computeIfAbsent(number, _ -> new PartlyRestoredGroup());
         while (body.hasMore()) {
-            parts.add(ConsumerGroupImageCodec.readEntry(body, number, memory));
+            partialGroup.add(ConsumerGroupImageCodec.readEntry(body, number, memory));
         }
     }
 
     void restoreEnd() {
-        for (PartlyRestoredGroup parts : restoring.values()) {
-            SharedConsumerGroup group = parts.group;
+        for (PartlyRestoredGroup partialGroup : restoring.values()) {
+            SharedConsumerGroup group = partialGroup.group;
             if (group == null) {
                 throw new IllegalStateException("image: pending events of a group that does not exist");
             }
@@ -400,7 +420,7 @@ final class ConsumerGroupStore {
             for (GroupConsumer consumer : group.consumers()) {
                 memory.addUsedBytes(SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) consumer.name().length);
             }
-            parts.attach(group);
+            partialGroup.attach(group);
             reschedule(group);
         }
         restoring.clear();
@@ -410,7 +430,7 @@ final class ConsumerGroupStore {
     /** Frees a slice of the removed groups, and defragments. Returns true if there is more to do. */
     boolean reclaimMemory() {
         boolean more = freeSlice();
-        return memory.blocks.defragment(this::move) || more;
+        return memory.blocks.defragment(this::relocateEntry) || more;
     }
 
     /** Returns true if more can be freed now; data that an image still has to read is kept. */
@@ -426,7 +446,7 @@ final class ConsumerGroupStore {
     }
 
     /** Relocates a pending entry of a live or removed group for defragmentation. Does nothing if the block is free. */
-    private void move(long block) {
+    private void relocateEntry(long block) {
         SharedConsumerGroup group = groups.get(PendingStreamEntry.group(block));
         for (RetiredGroup retired : retiredGroups) {
             SharedConsumerGroup removed = retired.group();

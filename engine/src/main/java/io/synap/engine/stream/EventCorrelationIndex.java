@@ -39,7 +39,9 @@ final class EventCorrelationIndex {
         this.chunks = chunks;
     }
 
-    /** Returns how many items were added. */
+    /**
+     * Indexes an event by its correlation_id and causation_id, and returns the number of index items added (0 to 2).
+     */
     int add(StreamEventChunk chunk, long event) {
         int items = 0;
         long position = StoredStreamEvent.appendPosition(event);
@@ -56,7 +58,7 @@ final class EventCorrelationIndex {
         return items;
     }
 
-    /** Returns how many items were removed. */
+    /** Removes an event from both indexes, and returns the number of index items removed. */
     int remove(long event) {
         int items = 0;
         long position = StoredStreamEvent.appendPosition(event);
@@ -88,19 +90,21 @@ final class EventCorrelationIndex {
             RoomEventSink sink) {
         OrderedIndex index = field == StreamEventFieldFormat.CORRELATION_ID ? correlations : causations;
         long hash = StreamEventFieldCursor.hash(id, length, seed);
-        long key = SealedHistoryFile.causeKey(field, StreamEventFieldCursor.hash(id, length, 0));
-        SealedCauseIndex.Slice<StreamRoom> sealed = files.causes.search(key, afterPosition, limit);
+        // Sealed events are indexed by a hash with the fixed seed 0, which is the same on every replica.
+        long sealedIndexKey = SealedHistoryFile.causeKey(field, StreamEventFieldCursor.hash(id, length, 0));
+        SealedCauseIndex.Slice<StreamRoom> sealed = files.causes.search(sealedIndexKey, afterPosition, limit);
         long position = afterPosition;
         int matchCount = 0;
         for (int scanned = 0; ; scanned++) {
-            long inMemory = index.seek(hash, position + 1, item) && item.major == hash ? item.minor : Long.MAX_VALUE;
+            long inMemoryPosition =
+                    index.seek(hash, position + 1, item) && item.major == hash ? item.minor : Long.MAX_VALUE;
             Map.Entry<Long, SealedCauseIndex.Candidate<StreamRoom>> candidate =
                     sealed.candidates().firstEntry();
-            long next = candidate == null ? inMemory : Math.min(inMemory, candidate.getKey());
+            long nextPosition = candidate == null ? inMemoryPosition : Math.min(inMemoryPosition, candidate.getKey());
             // The slice of sealed candidates is complete only up to this position, so the next call continues there.
-            if (next > sealed.lastAppendPosition()) {
+            if (nextPosition > sealed.lastAppendPosition()) {
                 return sealed.lastAppendPosition();
-            } else if (next == Long.MAX_VALUE) {
+            } else if (nextPosition == Long.MAX_VALUE) {
                 return -1;
             } else if (matchCount == limit || scanned >= (long) limit * SCANNED_PER_EVENT) {
                 return position;
@@ -108,7 +112,7 @@ final class EventCorrelationIndex {
             StreamRoom room;
             long event;
             // A sealed event is also in the index until its chunk is freed.
-            if (candidate != null && candidate.getKey() == next) {
+            if (candidate != null && candidate.getKey() == nextPosition) {
                 room = candidate.getValue().room();
                 event = files.fieldReader.read(room.event(candidate.getValue().offset()));
                 // 0 means that the event's file range is not cached. Return the matches so far or, if there are none,
@@ -118,13 +122,14 @@ final class EventCorrelationIndex {
                 } else if (event == 0) {
                     return position;
                 }
-                sealed.candidates().remove(next);
+                sealed.candidates().remove(nextPosition);
             } else {
                 StreamEventChunk chunk = chunks.get(item.payload >>> CHUNK_OFFSET_BITS);
                 room = chunk == null || chunk.dropped || chunk.room.database() != 0 ? null : chunk.room;
                 event = chunk == null ? 0 : chunk.find(chunk.baseOffset + (item.payload & CHUNK_OFFSET_MASK));
             }
-            position = next;
+            position = nextPosition;
+            // Both indexes store only hashes, so the id itself is compared here.
             if (room != null && event != 0 && cursor.of(event).seek(field) && cursor.valueIs(id, length)) {
                 matchCount++;
                 sink.event(room, event);

@@ -24,7 +24,9 @@ final class GroupAckExecutor {
 
     private final ShardStreamStore rooms;
     private final OperationBodyReader body;
-    private @Nullable ErrorCode refusal;
+
+    /** The error of the last {@link #readTarget} call; null if it succeeded. */
+    private @Nullable ErrorCode targetError;
 
     GroupAckExecutor(ShardStreamStore rooms, OperationBodyReader body) {
         this.rooms = rooms;
@@ -35,16 +37,17 @@ final class GroupAckExecutor {
         boolean wasFull = group.isFull();
         long successCount = 0;
         while (body.hasMore()) {
-            long block = readTarget(group, /* mustBeLeased= */ false);
-            outcome.addItem(refusal, block == 0 ? -1 : PendingStreamEntry.offset(block));
-            if (block != 0) {
-                // A claim can record a delivery time that is in the future.
-                sink.processed(Math.max(0, now - PendingStreamEntry.deliveredAt(block)));
-                acknowledge(group, block);
+            long entry = readTarget(group, /* mustBeLeased= */ false);
+            outcome.addItem(targetError, entry == 0 ? -1 : PendingStreamEntry.offset(entry));
+            if (entry != 0) {
+                // Reports the processing time. It is clamped, because a claim can record a delivery time in the future.
+                sink.processed(Math.max(0, now - PendingStreamEntry.deliveredAt(entry)));
+                acknowledge(group, entry);
                 successCount++;
             }
         }
         outcome.setNumber(successCount);
+        // The group was at its limit of pending events, so blocked readers can continue.
         if (successCount > 0 && wasFull) {
             rooms.notifyReady(group.room);
         }
@@ -57,10 +60,10 @@ final class GroupAckExecutor {
         int errorLength = body.bytesLength();
         long successCount = 0;
         while (body.hasMore()) {
-            long block = readTarget(group, /* mustBeLeased= */ true);
-            outcome.addItem(refusal, block == 0 ? -1 : PendingStreamEntry.offset(block));
-            if (block != 0) {
-                nackEntry(group, block, now, error, errorLength, retry);
+            long entry = readTarget(group, /* mustBeLeased= */ true);
+            outcome.addItem(targetError, entry == 0 ? -1 : PendingStreamEntry.offset(entry));
+            if (entry != 0) {
+                nackEntry(group, entry, now, error, errorLength, retry);
                 successCount++;
             }
         }
@@ -68,19 +71,19 @@ final class GroupAckExecutor {
         return successCount > 0;
     }
 
-    private void nackEntry(SharedConsumerGroup group, long block, long now, long error, int errorLength, Retry retry) {
-        boolean rejects = retry instanceof Retry.Never;
-        group.counters.nacked += rejects ? 0 : 1;
-        group.counters.rejected += rejects ? 1 : 0;
+    private void nackEntry(SharedConsumerGroup group, long entry, long now, long error, int errorLength, Retry retry) {
+        boolean isRejection = retry instanceof Retry.Never;
+        group.counters.nacked += isRejection ? 0 : 1;
+        group.counters.rejected += isRejection ? 1 : 0;
         if (retry instanceof Retry.Released) {
-            releaseUnprocessed(group, block);
+            releaseUnprocessed(group, entry);
             rooms.notifyReady(group.room);
         } else {
-            fail(
+            handleFailedDelivery(
                     group,
-                    block,
+                    entry,
                     now,
-                    rejects ? DeliveryFailureHistory.REJECTED : DeliveryFailureHistory.NACKED,
+                    isRejection ? DeliveryFailureHistory.REJECTED : DeliveryFailureHistory.NACKED,
                     error,
                     errorLength,
                     retry);
@@ -88,19 +91,19 @@ final class GroupAckExecutor {
     }
 
     /** Releases an event without counting its delivery, see {@link DeliveryFailureKind#RETURNED}. */
-    static void releaseUnprocessed(SharedConsumerGroup group, long block) {
-        group.pendingEntries.release(block);
-        PendingStreamEntry.setDeliveries(block, Math.max(0, PendingStreamEntry.deliveries(block) - 1));
+    static void releaseUnprocessed(SharedConsumerGroup group, long entry) {
+        group.pendingEntries.release(entry);
+        PendingStreamEntry.setDeliveries(entry, Math.max(0, PendingStreamEntry.deliveries(entry) - 1));
     }
 
     boolean extend(SharedConsumerGroup group, long now, OperationOutcome outcome) {
         long leaseEnd = group.leaseEnd(now, body.getLong());
         long successCount = 0;
         while (body.hasMore()) {
-            long block = readTarget(group, /* mustBeLeased= */ true);
-            outcome.addItem(refusal, block == 0 ? -1 : leaseEnd);
-            if (block != 0) {
-                group.pendingEntries.extend(block, leaseEnd);
+            long entry = readTarget(group, /* mustBeLeased= */ true);
+            outcome.addItem(targetError, entry == 0 ? -1 : leaseEnd);
+            if (entry != 0) {
+                group.pendingEntries.extend(entry, leaseEnd);
                 successCount++;
             }
         }
@@ -118,104 +121,112 @@ final class GroupAckExecutor {
         long millisOrOffset = body.getLong();
         long sequenceOrDelivery = body.getLong();
         boolean byId = kind == SharedGroupOperationCodec.TARGET_ID;
-        long block = byId
+        long entry = byId
                 ? group.pendingEntries.findById(millisOrOffset, sequenceOrDelivery)
                 : millisOrOffset < 0 ? 0 : group.pending(millisOrOffset);
         boolean isReceipt = !byId && sequenceOrDelivery != 0;
-        refusal = null;
-        if (block == 0) {
-            refusal = isReceipt ? ErrorCode.LEASE_LOST : ErrorCode.EVENT_NOT_FOUND;
+        targetError = null;
+        if (entry == 0) {
+            targetError = isReceipt ? ErrorCode.LEASE_LOST : ErrorCode.EVENT_NOT_FOUND;
             return 0;
         }
-        boolean isLeased = PendingStreamEntry.state(block) == PendingStreamEntry.LEASED;
-        if ((isReceipt && (!isLeased || PendingStreamEntry.deliveryNumber(block) != sequenceOrDelivery))
+        boolean isLeased = PendingStreamEntry.state(entry) == PendingStreamEntry.LEASED;
+        if ((isReceipt && (!isLeased || PendingStreamEntry.deliveryNumber(entry) != sequenceOrDelivery))
                 || (mustBeLeased && !isLeased)) {
-            refusal = ErrorCode.LEASE_LOST;
+            targetError = ErrorCode.LEASE_LOST;
             return 0;
         }
-        return block;
+        return entry;
     }
 
     /** Acknowledges an event and removes its pending entry. */
-    void acknowledge(SharedConsumerGroup group, long block) {
+    void acknowledge(SharedConsumerGroup group, long entry) {
         group.counters.acked++;
-        RedriveJob job = jobOf(group, block);
+        RedriveJob job = jobOf(group, entry);
         if (job != null) {
             job.recordSuccess();
         }
-        group.pendingEntries.remove(block);
+        group.pendingEntries.remove(entry);
     }
 
     /** Processes the first lease or delay that has ended. */
     void fireFirstTimer(SharedConsumerGroup group, long now) {
-        long block = group.pendingEntries.firstDue();
-        if (PendingStreamEntry.state(block) == PendingStreamEntry.LEASED) {
+        long entry = group.pendingEntries.firstDue();
+        if (PendingStreamEntry.state(entry) == PendingStreamEntry.LEASED) {
             group.counters.expired++;
-            fail(group, block, now, DeliveryFailureHistory.LEASE_EXPIRED, 0, 0, BACKOFF);
+            handleFailedDelivery(group, entry, now, DeliveryFailureHistory.LEASE_EXPIRED, 0, 0, BACKOFF);
         } else {
-            release(group, block);
+            release(group, entry);
         }
     }
 
-    private void fail(
-            SharedConsumerGroup group, long block, long now, int cause, long error, int errorLength, Retry retry) {
-        GroupConsumer holder = group.holder(block);
-        group.pendingEntries.recordFailure(block, now, holder == null ? 0 : holder.number, cause, error, errorLength);
+    /**
+     * Records a failed delivery, then dead-letters the event or schedules its redelivery.
+     *
+     * @param cause a {@link DeliveryFailureHistory} code
+     * @param error the address of the error text; 0 for none
+     */
+    private void handleFailedDelivery(
+            SharedConsumerGroup group, long entry, long now, int cause, long error, int errorLength, Retry retry) {
+        GroupConsumer holder = group.holder(entry);
+        group.pendingEntries.recordFailure(entry, now, holder == null ? 0 : holder.number, cause, error, errorLength);
         if (retry instanceof Retry.Never) {
-            deadLetter(group, block, DeathReason.REJECTED, now);
+            deadLetter(group, entry, DeathReason.REJECTED, now);
         } else if (DeliveryFailureKind.FAILED.exhaustsDeliveries(
-                PendingStreamEntry.deliveries(block), group.config.deliveriesMax())) {
-            deadLetter(group, block, DeathReason.MAX_DELIVERIES, now);
-        } else if (group.event(block) == 0) {
-            deadLetter(group, block, DeathReason.EXPIRED, now);
+                PendingStreamEntry.deliveries(entry), group.config.deliveriesMax())) {
+            deadLetter(group, entry, DeathReason.MAX_DELIVERIES, now);
+        } else if (group.event(entry) == 0) {
+            // The event was trimmed or deleted from the stream, so it cannot be redelivered.
+            deadLetter(group, entry, DeathReason.EXPIRED, now);
         } else {
-            long delayMillis = delayMillis(group, block, retry);
+            long delayMillis = delayMillis(group, entry, retry);
             if (delayMillis > 0) {
-                group.pendingEntries.delay(block, now + delayMillis);
+                group.pendingEntries.delay(entry, now + delayMillis);
             } else {
-                release(group, block);
+                release(group, entry);
             }
         }
     }
 
-    private static long delayMillis(SharedConsumerGroup group, long block, Retry retry) {
+    private static long delayMillis(SharedConsumerGroup group, long entry, Retry retry) {
         return switch (retry) {
             case Retry.AtOnce ignored -> 0;
             case Retry.Never ignored -> 0;
             case Retry.Released ignored -> 0;
             case Retry.After after -> after.delayMillis();
+            // The offset seeds the jitter, so that all replicas compute the same delay.
             case Retry.Backoff ignored ->
                 DeliveryFailureKind.FAILED.backoffMillis(
-                        PendingStreamEntry.deliveries(block),
+                        PendingStreamEntry.deliveries(entry),
                         0,
                         group.config.backoffMinMillis(),
                         group.config.backoffMaxMillis(),
-                        PendingStreamEntry.offset(block));
+                        PendingStreamEntry.offset(entry));
         };
     }
 
-    private void release(SharedConsumerGroup group, long block) {
-        group.pendingEntries.release(block);
+    private void release(SharedConsumerGroup group, long entry) {
+        group.pendingEntries.release(entry);
         rooms.notifyReady(group.room);
     }
 
     /** Makes an event a dead letter, if the group keeps any. */
-    void deadLetter(SharedConsumerGroup group, long block, DeathReason reason, long now) {
+    void deadLetter(SharedConsumerGroup group, long entry, DeathReason reason, long now) {
         if (group.isFull()) {
             rooms.notifyReady(group.room);
         }
         group.counters.deadLettered++;
-        RedriveJob job = jobOf(group, block);
+        RedriveJob job = jobOf(group, entry);
         if (job != null) {
             var _ = job.recordDeadLetter();
         }
         int deadLettersMax = group.config.deadLettersMax();
         if (deadLettersMax == 0) {
             group.counters.dropped++;
-            group.pendingEntries.remove(block);
+            group.pendingEntries.remove(entry);
             return;
         }
-        group.pendingEntries.deadLetter(block, reason, now);
+        group.pendingEntries.deadLetter(entry, reason, now);
         for (int i = 0; i < EVICTED_PER_DEAD_LETTER && group.deadLetterCount() > deadLettersMax; i++) {
             group.counters.dropped++;
             group.pendingEntries.removeDeadLetter(group.deadLetter(group.pendingEntries.deadLetters.ceiling(0)));
@@ -223,8 +234,8 @@ final class GroupAckExecutor {
     }
 
     /** Returns the group's redrive job if it redrove this event, otherwise null. */
-    private static @Nullable RedriveJob jobOf(SharedConsumerGroup group, long block) {
+    private static @Nullable RedriveJob jobOf(SharedConsumerGroup group, long entry) {
         RedriveJob job = group.redrive;
-        return job != null && PendingStreamEntry.redrive(block) == job.number() ? job : null;
+        return job != null && PendingStreamEntry.redrive(entry) == job.number() ? job : null;
     }
 }

@@ -10,15 +10,23 @@ import io.synap.protocol.operation.SharedGroupOperationCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the operations that create and change shared groups and their consumers. A boolean result reports whether
- * the state changed. Confined to its shard's lock.
+ * Executes the XGROUP operations, which create and change the consumer groups of a room (a stream) and their consumers.
+ * A boolean result reports whether the state changed. Confined to its shard's lock.
+ *
+ * <p>A group's position is both an offset (its cursor) and the last delivered event id, which consists of milliseconds
+ * and a sequence number.
  */
 final class GroupAdminExecutor {
-    /** The parameters of a new group. */
-    private record Creation(
+    /**
+     * The parameters for creating a group.
+     *
+     * @param lastDelivery the delivery number to continue after, so that receipts of a deleted group with this name
+     *     do not match
+     */
+    private record CreateRequest(
             Config config, Start start, long entriesRead, boolean createsRoom, int groupsMax, long lastDelivery) {
-        static Creation read(OperationBodyReader body) {
-            return new Creation(
+        static CreateRequest read(OperationBodyReader body) {
+            return new CreateRequest(
                     SharedGroupOperationCodec.readConfig(body),
                     SharedGroupOperationCodec.readStart(body),
                     body.getLong(),
@@ -42,46 +50,48 @@ final class GroupAdminExecutor {
             long operation,
             @Nullable StreamRoom existingRoom,
             long name,
-            int length,
+            int nameLength,
             long sequence,
             long now,
             OperationOutcome outcome) {
-        Creation creation = Creation.read(body);
-        ErrorCode error = validate(existingRoom, name, length, creation);
+        CreateRequest request = CreateRequest.read(body);
+        ErrorCode error = validate(existingRoom, name, nameLength, request);
         if (error != null) {
             outcome.markRejected(error, 0);
             return;
         }
         StreamRoom room = existingRoom == null ? rooms.createRoom(operation, sequence, now) : existingRoom;
-        SharedConsumerGroup group = groupStore.create(room, RawMemory.toArray(name, length), creation.config());
-        seek(group, creation.start());
-        group.entriesRead = creation.entriesRead();
-        group.deliveryCounter = creation.lastDelivery();
-        if (creation.config().protectsEvents()) {
+        SharedConsumerGroup group = groupStore.create(room, RawMemory.toArray(name, nameLength), request.config());
+        seek(group, request.start());
+        group.entriesRead = request.entriesRead();
+        group.deliveryCounter = request.lastDelivery();
+        if (request.config().protectsEvents()) {
+            // This group keeps retention from removing events that it has not acknowledged.
             rooms.onProtectionChanged(room);
         }
         outcome.markApplied(sequence);
     }
 
     /** The bytes that creating a group would add, without its room; 0 if it would be refused. */
-    long growth(@Nullable StreamRoom room, long name, int length) {
-        return validate(room, name, length, Creation.read(body)) == null
-                ? SharedConsumerGroup.OVERHEAD_BYTES + (long) length
+    long growth(@Nullable StreamRoom room, long name, int nameLength) {
+        return validate(room, name, nameLength, CreateRequest.read(body)) == null
+                ? SharedConsumerGroup.OVERHEAD_BYTES + (long) nameLength
                 : 0;
     }
 
-    private static @Nullable ErrorCode validate(@Nullable StreamRoom room, long name, int length, Creation creation) {
-        if (room == null && !creation.createsRoom()) {
+    private static @Nullable ErrorCode validate(
+            @Nullable StreamRoom room, long name, int nameLength, CreateRequest request) {
+        if (room == null && !request.createsRoom()) {
             return ErrorCode.ROOM_NOT_FOUND;
         }
         RoomConsumerGroups groups = room == null ? null : room.groups;
-        if (groups != null && groups.find(name, length) != null) {
+        if (groups != null && groups.find(name, nameLength) != null) {
             return ErrorCode.GROUP_EXISTS;
         }
-        if (groups != null && groups.size() >= creation.groupsMax()) {
+        if (groups != null && groups.size() >= request.groupsMax()) {
             return ErrorCode.LIMIT_REACHED;
         }
-        return isInRange(creation.start(), room == null ? 0 : room.nextOffset()) ? null : ErrorCode.OFFSET_OUT_OF_RANGE;
+        return isInRange(request.start(), room == null ? 0 : room.nextOffset()) ? null : ErrorCode.OFFSET_OUT_OF_RANGE;
     }
 
     private static boolean isInRange(Start start, long nextOffset) {
@@ -163,16 +173,20 @@ final class GroupAdminExecutor {
 
     boolean createConsumer(SharedConsumerGroup group, long now, OperationOutcome outcome) {
         long name = body.bytes();
-        int length = body.bytesLength();
+        int nameLength = body.bytesLength();
         int consumersMax = body.getInt();
-        if (group.consumer(name, length) != null) {
+        if (group.consumer(name, nameLength) != null) {
             return false;
         }
-        GroupConsumer created = groupStore.findOrCreateConsumer(group, name, length, consumersMax, now, outcome);
+        GroupConsumer created = groupStore.findOrCreateConsumer(group, name, nameLength, consumersMax, now, outcome);
         outcome.setNumber(created == null ? 0 : 1);
         return created != null;
     }
 
+    /**
+     * Releases or discards a limited number of a consumer's pending events, and deletes the consumer once it has none.
+     * The outcome reports how many were processed and how many remain.
+     */
     boolean deleteConsumer(SharedConsumerGroup group, OperationOutcome outcome) {
         long name = body.bytes();
         GroupConsumer consumer = group.consumer(name, body.bytesLength());
@@ -185,13 +199,15 @@ final class GroupAdminExecutor {
         long offset = group.pendingEntries.nextOffsetOf(consumer.slot, 0);
         int processed = 0;
         for (; offset >= 0 && processed < itemsMax; processed++) {
-            long block = group.pending(offset);
+            long entry = group.pending(offset);
+            // Both release modes make the event available again, but only RELEASES_COUNTED still counts its last
+            // delivery.
             if (releaseMode == SharedGroupOperationCodec.RELEASES) {
-                GroupAckExecutor.releaseUnprocessed(group, block);
+                GroupAckExecutor.releaseUnprocessed(group, entry);
             } else if (releaseMode == SharedGroupOperationCodec.RELEASES_COUNTED) {
-                group.pendingEntries.release(block);
+                group.pendingEntries.release(entry);
             } else {
-                group.pendingEntries.remove(block);
+                group.pendingEntries.remove(entry);
             }
             offset = group.pendingEntries.nextOffsetOf(consumer.slot, offset + 1);
         }

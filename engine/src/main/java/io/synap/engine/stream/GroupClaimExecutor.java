@@ -18,12 +18,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupClaimExecutor {
     /** The pending events that an automatic claim scans per event that it may return. */
-    private static final int SCANNED_PER_ITEM = 10;
+    private static final int SCANNED_PER_CLAIM = 10;
 
     /** Caps the scan, which holds the shard's lock, unless the claim requests more events than this. */
     private static final int SCANNED_MAX = 10_000;
 
-    /** The body of a claim between the consumer's name and the ids. */
+    /**
+     * The options of XCLAIM.
+     *
+     * @param deliveredAt the delivery time to record; negative for the current time
+     * @param deliveries the delivery count to set; negative to count as usual
+     * @param lastMillis with {@code lastNumber}, the id of the LASTID option
+     */
     record Arguments(
             long idleMillis,
             long deliveredAt,
@@ -58,6 +64,8 @@ final class GroupClaimExecutor {
     private long idleMillis;
     private boolean justIds;
     private @Nullable GroupConsumer consumer;
+
+    /** Whether the current operation has changed the state. Reset by {@link #begin}. */
     private boolean changed;
 
     GroupClaimExecutor(ConsumerGroupStore groupStore, GroupAckExecutor ackExecutor, OperationBodyReader body) {
@@ -76,7 +84,7 @@ final class GroupClaimExecutor {
         }
     }
 
-    /** Returns whether anything changed. */
+    /** Executes XCLAIM, and returns whether the state changed. */
     boolean claim(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         begin(group, now);
         Arguments claim = Arguments.read(body);
@@ -99,9 +107,10 @@ final class GroupClaimExecutor {
             // A forced claim may name an event that is not pending. Its entry is added only after all checks, because
             // adding it also deletes the event's dead letter.
             long existing = group.pending(offset);
-            long block = existing == 0 ? group.pendingEntries.add(group.room.event(offset)) : existing;
-            int count = deliveries >= 0 ? (int) Math.min(deliveries, Integer.MAX_VALUE) : nextDeliveryCount(block);
-            assign(group, block, claimer, deliveredAt, count, now, sink);
+            long entry = existing == 0 ? group.pendingEntries.add(group.room.event(offset)) : existing;
+            int deliveryCount =
+                    deliveries >= 0 ? (int) Math.min(deliveries, Integer.MAX_VALUE) : nextDeliveryCount(entry);
+            assign(group, entry, claimer, deliveredAt, deliveryCount, now, sink);
             claimed++;
         }
         outcome.setNumber(claimed);
@@ -123,21 +132,21 @@ final class GroupClaimExecutor {
      */
     private long claimableOffset(SharedConsumerGroup group, long millis, long number, boolean force, long now) {
         StreamRoom room = group.room;
-        long block = group.pendingEntries.findById(millis, number);
+        long entry = group.pendingEntries.findById(millis, number);
         long offset = room.ceilingOfId(millis, number);
         boolean exists = offset >= 0 && StoredStreamEvent.compareId(room.event(offset), millis, number) == 0;
         // An event that was removed from the room may still be retained for the group.
-        if (!exists && block != 0 && group.event(block) != 0) {
-            offset = PendingStreamEntry.offset(block);
+        if (!exists && entry != 0 && group.event(entry) != 0) {
+            offset = PendingStreamEntry.offset(entry);
         } else if (!exists) {
-            if (block != 0) {
-                ackExecutor.deadLetter(group, block, DeathReason.EXPIRED, now);
+            if (entry != 0) {
+                ackExecutor.deadLetter(group, entry, DeathReason.EXPIRED, now);
                 changed = true;
             }
             return -1;
         }
-        boolean isClaimable = block != 0
-                ? now - PendingStreamEntry.deliveredAt(block) >= idleMillis
+        boolean isClaimable = entry != 0
+                ? now - PendingStreamEntry.deliveredAt(entry) >= idleMillis
                 : force && group.pendingCount() < group.config.pendingMax();
         return isClaimable ? offset : -1;
     }
@@ -152,21 +161,25 @@ final class GroupClaimExecutor {
         return existing;
     }
 
-    private int nextDeliveryCount(long block) {
+    private int nextDeliveryCount(long entry) {
         // An event that was not pending counts as delivered once before.
-        int before = PendingStreamEntry.deliveryNumber(block) == 0 ? 1 : PendingStreamEntry.deliveries(block);
-        return justIds || before == Integer.MAX_VALUE ? before : before + 1;
+        int previousCount = PendingStreamEntry.deliveryNumber(entry) == 0 ? 1 : PendingStreamEntry.deliveries(entry);
+        return justIds || previousCount == Integer.MAX_VALUE ? previousCount : previousCount + 1;
     }
 
+    /**
+     * Leases the pending entry at this address to the claimer for the group's default lease time, and passes the
+     * delivery to the sink.
+     */
     private void assign(
             SharedConsumerGroup group,
-            long block,
+            long entry,
             GroupConsumer claimer,
             long deliveredAt,
             int deliveries,
             long now,
             OperationResultSink sink) {
-        group.pendingEntries.lease(block, claimer, deliveredAt, group.leaseEnd(now, 0), deliveries);
+        group.pendingEntries.lease(entry, claimer, deliveredAt, group.leaseEnd(now, 0), deliveries);
         claimer.activeMillis = now;
         changed = true;
         if (!justIds) {
@@ -176,14 +189,15 @@ final class GroupClaimExecutor {
         GroupEventDelivery.write(
                 scratch.address(),
                 GroupEventDelivery.EVENT,
-                justIds ? 0 : groupStore.staged(group.event(block)),
-                block);
+                // staged() returns the event with its fields, which were loaded beforehand if they are on disk.
+                justIds ? 0 : groupStore.staged(group.event(entry)),
+                entry);
         sink.value(scratch.address());
     }
 
     /** Returns the maximum number of pending events that an auto-claim scans. */
     static long scanLimit(int count) {
-        return Math.max(count, Math.min((long) count * SCANNED_PER_ITEM, SCANNED_MAX));
+        return Math.max(count, Math.min((long) count * SCANNED_PER_CLAIM, SCANNED_MAX));
     }
 
     /**
@@ -201,21 +215,21 @@ final class GroupClaimExecutor {
         long scansLeft = scanLimit(countLeft);
         long claimed = 0;
         while (offset >= 0 && countLeft > 0 && bytesLeft > 0 && scansLeft-- > 0) {
-            long block = group.pending(offset);
-            long event = group.event(block);
+            long entry = group.pending(offset);
+            long event = group.event(entry);
             if (event == 0) {
-                GroupEventDelivery.write(scratch.address(), GroupEventDelivery.REMOVED, 0, block);
+                GroupEventDelivery.write(scratch.address(), GroupEventDelivery.REMOVED, 0, entry);
                 sink.value(scratch.address());
-                ackExecutor.deadLetter(group, block, DeathReason.EXPIRED, now);
+                ackExecutor.deadLetter(group, entry, DeathReason.EXPIRED, now);
                 changed = true;
                 countLeft--;
-            } else if (!PendingStreamEntry.isDelayed(block)
-                    && now - PendingStreamEntry.deliveredAt(block) >= idleMillis) {
+            } else if (!PendingStreamEntry.isDelayed(entry)
+                    && now - PendingStreamEntry.deliveredAt(entry) >= idleMillis) {
                 GroupConsumer claimer = findOrCreateClaimer(group, now, outcome);
                 if (claimer == null) {
                     break;
                 }
-                assign(group, block, claimer, now, nextDeliveryCount(block), now, sink);
+                assign(group, entry, claimer, now, nextDeliveryCount(entry), now, sink);
                 claimed++;
                 countLeft--;
                 bytesLeft -= justIds ? 0 : StoredStreamEvent.fieldsLength(event);

@@ -32,19 +32,21 @@ final class GroupDeadLetterExecutor {
         long itemsMax = body.getLong();
         int perSecond = body.getInt();
         return switch (SharedGroupOperationCodec.readSelection(body)) {
-            case Selection.Offsets offsets -> redrive(group, offsets, outcome);
+            case Selection.Offsets offsets -> redriveOffsets(group, offsets, outcome);
             case Selection.Matching matching -> startJob(group, matching, itemsMax, perSecond, now, outcome);
         };
     }
 
-    private boolean redrive(SharedConsumerGroup group, Selection.Offsets selection, OperationOutcome outcome) {
+    private boolean redriveOffsets(SharedConsumerGroup group, Selection.Offsets selection, OperationOutcome outcome) {
         long count = 0;
         for (long offset : selection.offsets()) {
-            long block = offset < 0 ? 0 : group.deadLetter(offset);
-            boolean canRedrive = block != 0 && group.event(block) != 0;
+            long entry = offset < 0 ? 0 : group.deadLetter(offset);
+            // The dead letter must exist, and its event must not have been removed from the stream.
+            boolean canRedrive = entry != 0 && group.event(entry) != 0;
             outcome.addItem(canRedrive ? null : ErrorCode.EVENT_NOT_FOUND, offset);
             if (canRedrive) {
-                group.pendingEntries.redriveDeadLetter(block, 0);
+                // Job number 0 means that no background job has redriven the event.
+                group.pendingEntries.redriveDeadLetter(entry, 0);
                 count++;
             }
         }
@@ -63,8 +65,8 @@ final class GroupDeadLetterExecutor {
             int perSecond,
             long now,
             OperationOutcome outcome) {
-        RedriveJob last = group.redrive;
-        if (last != null && last.isActive()) {
+        RedriveJob previousJob = group.redrive;
+        if (previousJob != null && previousJob.isActive()) {
             outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
             return false;
         }
@@ -84,6 +86,7 @@ final class GroupDeadLetterExecutor {
         return true;
     }
 
+    /** Cancels the running redrive job, or resumes it after its circuit breaker has paused it. */
     boolean control(SharedConsumerGroup group, long now) {
         RedriveAction action = SharedGroupOperationCodec.readAction(body);
         RedriveJob job = group.redrive;
@@ -106,9 +109,9 @@ final class GroupDeadLetterExecutor {
         int scanned = 0;
         long offset = group.pendingEntries.deadLetters.ceiling(job.cursor());
         while (offset >= 0 && count < batchSize && scanned < SCANNED_PER_STEP) {
-            long block = group.deadLetter(offset);
-            if (matches(job, block) && group.event(block) != 0) {
-                group.pendingEntries.redriveDeadLetter(block, job.number());
+            long entry = group.deadLetter(offset);
+            if (matches(job, entry) && group.event(entry) != 0) {
+                group.pendingEntries.redriveDeadLetter(entry, job.number());
                 count++;
             }
             scanned++;
@@ -122,35 +125,36 @@ final class GroupDeadLetterExecutor {
         return Math.max(1, scanned);
     }
 
-    private static boolean matches(RedriveJob job, long block) {
-        return job.matches(PendingStreamEntry.reasonCode(block), PendingStreamEntry.deadLetteredAt(block))
-                && DeliveryFailureHistory.errorContains(PendingStreamEntry.failures(block), job.error());
+    private static boolean matches(RedriveJob job, long entry) {
+        return job.matches(PendingStreamEntry.reasonCode(entry), PendingStreamEntry.deadLetteredAt(entry))
+                && DeliveryFailureHistory.errorContains(PendingStreamEntry.failures(entry), job.error());
     }
 
-    private static boolean matches(Selection.Matching filter, long block, byte[] error) {
-        long deadLetteredMillis = PendingStreamEntry.deadLetteredAt(block);
-        return (filter.reason() == 0 || filter.reason() == PendingStreamEntry.reasonCode(block))
+    private static boolean matches(Selection.Matching filter, long entry, byte[] error) {
+        long deadLetteredMillis = PendingStreamEntry.deadLetteredAt(entry);
+        return (filter.reason() == 0 || filter.reason() == PendingStreamEntry.reasonCode(entry))
                 && deadLetteredMillis >= filter.diedFrom()
                 && (filter.diedBefore() == 0 || deadLetteredMillis < filter.diedBefore())
-                && DeliveryFailureHistory.errorContains(PendingStreamEntry.failures(block), error);
+                && DeliveryFailureHistory.errorContains(PendingStreamEntry.failures(entry), error);
     }
 
     boolean purge(SharedConsumerGroup group, OperationOutcome outcome) {
         long fromOffset = body.getLong();
         int itemsMax = body.getInt();
         return switch (SharedGroupOperationCodec.readSelection(body)) {
-            case Selection.Offsets offsets -> purge(group, offsets, outcome);
-            case Selection.Matching matching -> purge(group, matching, fromOffset, itemsMax, outcome);
+            case Selection.Offsets offsets -> purgeOffsets(group, offsets, outcome);
+            case Selection.Matching matching -> purgeMatching(group, matching, fromOffset, itemsMax, outcome);
         };
     }
 
-    private static boolean purge(SharedConsumerGroup group, Selection.Offsets selection, OperationOutcome outcome) {
+    private static boolean purgeOffsets(
+            SharedConsumerGroup group, Selection.Offsets selection, OperationOutcome outcome) {
         long count = 0;
         for (long offset : selection.offsets()) {
-            long block = offset < 0 ? 0 : group.deadLetter(offset);
-            outcome.addItem(block != 0 ? null : ErrorCode.EVENT_NOT_FOUND, offset);
-            if (block != 0) {
-                group.pendingEntries.removeDeadLetter(block);
+            long entry = offset < 0 ? 0 : group.deadLetter(offset);
+            outcome.addItem(entry != 0 ? null : ErrorCode.EVENT_NOT_FOUND, offset);
+            if (entry != 0) {
+                group.pendingEntries.removeDeadLetter(entry);
                 count++;
             }
         }
@@ -158,8 +162,11 @@ final class GroupDeadLetterExecutor {
         return count > 0;
     }
 
-    /** The outcome's only item is the offset to continue from, -1 at the end. */
-    private static boolean purge(
+    /**
+     * Scans at most {@code itemsMax} dead letters, and removes those that match. The outcome's only item is the offset
+     * to continue from, or -1 at the end.
+     */
+    private static boolean purgeMatching(
             SharedConsumerGroup group,
             Selection.Matching filter,
             long fromOffset,
@@ -169,9 +176,9 @@ final class GroupDeadLetterExecutor {
         long count = 0;
         long offset = group.pendingEntries.deadLetters.ceiling(fromOffset);
         for (int scanned = 0; offset >= 0 && scanned < itemsMax; scanned++) {
-            long block = group.deadLetter(offset);
-            if (matches(filter, block, error)) {
-                group.pendingEntries.removeDeadLetter(block);
+            long entry = group.deadLetter(offset);
+            if (matches(filter, entry, error)) {
+                group.pendingEntries.removeDeadLetter(entry);
                 count++;
             }
             offset = group.pendingEntries.deadLetters.ceiling(offset + 1);

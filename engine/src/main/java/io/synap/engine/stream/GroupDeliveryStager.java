@@ -15,7 +15,7 @@ import io.synap.protocol.operation.OperationType;
  * they do.
  */
 final class GroupDeliveryStager {
-    private final SealedFieldReader fields;
+    private final SealedFieldReader fieldReader;
     private final SharedConsumerGroup group;
     private final OperationBodyReader body;
     /**
@@ -24,22 +24,28 @@ final class GroupDeliveryStager {
      */
     private final HistoryFileRangeCollector ranges = new HistoryFileRangeCollector();
 
-    /** The address of the operation's count; 0 if it has none. */
+    /**
+     * The address of the maximum event count inside the encoded operation, which staging may lower; 0 if the operation
+     * has none.
+     */
     private long countAddress;
 
     private int countMax = Integer.MAX_VALUE;
-    private int count;
+    private int visitedCount;
     private long bytesLeft = Long.MAX_VALUE;
-    private boolean missed;
+    private boolean hasCacheMiss;
 
-    /** @param body positioned after the group's name */
-    GroupDeliveryStager(SealedFieldReader fields, SharedConsumerGroup group, OperationBodyReader body) {
-        this.fields = fields;
+    /** Creates a stager for one operation. @param body the operation's reader, positioned after the group's name */
+    GroupDeliveryStager(SealedFieldReader fieldReader, SharedConsumerGroup group, OperationBodyReader body) {
+        this.fieldReader = fieldReader;
         this.group = group;
         this.body = body;
     }
 
-    /** See {@link ShardHistory#stage}. */
+    /**
+     * Stages the sealed events that a read or claim of this type will deliver. Throws a cache miss exception if file
+     * ranges must be loaded first.
+     */
     void stage(byte type, long now) {
         GroupConsumer consumer = group.consumer(body.bytes(), body.bytesLength());
         switch (type) {
@@ -53,7 +59,7 @@ final class GroupDeliveryStager {
             case OperationType.SHARED_AUTO_CLAIM -> stageAutoClaim(now - body.getLong());
             default -> throw new IllegalArgumentException("an operation of type " + type + " delivers no events");
         }
-        if (missed) {
+        if (hasCacheMiss) {
             throw ranges.toCacheMiss();
         }
     }
@@ -66,32 +72,34 @@ final class GroupDeliveryStager {
 
     /**
      * Whether to visit another event. After a cache miss, visiting continues only to collect file ranges, until their
-     * batch is full (unless misses are forced).
+     * batch is full. With {@code forcesMisses}, every sealed event counts as a miss, and all ranges are collected.
      */
-    private boolean hasCapacity() {
-        return count < countMax && bytesLeft > 0 && !(missed && ranges.isFull() && !fields.forcesMisses);
+    private boolean shouldContinue() {
+        return visitedCount < countMax
+                && bytesLeft > 0
+                && !(hasCacheMiss && ranges.isFull() && !fieldReader.forcesMisses);
     }
 
     /**
      * Stages one event. If it misses the cache and the batch of ranges is full, the operation's count may be lowered to
      * the events staged so far.
      *
-     * @param event 0 for an item without an event
+     * @param event the event's address; 0 for a pending entry whose event was removed
      */
-    private void add(long event) {
+    private void stageEvent(long event) {
         if (event != 0) {
-            if (!missed && StoredStreamEvent.isSealed(event) && !fields.stage(event)) {
-                if (countAddress != 0 && count > 0 && !fields.forcesMisses && ranges.isFull()) {
-                    countMax = count;
-                    RawMemory.putInt(countAddress, count);
+            if (!hasCacheMiss && StoredStreamEvent.isSealed(event) && !fieldReader.stage(event)) {
+                if (countAddress != 0 && visitedCount > 0 && !fieldReader.forcesMisses && ranges.isFull()) {
+                    countMax = visitedCount;
+                    RawMemory.putInt(countAddress, visitedCount);
                     return;
                 }
-                missed = true;
+                hasCacheMiss = true;
             }
             SealedEventReference.collect(event, ranges);
             bytesLeft -= StoredStreamEvent.fieldsLength(event);
         }
-        count++;
+        visitedCount++;
     }
 
     private void stageRead() {
@@ -106,24 +114,26 @@ final class GroupDeliveryStager {
         // A read first redelivers the pending events without a consumer, and then delivers new events.
         int removedCount = 0;
         long offset = group.pendingEntries.nextOffsetOf(PendingEntriesList.NO_OWNER, 0);
-        while (offset >= 0 && hasCapacity()) {
+        while (offset >= 0 && shouldContinue()) {
             long event = group.event(group.pending(offset));
             if (event != 0) {
-                add(event);
+                stageEvent(event);
             } else if (++removedCount == GroupReadExecutor.SKIPPED_MAX) {
                 return;
             }
             offset = group.pendingEntries.nextOffsetOf(PendingEntriesList.NO_OWNER, offset + 1);
         }
         StreamRoom room = group.room;
+        // The read dead-letters the entries of removed events, which frees capacity for further pending entries.
         long pendingCapacity = noAck ? Long.MAX_VALUE : group.config.pendingMax() - group.pendingCount() + removedCount;
         offset = GroupReadExecutor.nextUndeliveredOffset(group);
-        while (offset >= 0 && pendingCapacity > 0 && hasCapacity()) {
+        while (offset >= 0 && pendingCapacity > 0 && shouldContinue()) {
             long event = room.event(offset);
+            // Only the oldest events are sealed, so all later ones are in memory.
             if (!StoredStreamEvent.isSealed(event)) {
                 return;
             }
-            add(event);
+            stageEvent(event);
             pendingCapacity -= group.pending(offset) == 0 ? 1 : 0;
             offset = room.ceiling(offset + 1);
         }
@@ -133,8 +143,8 @@ final class GroupDeliveryStager {
         long first = GroupReadExecutor.pendingOffsetAfterId(group, body.getLong(), body.getLong());
         readLimits();
         long offset = first < 0 ? -1 : group.pendingEntries.nextOffsetOf(consumer.slot, first);
-        while (offset >= 0 && hasCapacity()) {
-            add(group.event(group.pending(offset)));
+        while (offset >= 0 && shouldContinue()) {
+            stageEvent(group.event(group.pending(offset)));
             offset = group.pendingEntries.nextOffsetOf(consumer.slot, offset + 1);
         }
     }
@@ -145,10 +155,10 @@ final class GroupDeliveryStager {
         while (!claim.justIds() && body.hasMore()) {
             long millis = body.getLong();
             long number = body.getLong();
-            long block = group.pendingEntries.findById(millis, number);
-            if (block != 0 ? PendingStreamEntry.deliveredAt(block) <= idleCutoffMillis : claim.force()) {
+            long entry = group.pendingEntries.findById(millis, number);
+            if (entry != 0 ? PendingStreamEntry.deliveredAt(entry) <= idleCutoffMillis : claim.force()) {
                 long event = group.room.eventWithId(millis, number);
-                add(event == 0 && block != 0 ? group.event(block) : event);
+                stageEvent(event == 0 && entry != 0 ? group.event(entry) : event);
             }
         }
     }
@@ -158,14 +168,14 @@ final class GroupDeliveryStager {
         readLimits();
         boolean justIds = body.getByte() != 0;
         for (long scansLeft = GroupClaimExecutor.scanLimit(countMax);
-                !justIds && offset >= 0 && hasCapacity() && scansLeft > 0;
+                !justIds && offset >= 0 && shouldContinue() && scansLeft > 0;
                 scansLeft--) {
-            long block = group.pending(offset);
-            long event = group.event(block);
+            long entry = group.pending(offset);
+            long event = group.event(entry);
             if (event == 0
-                    || (!PendingStreamEntry.isDelayed(block)
-                            && PendingStreamEntry.deliveredAt(block) <= idleCutoffMillis)) {
-                add(event);
+                    || (!PendingStreamEntry.isDelayed(entry)
+                            && PendingStreamEntry.deliveredAt(entry) <= idleCutoffMillis)) {
+                stageEvent(event);
             }
             offset = group.pendingEntries.pending.ceiling(offset + 1);
         }

@@ -7,7 +7,13 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.OperationBodyReader;
 
-/** Delivers a group's events to its consumers. Confined to its shard's lock. */
+/**
+ * Executes XREADGROUP: delivers the events of a room (a stream) to a group's consumers. Events and pending entries are
+ * native addresses, where 0 means absent. Confined to its shard's lock.
+ *
+ * <p>The fields of old events may be on disk. They are loaded (staged) before the operation, and
+ * {@link ConsumerGroupStore#staged} returns the complete event.
+ */
 final class GroupReadExecutor {
     /** The maximum number of removed events that one operation skips. */
     static final int SKIPPED_MAX = 1000;
@@ -33,7 +39,7 @@ final class GroupReadExecutor {
     private int countLeft;
     private long bytesLeft;
     private int deliveredCount;
-    private int skipped;
+    private int skippedCount;
 
     GroupReadExecutor(ConsumerGroupStore groupStore, GroupAckExecutor ackExecutor, OperationBodyReader body) {
         this.groupStore = groupStore;
@@ -45,11 +51,11 @@ final class GroupReadExecutor {
         countLeft = countMax;
         bytesLeft = bytesMax;
         deliveredCount = 0;
-        skipped = 0;
+        skippedCount = 0;
     }
 
     private boolean hasCapacity() {
-        return countLeft > 0 && bytesLeft > 0 && skipped < SKIPPED_MAX;
+        return countLeft > 0 && bytesLeft > 0 && skippedCount < SKIPPED_MAX;
     }
 
     private void countDelivered(int bytes) {
@@ -61,18 +67,19 @@ final class GroupReadExecutor {
     /** Delivers events that are available again, then new ones; returns whether anything changed. */
     boolean read(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         long name = body.bytes();
-        int length = body.bytesLength();
+        int nameLength = body.bytesLength();
         Arguments read = Arguments.read(body);
         begin(read.countMax(), read.bytesMax());
         boolean noAck = read.noAck();
         if (!noAck && group.availableCount() == 0 && group.isFull() && nextUndeliveredOffset(group) >= 0) {
+            // Events are waiting, but the group has reached its limit of pending entries.
             outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
             outcome.setNumber(group.pendingCount());
             return false;
         }
         int consumersBefore = group.consumerCount();
         GroupConsumer consumer =
-                groupStore.findOrCreateConsumer(group, name, length, read.consumersMax(), now, outcome);
+                groupStore.findOrCreateConsumer(group, name, nameLength, read.consumersMax(), now, outcome);
         if (consumer == null) {
             return false;
         }
@@ -83,9 +90,10 @@ final class GroupReadExecutor {
             consumer.activeMillis = now;
         }
         outcome.setNumber(deliveredCount);
-        return deliveredCount > 0 || skipped > 0 || group.consumerCount() > consumersBefore;
+        return deliveredCount > 0 || skippedCount > 0 || group.consumerCount() > consumersBefore;
     }
 
+    /** Delivers the pending events that no consumer holds, for example after a nack or an expired lease. */
     private void redeliver(
             SharedConsumerGroup group,
             GroupConsumer consumer,
@@ -95,38 +103,38 @@ final class GroupReadExecutor {
             OperationResultSink sink) {
         long offset = group.pendingEntries.nextOffsetOf(PendingEntriesList.NO_OWNER, 0);
         while (offset >= 0 && hasCapacity()) {
-            long block = group.pending(offset);
-            long event = group.event(block);
+            long entry = group.pending(offset);
+            long event = group.event(entry);
             if (event == 0) {
-                ackExecutor.deadLetter(group, block, DeathReason.EXPIRED, now);
-                skipped++;
+                ackExecutor.deadLetter(group, entry, DeathReason.EXPIRED, now);
+                skippedCount++;
             } else {
                 countDelivered(StoredStreamEvent.fieldsLength(event));
                 group.counters.delivered++;
                 group.counters.redelivered++;
-                group.pendingEntries.lease(block, consumer, now, leaseEnd, nextDeliveryCount(block));
-                emitDelivery(event, block, noAck, /* redelivered= */ true, sink);
+                group.pendingEntries.lease(entry, consumer, now, leaseEnd, nextDeliveryCount(entry));
+                emitDelivery(event, entry, noAck, /* redelivered= */ true, sink);
                 if (noAck) {
-                    ackExecutor.acknowledge(group, block);
+                    ackExecutor.acknowledge(group, entry);
                 }
             }
             offset = group.pendingEntries.nextOffsetOf(PendingEntriesList.NO_OWNER, offset + 1);
         }
     }
 
-    private void emitDelivery(long event, long block, boolean noAck, boolean redelivered, OperationResultSink sink) {
+    private void emitDelivery(long event, long entry, boolean noAck, boolean redelivered, OperationResultSink sink) {
         long delivery = scratch.address();
         if (noAck) {
             GroupEventDelivery.writeNoAck(delivery, groupStore.staged(event));
         } else {
-            GroupEventDelivery.write(delivery, GroupEventDelivery.EVENT, groupStore.staged(event), block);
+            GroupEventDelivery.write(delivery, GroupEventDelivery.EVENT, groupStore.staged(event), entry);
         }
         GroupEventDelivery.setRedelivered(delivery, redelivered);
         sink.value(delivery);
     }
 
-    static int nextDeliveryCount(long block) {
-        int deliveries = PendingStreamEntry.deliveries(block);
+    static int nextDeliveryCount(long entry) {
+        int deliveries = PendingStreamEntry.deliveries(entry);
         return deliveries == Integer.MAX_VALUE ? deliveries : deliveries + 1;
     }
 
@@ -157,9 +165,9 @@ final class GroupReadExecutor {
             } else {
                 // The event may already be pending if the group's position was rewound.
                 long existing = group.pending(offset);
-                long block = existing == 0 ? group.pendingEntries.add(event) : existing;
-                group.pendingEntries.lease(block, consumer, now, leaseEnd, 1);
-                emitDelivery(event, block, /* noAck= */ false, existing != 0, sink);
+                long entry = existing == 0 ? group.pendingEntries.add(event) : existing;
+                group.pendingEntries.lease(entry, consumer, now, leaseEnd, 1);
+                emitDelivery(event, entry, /* noAck= */ false, existing != 0, sink);
             }
         }
     }
@@ -178,13 +186,13 @@ final class GroupReadExecutor {
     /** Delivers a consumer's pending events to it again; returns whether anything changed. */
     boolean reread(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         long name = body.bytes();
-        int length = body.bytesLength();
+        int nameLength = body.bytesLength();
         long afterMillis = body.getLong();
         long afterNumber = body.getLong();
         begin(body.getInt(), body.getLong());
         int consumersMax = body.getInt();
         int consumersBefore = group.consumerCount();
-        GroupConsumer consumer = groupStore.findOrCreateConsumer(group, name, length, consumersMax, now, outcome);
+        GroupConsumer consumer = groupStore.findOrCreateConsumer(group, name, nameLength, consumersMax, now, outcome);
         if (consumer == null) {
             return false;
         }
@@ -192,13 +200,14 @@ final class GroupReadExecutor {
         long first = pendingOffsetAfterId(group, afterMillis, afterNumber);
         long offset = first < 0 ? -1 : group.pendingEntries.nextOffsetOf(consumer.slot, first);
         while (offset >= 0 && hasCapacity()) {
-            long block = group.pending(offset);
-            long event = group.event(block);
+            long entry = group.pending(offset);
+            long event = group.event(entry);
             countDelivered(event == 0 ? 0 : StoredStreamEvent.fieldsLength(event));
             if (event != 0) {
                 group.counters.delivered++;
                 group.counters.redelivered++;
-                group.pendingEntries.lease(block, consumer, now, group.leaseEnd(now, 0), nextDeliveryCount(block));
+                // A lease time of 0 selects the group's default.
+                group.pendingEntries.lease(entry, consumer, now, group.leaseEnd(now, 0), nextDeliveryCount(entry));
                 consumer.activeMillis = now;
                 changed = true;
             }
@@ -206,7 +215,7 @@ final class GroupReadExecutor {
                     scratch.address(),
                     event == 0 ? GroupEventDelivery.REMOVED : GroupEventDelivery.EVENT,
                     groupStore.staged(event),
-                    block);
+                    entry);
             sink.value(scratch.address());
             offset = group.pendingEntries.nextOffsetOf(consumer.slot, offset + 1);
         }

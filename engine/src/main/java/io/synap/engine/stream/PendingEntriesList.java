@@ -14,7 +14,7 @@ import io.synap.protocol.operation.DeathReason;
  * consistent.
  */
 final class PendingEntriesList {
-    /** The slot of available events, which belong to no consumer. */
+    /** The consumer slot (an index into the group's consumer table) of events that no consumer holds. */
     static final int NO_OWNER = 0;
 
     /** Events are completed in any order, so a page with a single remaining event must use little memory. */
@@ -34,8 +34,8 @@ final class PendingEntriesList {
     private final OrderedIndex timers;
 
     private final OrderedIndex.Item indexItem = new OrderedIndex.Item();
-    private long available;
-    private long delayed;
+    private long availableCount;
+    private long delayedCount;
     private long usedBytes;
 
     PendingEntriesList(SharedConsumerGroup group, ConsumerGroupMemory memory, CopyOnWriteUnitRegistry units) {
@@ -50,11 +50,11 @@ final class PendingEntriesList {
     }
 
     long available() {
-        return available;
+        return availableCount;
     }
 
     long delayed() {
-        return delayed;
+        return delayedCount;
     }
 
     /** When the first lease or delay ends; Long.MAX_VALUE if there is none. */
@@ -98,9 +98,10 @@ final class PendingEntriesList {
         if (liveOffset >= 0 && StoredStreamEvent.compareId(group.room.event(liveOffset), millis, number) == 0) {
             return pending.get(liveOffset);
         }
+        // The event is not in the stream, but its pending entry may still exist.
         long offset = ceilingOfId(millis, number);
-        long block = offset < 0 ? 0 : pending.get(offset);
-        return block != 0 && PendingStreamEntry.compareId(block, millis, number) == 0 ? block : 0;
+        long entry = offset < 0 ? 0 : pending.get(offset);
+        return entry != 0 && PendingStreamEntry.compareId(entry, millis, number) == 0 ? entry : 0;
     }
 
     /** Adds a pending entry without a consumer. The caller must then call {@link #lease}. */
@@ -110,12 +111,12 @@ final class PendingEntriesList {
         if (deadLetter != 0) {
             removeDeadLetter(deadLetter);
         }
-        long block = memory.blocks.allocate(PendingStreamEntry.BYTES);
+        long entry = memory.blocks.allocate(PendingStreamEntry.BYTES);
         PendingStreamEntry.create(
-                block, group.number, offset, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event));
-        put(pending, offset, block);
+                entry, group.number, offset, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event));
+        put(pending, offset, entry);
         addUsedBytes(PendingStreamEntry.BYTES);
-        return block;
+        return entry;
     }
 
     /**
@@ -124,117 +125,118 @@ final class PendingEntriesList {
      * @param deliveredAt the delivery time to set
      * @param deadline when the lease ends, 0 for never
      */
-    void lease(long block, GroupConsumer consumer, long deliveredAt, long deadline, int deliveries) {
-        detach(block);
-        PendingStreamEntry.setSlot(block, consumer.slot);
-        PendingStreamEntry.setState(block, PendingStreamEntry.LEASED);
-        PendingStreamEntry.setDeliveredAt(block, deliveredAt);
-        if (PendingStreamEntry.firstDeliveredAt(block) == 0) {
-            PendingStreamEntry.setFirstDeliveredAt(block, deliveredAt);
+    void lease(long entry, GroupConsumer consumer, long deliveredAt, long deadline, int deliveries) {
+        detach(entry);
+        PendingStreamEntry.setSlot(entry, consumer.slot);
+        PendingStreamEntry.setState(entry, PendingStreamEntry.LEASED);
+        PendingStreamEntry.setDeliveredAt(entry, deliveredAt);
+        if (PendingStreamEntry.firstDeliveredAt(entry) == 0) {
+            PendingStreamEntry.setFirstDeliveredAt(entry, deliveredAt);
         }
-        PendingStreamEntry.setDeliveryNumber(block, group.nextDeliveryNumber());
-        PendingStreamEntry.setDeliveries(block, deliveries);
-        attach(block, deadline);
+        PendingStreamEntry.setDeliveryNumber(entry, group.nextDeliveryNumber());
+        PendingStreamEntry.setDeliveries(entry, deliveries);
+        attach(entry, deadline);
     }
 
     /** Changes the end of a lease, 0 for never. */
-    void extend(long block, long deadline) {
-        detach(block);
-        attach(block, deadline);
+    void extend(long entry, long deadline) {
+        detach(entry);
+        attach(entry, deadline);
     }
 
     /** Makes an event available to all consumers. */
-    void release(long block) {
-        detach(block);
-        PendingStreamEntry.setSlot(block, NO_OWNER);
-        PendingStreamEntry.setState(block, PendingStreamEntry.AVAILABLE);
-        attach(block, 0);
+    void release(long entry) {
+        detach(entry);
+        PendingStreamEntry.setSlot(entry, NO_OWNER);
+        PendingStreamEntry.setState(entry, PendingStreamEntry.AVAILABLE);
+        attach(entry, 0);
     }
 
     /** Delays an event until this time. */
-    void delay(long block, long until) {
-        detach(block);
-        PendingStreamEntry.setSlot(block, NO_OWNER);
-        PendingStreamEntry.setState(block, PendingStreamEntry.DELAYED);
-        attach(block, until);
+    void delay(long entry, long until) {
+        detach(entry);
+        PendingStreamEntry.setSlot(entry, NO_OWNER);
+        PendingStreamEntry.setState(entry, PendingStreamEntry.DELAYED);
+        attach(entry, until);
     }
 
     /** Removes and frees a pending entry. */
-    void remove(long block) {
-        detach(block);
-        removeFrom(pending, PendingStreamEntry.offset(block));
-        free(block);
+    void remove(long entry) {
+        detach(entry);
+        removeFrom(pending, PendingStreamEntry.offset(entry));
+        free(entry);
     }
 
     /** Makes an event a dead letter. */
-    void deadLetter(long block, DeathReason reason, long now) {
-        detach(block);
-        removeFrom(pending, PendingStreamEntry.offset(block));
-        PendingStreamEntry.setSlot(block, NO_OWNER);
-        PendingStreamEntry.setState(block, PendingStreamEntry.DEAD);
-        PendingStreamEntry.setReason(block, reason.code());
-        PendingStreamEntry.setDeadline(block, now);
-        put(deadLetters, PendingStreamEntry.offset(block), block);
+    void deadLetter(long entry, DeathReason reason, long now) {
+        detach(entry);
+        removeFrom(pending, PendingStreamEntry.offset(entry));
+        PendingStreamEntry.setSlot(entry, NO_OWNER);
+        PendingStreamEntry.setState(entry, PendingStreamEntry.DEAD);
+        PendingStreamEntry.setReason(entry, reason.code());
+        // For a dead letter, the deadline field holds the time at which it was dead-lettered.
+        PendingStreamEntry.setDeadline(entry, now);
+        put(deadLetters, PendingStreamEntry.offset(entry), entry);
     }
 
     /** Makes a dead letter available again. */
-    void redriveDeadLetter(long block, int redrive) {
-        long offset = PendingStreamEntry.offset(block);
+    void redriveDeadLetter(long entry, int redriveNumber) {
+        long offset = PendingStreamEntry.offset(entry);
         removeFrom(deadLetters, offset);
         long alreadyPending = pending.get(offset);
         if (alreadyPending != 0) {
             throw new IllegalStateException("an event is both pending and a dead letter");
         }
-        put(pending, offset, block);
-        PendingStreamEntry.setState(block, PendingStreamEntry.AVAILABLE);
-        PendingStreamEntry.setReason(block, 0);
-        PendingStreamEntry.setDeliveries(block, 0);
-        PendingStreamEntry.setRedrive(block, redrive);
-        attach(block, 0);
+        put(pending, offset, entry);
+        PendingStreamEntry.setState(entry, PendingStreamEntry.AVAILABLE);
+        PendingStreamEntry.setReason(entry, 0);
+        PendingStreamEntry.setDeliveries(entry, 0);
+        PendingStreamEntry.setRedrive(entry, redriveNumber);
+        attach(entry, 0);
     }
 
-    void removeDeadLetter(long block) {
-        removeFrom(deadLetters, PendingStreamEntry.offset(block));
-        free(block);
+    void removeDeadLetter(long entry) {
+        removeFrom(deadLetters, PendingStreamEntry.offset(entry));
+        free(entry);
     }
 
     /** Adds a failed attempt to the entry's failure history. */
-    void recordFailure(long block, long now, int consumer, int cause, long error, int errorLength) {
-        pending.beforeChange(PendingStreamEntry.offset(block));
-        long before = PendingStreamEntry.failures(block);
-        addUsedBytes(-DeliveryFailureHistory.usedBytes(before));
-        long after =
-                DeliveryFailureHistory.withAttempt(memory.failures, before, now, consumer, cause, error, errorLength);
-        PendingStreamEntry.setFailures(block, after);
-        addUsedBytes(DeliveryFailureHistory.usedBytes(after));
+    void recordFailure(long entry, long now, int consumer, int cause, long error, int errorLength) {
+        pending.beforeChange(PendingStreamEntry.offset(entry));
+        long oldHistory = PendingStreamEntry.failures(entry);
+        addUsedBytes(-DeliveryFailureHistory.usedBytes(oldHistory));
+        long newHistory = DeliveryFailureHistory.withAttempt(
+                memory.failures, oldHistory, now, consumer, cause, error, errorLength);
+        PendingStreamEntry.setFailures(entry, newHistory);
+        addUsedBytes(DeliveryFailureHistory.usedBytes(newHistory));
     }
 
     /** Restores a block from an image. */
-    void restore(long block) {
-        long offset = PendingStreamEntry.offset(block);
-        boolean isDead = PendingStreamEntry.state(block) == PendingStreamEntry.DEAD;
+    void restore(long entry) {
+        long offset = PendingStreamEntry.offset(entry);
+        boolean isDead = PendingStreamEntry.state(entry) == PendingStreamEntry.DEAD;
         PagedIndex index = isDead ? deadLetters : pending;
         if (index.get(offset) != 0) {
             throw new IllegalStateException("an event is pending twice in a group");
         }
-        put(index, offset, block);
+        put(index, offset, entry);
         addUsedBytes(
-                PendingStreamEntry.BYTES + (long) DeliveryFailureHistory.usedBytes(PendingStreamEntry.failures(block)));
+                PendingStreamEntry.BYTES + (long) DeliveryFailureHistory.usedBytes(PendingStreamEntry.failures(entry)));
         if (!isDead) {
-            attach(block, PendingStreamEntry.deadline(block));
+            attach(entry, PendingStreamEntry.deadline(entry));
         }
     }
 
     /** Updates the index after a block was relocated. */
-    void onRelocated(long block) {
-        PagedIndex index = PendingStreamEntry.state(block) == PendingStreamEntry.DEAD ? deadLetters : pending;
-        index.updateAddress(PendingStreamEntry.offset(block), block);
+    void onRelocated(long entry) {
+        PagedIndex index = PendingStreamEntry.state(entry) == PendingStreamEntry.DEAD ? deadLetters : pending;
+        index.updateAddress(PendingStreamEntry.offset(entry), entry);
     }
 
     /** Whether this is the block of one of the group's events. */
-    boolean contains(long block) {
-        long offset = PendingStreamEntry.offset(block);
-        return offset >= 0 && (pending.get(offset) == block || deadLetters.get(offset) == block);
+    boolean contains(long entry) {
+        long offset = PendingStreamEntry.offset(entry);
+        return offset >= 0 && (pending.get(offset) == entry || deadLetters.get(offset) == entry);
     }
 
     /** The logical size. */
@@ -242,16 +244,16 @@ final class PendingEntriesList {
         return usedBytes;
     }
 
-    private void put(PagedIndex index, long offset, long block) {
-        int pages = index.pages();
-        index.put(offset, block);
-        addUsedBytes((long) PAGE_BYTES * (index.pages() - pages));
+    private void put(PagedIndex index, long offset, long entry) {
+        int pagesBefore = index.pages();
+        index.put(offset, entry);
+        addUsedBytes((long) PAGE_BYTES * (index.pages() - pagesBefore));
     }
 
     private void removeFrom(PagedIndex index, long offset) {
-        int pages = index.pages();
+        int pagesBefore = index.pages();
         index.remove(offset);
-        addUsedBytes((long) PAGE_BYTES * (index.pages() - pages));
+        addUsedBytes((long) PAGE_BYTES * (index.pages() - pagesBefore));
     }
 
     private void addUsedBytes(long delta) {
@@ -286,85 +288,91 @@ final class PendingEntriesList {
         return true;
     }
 
+    /** Frees an entry of a removed group, whose bytes have already been subtracted from the used memory. */
     private void discard(PagedIndex index, long offset) {
-        long block = index.get(offset);
+        long entry = index.get(offset);
         if (index == pending) {
-            removeFromIndexes(block);
+            removeFromIndexes(entry);
         }
         index.remove(offset);
-        long failures = PendingStreamEntry.failures(block);
+        long failures = PendingStreamEntry.failures(entry);
         if (failures != 0) {
             memory.failures.free(failures);
         }
-        memory.blocks.free(block);
+        memory.blocks.free(entry);
     }
 
-    private void free(long block) {
-        long failures = PendingStreamEntry.failures(block);
+    private void free(long entry) {
+        long failures = PendingStreamEntry.failures(entry);
         addUsedBytes(-PendingStreamEntry.BYTES - (long) DeliveryFailureHistory.usedBytes(failures));
         if (failures != 0) {
             memory.failures.free(failures);
         }
-        long offset = PendingStreamEntry.offset(block);
-        memory.blocks.free(block);
+        long offset = PendingStreamEntry.offset(entry);
+        memory.blocks.free(entry);
         RoomConsumerGroups groups = group.room.groups;
         if (groups != null) {
+            // Lets the room free a trimmed event that it kept only for this entry.
             groups.onEntryRemoved(offset);
         }
     }
 
     /** Removes an event from the indexes of consumers and deadlines, before either changes. */
-    private void detach(long block) {
-        pending.beforeChange(PendingStreamEntry.offset(block));
-        addUsedBytes(-indexBytes(block));
-        removeFromIndexes(block);
-        switch (PendingStreamEntry.state(block)) {
-            case PendingStreamEntry.LEASED -> group.consumerAt(PendingStreamEntry.slot(block)).pending--;
-            case PendingStreamEntry.AVAILABLE -> available--;
-            case PendingStreamEntry.DELAYED -> delayed--;
+    private void detach(long entry) {
+        pending.beforeChange(PendingStreamEntry.offset(entry));
+        addUsedBytes(-indexBytes(entry));
+        removeFromIndexes(entry);
+        switch (PendingStreamEntry.state(entry)) {
+            case PendingStreamEntry.LEASED -> group.consumerAt(PendingStreamEntry.slot(entry)).pending--;
+            case PendingStreamEntry.AVAILABLE -> availableCount--;
+            case PendingStreamEntry.DELAYED -> delayedCount--;
             default -> {
                 // A new event is in no index.
             }
         }
-        PendingStreamEntry.setDeadline(block, 0);
+        PendingStreamEntry.setDeadline(entry, 0);
     }
 
     /** Returns the size of an entry's items in the consumer and deadline indexes. */
-    private static long indexBytes(long block) {
-        int state = PendingStreamEntry.state(block);
+    private static long indexBytes(long entry) {
+        int state = PendingStreamEntry.state(entry);
         int items = (state == PendingStreamEntry.LEASED || state == PendingStreamEntry.AVAILABLE ? 1 : 0)
-                + (PendingStreamEntry.deadline(block) == 0 ? 0 : 1);
+                + (PendingStreamEntry.deadline(entry) == 0 ? 0 : 1);
         return (long) INDEX_ITEM_BYTES * items;
     }
 
-    private void removeFromIndexes(long block) {
-        long offset = PendingStreamEntry.offset(block);
-        int state = PendingStreamEntry.state(block);
+    private void removeFromIndexes(long entry) {
+        long offset = PendingStreamEntry.offset(entry);
+        int state = PendingStreamEntry.state(entry);
         if (state == PendingStreamEntry.LEASED || state == PendingStreamEntry.AVAILABLE) {
-            var _ = byConsumer.remove(PendingStreamEntry.slot(block), offset);
+            var _ = byConsumer.remove(PendingStreamEntry.slot(entry), offset);
         }
-        if (PendingStreamEntry.deadline(block) != 0) {
-            var _ = timers.remove(PendingStreamEntry.deadline(block), offset);
+        if (PendingStreamEntry.deadline(entry) != 0) {
+            var _ = timers.remove(PendingStreamEntry.deadline(entry), offset);
         }
     }
 
-    private void attach(long block, long deadline) {
-        long offset = PendingStreamEntry.offset(block);
-        PendingStreamEntry.setDeadline(block, deadline);
+    /**
+     * Sets the entry's deadline (0 for none), and adds it to the indexes and counts of its state. Reverses
+     * {@link #detach}.
+     */
+    private void attach(long entry, long deadline) {
+        long offset = PendingStreamEntry.offset(entry);
+        PendingStreamEntry.setDeadline(entry, deadline);
         if (deadline != 0) {
             timers.insert(deadline, offset, 0);
         }
-        switch (PendingStreamEntry.state(block)) {
+        switch (PendingStreamEntry.state(entry)) {
             case PendingStreamEntry.LEASED -> {
-                byConsumer.insert(PendingStreamEntry.slot(block), offset, 0);
-                group.consumerAt(PendingStreamEntry.slot(block)).pending++;
+                byConsumer.insert(PendingStreamEntry.slot(entry), offset, 0);
+                group.consumerAt(PendingStreamEntry.slot(entry)).pending++;
             }
             case PendingStreamEntry.AVAILABLE -> {
                 byConsumer.insert(NO_OWNER, offset, 0);
-                available++;
+                availableCount++;
             }
-            default -> delayed++;
+            default -> delayedCount++;
         }
-        addUsedBytes(indexBytes(block));
+        addUsedBytes(indexBytes(entry));
     }
 }

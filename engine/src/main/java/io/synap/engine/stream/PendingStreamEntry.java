@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class PendingStreamEntry {
-    private static final int SLOT_OFFSET = 4;
+    private static final int CONSUMER_SLOT_OFFSET = 4;
     private static final int EVENT_OFFSET_FIELD = 8;
     private static final int ID_MILLIS_OFFSET = 16;
     private static final int ID_NUMBER_OFFSET = 24;
@@ -49,145 +49,146 @@ public final class PendingStreamEntry {
     /** State: the event becomes available after a delay. */
     static final int DELAYED = 3;
 
+    /** State: the event is a dead letter. */
     static final int DEAD = 4;
 
-    private static final int COUNT_OFFSET = 72;
+    private static final int DELIVERY_COUNT_OFFSET = 72;
 
     private PendingStreamEntry() {}
 
     /** Returns the event's offset in the room. */
-    public static long offset(long pending) {
-        return RawMemory.getLong(pending + EVENT_OFFSET_FIELD);
+    public static long offset(long entry) {
+        return RawMemory.getLong(entry + EVENT_OFFSET_FIELD);
     }
 
     /** The milliseconds of the event's id, unsigned. */
-    public static long idMillis(long pending) {
-        return RawMemory.getLong(pending + ID_MILLIS_OFFSET);
+    public static long idMillis(long entry) {
+        return RawMemory.getLong(entry + ID_MILLIS_OFFSET);
     }
 
     /** The sequence number of the event's id, unsigned. */
-    public static long idNumber(long pending) {
-        return RawMemory.getLong(pending + ID_NUMBER_OFFSET);
+    public static long idNumber(long entry) {
+        return RawMemory.getLong(entry + ID_NUMBER_OFFSET);
     }
 
     /** When it was last delivered, in milliseconds since 1970. */
-    public static long deliveredAt(long pending) {
-        return RawMemory.getLong(pending + DELIVERED_AT_OFFSET);
+    public static long deliveredAt(long entry) {
+        return RawMemory.getLong(entry + DELIVERED_AT_OFFSET);
     }
 
     /** When it was first delivered, in milliseconds since 1970. */
-    public static long firstDeliveredAt(long pending) {
-        return RawMemory.getLong(pending + FIRST_DELIVERED_AT_OFFSET);
+    public static long firstDeliveredAt(long entry) {
+        return RawMemory.getLong(entry + FIRST_DELIVERED_AT_OFFSET);
     }
 
     /** When its lease ends or it becomes available, in milliseconds since 1970; 0 for never. */
-    public static long deadline(long pending) {
-        return RawMemory.getLong(pending + DEADLINE_OFFSET);
+    public static long deadline(long entry) {
+        return RawMemory.getLong(entry + DEADLINE_OFFSET);
     }
 
     /** When it became a dead letter, in milliseconds since 1970. */
-    public static long deadLetteredAt(long pending) {
-        return RawMemory.getLong(pending + DEADLINE_OFFSET);
+    public static long deadLetteredAt(long entry) {
+        return RawMemory.getLong(entry + DEADLINE_OFFSET);
     }
 
     /** The number of the last delivery, which a receipt contains. */
-    public static long deliveryNumber(long pending) {
-        return RawMemory.getLong(pending + DELIVERY_NUMBER_OFFSET);
+    public static long deliveryNumber(long entry) {
+        return RawMemory.getLong(entry + DELIVERY_NUMBER_OFFSET);
     }
 
     /** The number of deliveries since it was last redriven. */
-    public static int deliveries(long pending) {
-        return RawMemory.getInt(pending + COUNT_OFFSET);
+    public static int deliveries(long entry) {
+        return RawMemory.getInt(entry + DELIVERY_COUNT_OFFSET);
     }
 
     /** Whether it is delivered with the next read. */
-    public static boolean isAvailable(long pending) {
-        return state(pending) == AVAILABLE;
+    public static boolean isAvailable(long entry) {
+        return state(entry) == AVAILABLE;
     }
 
     /** Whether it is delayed until {@link #deadline}. */
-    public static boolean isDelayed(long pending) {
-        return state(pending) == DELAYED;
+    public static boolean isDelayed(long entry) {
+        return state(entry) == DELAYED;
     }
 
     /** Why it became a dead letter; null if it is not one. */
-    public static @Nullable DeathReason reason(long pending) {
-        return DeathReason.ofCode(reasonCode(pending));
+    public static @Nullable DeathReason reason(long entry) {
+        return DeathReason.ofCode(reasonCode(entry));
     }
 
-    static int reasonCode(long pending) {
-        return RawMemory.getUnsignedByte(pending + REASON_OFFSET);
+    static int reasonCode(long entry) {
+        return RawMemory.getUnsignedByte(entry + REASON_OFFSET);
     }
 
-    static int group(long pending) {
-        return RawMemory.getInt(pending);
+    static int group(long entry) {
+        return RawMemory.getInt(entry);
     }
 
-    static int slot(long pending) {
-        return RawMemory.getInt(pending + SLOT_OFFSET);
+    static int slot(long entry) {
+        return RawMemory.getInt(entry + CONSUMER_SLOT_OFFSET);
     }
 
-    static int state(long pending) {
-        return RawMemory.getUnsignedByte(pending + STATE_OFFSET);
+    static int state(long entry) {
+        return RawMemory.getUnsignedByte(entry + STATE_OFFSET);
     }
 
-    static int redrive(long pending) {
-        return RawMemory.getUnsignedShort(pending + REDRIVE_OFFSET);
+    static int redrive(long entry) {
+        return RawMemory.getUnsignedShort(entry + REDRIVE_OFFSET);
     }
 
-    static long failures(long pending) {
-        return RawMemory.getLong(pending + FAILURES_OFFSET);
+    static long failures(long entry) {
+        return RawMemory.getLong(entry + FAILURES_OFFSET);
     }
 
-    static int compareId(long pending, long millis, long number) {
-        return EventId.compare(idMillis(pending), idNumber(pending), millis, number);
+    static int compareId(long entry, long millis, long number) {
+        return EventId.compare(idMillis(entry), idNumber(entry), millis, number);
     }
 
-    static void create(long block, int group, long offset, long millis, long number) {
-        RawMemory.fill(block, BYTES, (byte) 0);
-        RawMemory.putInt(block, group);
-        RawMemory.putLong(block + EVENT_OFFSET_FIELD, offset);
-        RawMemory.putLong(block + ID_MILLIS_OFFSET, millis);
-        RawMemory.putLong(block + ID_NUMBER_OFFSET, number);
+    static void create(long entry, int group, long offset, long millis, long number) {
+        RawMemory.fill(entry, BYTES, (byte) 0);
+        RawMemory.putInt(entry, group);
+        RawMemory.putLong(entry + EVENT_OFFSET_FIELD, offset);
+        RawMemory.putLong(entry + ID_MILLIS_OFFSET, millis);
+        RawMemory.putLong(entry + ID_NUMBER_OFFSET, number);
     }
 
-    static void setSlot(long block, int slot) {
-        RawMemory.putInt(block + SLOT_OFFSET, slot);
+    static void setSlot(long entry, int slot) {
+        RawMemory.putInt(entry + CONSUMER_SLOT_OFFSET, slot);
     }
 
-    static void setDeliveredAt(long block, long millis) {
-        RawMemory.putLong(block + DELIVERED_AT_OFFSET, millis);
+    static void setDeliveredAt(long entry, long millis) {
+        RawMemory.putLong(entry + DELIVERED_AT_OFFSET, millis);
     }
 
-    static void setFirstDeliveredAt(long block, long millis) {
-        RawMemory.putLong(block + FIRST_DELIVERED_AT_OFFSET, millis);
+    static void setFirstDeliveredAt(long entry, long millis) {
+        RawMemory.putLong(entry + FIRST_DELIVERED_AT_OFFSET, millis);
     }
 
-    static void setDeadline(long block, long millis) {
-        RawMemory.putLong(block + DEADLINE_OFFSET, millis);
+    static void setDeadline(long entry, long millis) {
+        RawMemory.putLong(entry + DEADLINE_OFFSET, millis);
     }
 
-    static void setDeliveryNumber(long block, long deliveryNumber) {
-        RawMemory.putLong(block + DELIVERY_NUMBER_OFFSET, deliveryNumber);
+    static void setDeliveryNumber(long entry, long deliveryNumber) {
+        RawMemory.putLong(entry + DELIVERY_NUMBER_OFFSET, deliveryNumber);
     }
 
-    static void setFailures(long block, long failures) {
-        RawMemory.putLong(block + FAILURES_OFFSET, failures);
+    static void setFailures(long entry, long failures) {
+        RawMemory.putLong(entry + FAILURES_OFFSET, failures);
     }
 
-    static void setDeliveries(long block, int deliveries) {
-        RawMemory.putInt(block + COUNT_OFFSET, deliveries);
+    static void setDeliveries(long entry, int deliveries) {
+        RawMemory.putInt(entry + DELIVERY_COUNT_OFFSET, deliveries);
     }
 
-    static void setState(long block, int state) {
-        RawMemory.putByte(block + STATE_OFFSET, (byte) state);
+    static void setState(long entry, int state) {
+        RawMemory.putByte(entry + STATE_OFFSET, (byte) state);
     }
 
-    static void setReason(long block, int code) {
-        RawMemory.putByte(block + REASON_OFFSET, (byte) code);
+    static void setReason(long entry, int code) {
+        RawMemory.putByte(entry + REASON_OFFSET, (byte) code);
     }
 
-    static void setRedrive(long block, int redrive) {
-        RawMemory.putShort(block + REDRIVE_OFFSET, (short) redrive);
+    static void setRedrive(long entry, int redrive) {
+        RawMemory.putShort(entry + REDRIVE_OFFSET, (short) redrive);
     }
 }

@@ -18,24 +18,25 @@ import java.util.function.LongConsumer;
  * <em>isolated</em> once a reseal has left only dead letters in its file, so that no further reseal is due.
  */
 final class RetainedDeadLetterEvents {
+    /** The offset of the id's sequence number in an event's header. */
+    private static final int ID_NUMBER_OFFSET = 12;
+
     private static final int EVENT_FLAGS_OFFSET = 6;
     private static final int FIELD_COUNT_OFFSET = 7;
 
     private final StreamRoom room;
-    private final StreamChunkAllocator chunks;
-    private final LongConsumer usage;
+    private final StreamChunkAllocator chunkAllocator;
+    private final LongConsumer usedBytesListener;
     /** The chunks, keyed by their base offset. */
     private final TreeMap<Long, StreamEventChunk> byOffset = new TreeMap<>();
     /** All sealed events below this offset are isolated. This search hint is not part of the replicated state. */
     private long isolatedBelow;
 
-    /**
-     * @param usage receives the change of the logical size
-     */
-    RetainedDeadLetterEvents(StreamRoom room, StreamChunkAllocator chunks, LongConsumer usage) {
+    /** Creates an empty set of retained events. @param usedBytesListener receives each change of the used bytes */
+    RetainedDeadLetterEvents(StreamRoom room, StreamChunkAllocator chunkAllocator, LongConsumer usedBytesListener) {
         this.room = room;
-        this.chunks = chunks;
-        this.usage = usage;
+        this.chunkAllocator = chunkAllocator;
+        this.usedBytesListener = usedBytesListener;
     }
 
     boolean isEmpty() {
@@ -79,27 +80,29 @@ final class RetainedDeadLetterEvents {
         // the copy.
         int flags = StoredStreamEvent.flags(event) & ~(StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
         boolean large = StoredStreamEvent.isLarge(event);
-        int head = StoredStreamEvent.headerLength(flags);
-        int length =
-                head + StoredStreamEvent.length(event) - StoredStreamEvent.headerLength(StoredStreamEvent.flags(event));
+        int headerBytes = StoredStreamEvent.headerLength(flags);
+        int length = headerBytes
+                + StoredStreamEvent.length(event)
+                - StoredStreamEvent.headerLength(StoredStreamEvent.flags(event));
         long offset = StoredStreamEvent.offset(event);
         long millis = StoredStreamEvent.idMillis(event);
         StreamEventChunk chunk = chunkFor(offset, millis, length, large);
-        long copy = chunk.reserve(chunks.slab(), length, offset, millis);
+        long copy = chunk.reserve(chunkAllocator.slab(), length, offset, millis);
         RawMemory.putByte(copy + EVENT_FLAGS_OFFSET, (byte) flags);
         RawMemory.putByte(copy + FIELD_COUNT_OFFSET, RawMemory.getByte(event + FIELD_COUNT_OFFSET));
         // Copy the rest of the header, from the id's sequence number at byte 12 on.
-        RawMemory.copy(event + 12, copy + 12, head - 12L);
+        RawMemory.copy(event + ID_NUMBER_OFFSET, copy + ID_NUMBER_OFFSET, headerBytes - 12L);
         if (large) {
-            RawMemory.putLong(copy + head, chunks.copyOfLarge(StoredStreamEvent.largeValue(event)));
+            RawMemory.putLong(copy + headerBytes, chunkAllocator.copyOfLarge(StoredStreamEvent.largeValue(event)));
         } else {
-            RawMemory.copy(StoredStreamEvent.body(event), copy + head, length - head);
+            RawMemory.copy(StoredStreamEvent.body(event), copy + headerBytes, length - headerBytes);
         }
         chunk.commit(copy);
-        usage.accept(chunk.bytesOf(copy));
+        usedBytesListener.accept(chunk.bytesOf(copy));
         retainFile(copy);
     }
 
+    /** Adds a reference to a sealed event's history file, and makes the room a candidate for a reseal. */
     private void retainFile(long event) {
         if (StoredStreamEvent.isSealed(event)) {
             ShardHistoryFileTable files = room.store().historyFiles;
@@ -129,8 +132,8 @@ final class RetainedDeadLetterEvents {
     }
 
     /** Returns the consecutive events around an offset that refer to this history file. */
-    List<Long> sealedIn(HistoryFileId fileId, long around) {
-        long from = around;
+    List<Long> sealedIn(HistoryFileId fileId, long aroundOffset) {
+        long from = aroundOffset;
         while (refersTo(fileId, lower(from))) {
             from = lower(from);
         }
@@ -141,7 +144,7 @@ final class RetainedDeadLetterEvents {
         return events;
     }
 
-    /** @param offset the offset of a retained event, or -1 */
+    /** Whether the retained event at this offset is sealed in the given file; false for offset -1. */
     private boolean refersTo(HistoryFileId fileId, long offset) {
         long event = offset < 0 ? 0 : find(offset);
         return event != 0
@@ -157,18 +160,19 @@ final class RetainedDeadLetterEvents {
         ShardHistoryFileTable files = room.store().historyFiles;
         SealedHistoryFile file = ShardHistoryFileTable.find(room, offset, id);
         if (file != null) {
-            chunks.units.beforeChange(file);
+            chunkAllocator.units.beforeChange(file);
             file.recordRemoval(files.now);
         } else {
-            long other = refersTo(id, ceiling(offset + 1)) ? ceiling(offset + 1) : lower(offset);
-            if (!refersTo(id, other)) {
+            long neighbourOffset = refersTo(id, ceiling(offset + 1)) ? ceiling(offset + 1) : lower(offset);
+            if (!refersTo(id, neighbourOffset)) {
                 return;
             }
-            chunks.units.beforeChange(byOffset.floorEntry(other).getValue());
-            // Only dead letters still use the file. Clearing the ISOLATED marker of one of them makes another reseal
-            // due.
-            SealedEventReference.setIndex(find(other), 0);
-            isolatedBelow = Math.min(isolatedBelow, other);
+            chunkAllocator.units.beforeChange(
+                    byOffset.floorEntry(neighbourOffset).getValue());
+            // Only dead letters still use the file. ISOLATED is a sentinel in the index field of a file reference;
+            // clearing it for one of them makes another reseal due.
+            SealedEventReference.setIndex(find(neighbourOffset), 0);
+            isolatedBelow = Math.min(isolatedBelow, neighbourOffset);
         }
         files.candidates.markResealable(room);
     }
@@ -180,7 +184,7 @@ final class RetainedDeadLetterEvents {
      */
     void moveTo(List<Long> events, HistoryFileId fileId, boolean isolated) {
         for (long event : events) {
-            chunks.units.beforeChange(
+            chunkAllocator.units.beforeChange(
                     byOffset.floorEntry(StoredStreamEvent.offset(event)).getValue());
             releaseFile(event);
             SealedEventReference.moveTo(
@@ -192,27 +196,30 @@ final class RetainedDeadLetterEvents {
     private StreamEventChunk chunkFor(long offset, long millis, int length, boolean large) {
         Map.Entry<Long, StreamEventChunk> last = byOffset.lastEntry();
         if (last != null && !large && last.getValue().canHold(length, offset, millis)) {
-            chunks.units.beforeChange(last.getValue());
+            chunkAllocator.units.beforeChange(last.getValue());
             return last.getValue();
         }
-        return open(offset, millis, length);
+        return openChunk(offset, millis, length);
     }
 
-    /** Restores a chunk from an image, starting after its base. */
+    /**
+     * Restores a chunk with this base offset and base id time from the snapshot bytes between {@code item} and
+     * {@code itemEnd}.
+     */
     void restore(long offset, long millis, long item, long itemEnd) {
-        StreamEventChunk chunk = open(offset, millis, 0);
-        chunk.restore(chunks.slab(), chunks.largeValues, item, itemEnd);
-        usage.accept(chunk.bytes);
+        StreamEventChunk chunk = openChunk(offset, millis, 0);
+        chunk.restore(chunkAllocator.slab(), chunkAllocator.largeValues, item, itemEnd);
+        usedBytesListener.accept(chunk.bytes);
         for (int index = 0; index < chunk.count(); index++) {
             retainFile(chunk.event(index));
         }
     }
 
     /** Adds an empty chunk, for a first event of this length. */
-    private StreamEventChunk open(long offset, long millis, int length) {
-        StreamEventChunk chunk = chunks.openRetained(room, offset, millis, length);
+    private StreamEventChunk openChunk(long offset, long millis, int length) {
+        StreamEventChunk chunk = chunkAllocator.openRetained(room, offset, millis, length);
         byOffset.put(offset, chunk);
-        usage.accept(StreamEventChunk.OVERHEAD_BYTES);
+        usedBytesListener.accept(StreamEventChunk.OVERHEAD_BYTES);
         return chunk;
     }
 
@@ -228,12 +235,12 @@ final class RetainedDeadLetterEvents {
             drop(chunk);
             return;
         }
-        chunks.units.beforeChange(chunk);
+        chunkAllocator.units.beforeChange(chunk);
         int index = chunk.ceiling(offset);
-        usage.accept(-chunk.bytesOf(event));
+        usedBytesListener.accept(-chunk.bytesOf(event));
         releaseFile(event);
-        chunks.releaseEvent(chunk, event, null);
-        chunk.remove(chunks.slab(), index);
+        chunkAllocator.releaseEvent(chunk, event, null);
+        chunk.remove(chunkAllocator.slab(), index);
     }
 
     /** Removes all retained events. */
@@ -243,11 +250,11 @@ final class RetainedDeadLetterEvents {
     }
 
     private void drop(StreamEventChunk chunk) {
-        usage.accept(-chunk.bytes - StreamEventChunk.OVERHEAD_BYTES);
+        usedBytesListener.accept(-chunk.bytes - StreamEventChunk.OVERHEAD_BYTES);
         for (int index = 0; index < chunk.count(); index++) {
             releaseFile(chunk.event(index));
         }
-        chunks.drop(chunk);
+        chunkAllocator.drop(chunk);
     }
 
     /** The chunks in order. */

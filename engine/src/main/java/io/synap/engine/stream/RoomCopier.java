@@ -34,7 +34,10 @@ public final class RoomCopier {
         this.groups = groups;
     }
 
-    /** The logical size of a room with its events and groups, without the indexes of its events and without sealed fields. */
+    /**
+     * Returns the logical size of a room with its events and groups. It excludes indexes, and the fields of sealed
+     * events, which are in history files on disk.
+     */
     public static long bytes(StreamRoom room) {
         long bytes = StreamRoom.OVERHEAD_BYTES
                 + room.name().length
@@ -68,7 +71,8 @@ public final class RoomCopier {
     /** Emits the operations that create a copy with this name, in their order. Each is valid during its call. */
     public static void write(StreamRoom room, Bytes name, OperationWriter out, LongConsumer sink) {
         try (ShardImageBuffer items = new ShardImageBuffer(BUFFER_BYTES)) {
-            Runnable emitPart = () -> sink.accept(operation(out.begin(OperationType.ROOM_LOAD_PART, name), items));
+            Runnable emitPart =
+                    () -> sink.accept(finishOperation(out.begin(OperationType.ROOM_LOAD_PART, name), items));
             Consumer<StreamEventChunk> addChunk = chunk -> {
                 items.ensure(chunk.imageBytes());
                 chunk.writeTo(items);
@@ -76,13 +80,14 @@ public final class RoomCopier {
             };
             items.ensure(room.imageBytes());
             room.writeTo(items);
-            sink.accept(operation(out.begin(OperationType.ROOM_LOAD, name), items));
+            sink.accept(finishOperation(out.begin(OperationType.ROOM_LOAD, name), items));
             RoomHistoryFiles files = room.historyFiles;
             for (int index = 0; files != null && index < files.size(); index++) {
                 items.ensure(files.get(index).imageBytes());
                 files.get(index).writeTo(items);
                 emitPart.run();
             }
+            // The leading, sealed chunks are covered by the history files above.
             for (int index = room.sealedChunks; index < room.chunkCount(); index++) {
                 addChunk.accept(room.chunk(index));
             }
@@ -100,7 +105,8 @@ public final class RoomCopier {
         }
     }
 
-    private static long operation(OperationWriter out, ShardImageBuffer items) {
+    /** Moves the buffered items into the body of the started operation, and returns the operation's address. */
+    private static long finishOperation(OperationWriter out, ShardImageBuffer items) {
         try {
             items.drain((address, length) -> out.putRaw(address, (int) length));
         } catch (IOException e) {
@@ -112,9 +118,10 @@ public final class RoomCopier {
     /** Executes {@link OperationType#ROOM_LOAD} or {@link OperationType#ROOM_LOAD_PART}. The state is consistent after each of them. */
     void load(long operation, long sequence, OperationOutcome outcome) {
         StreamRoom room = store.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        boolean creates = EncodedOperation.type(operation) == OperationType.ROOM_LOAD;
-        if (creates != (room == null)) {
-            outcome.markRejected(creates ? ErrorCode.ROOM_EXISTS : ErrorCode.ROOM_NOT_FOUND, 0);
+        boolean createsRoom = EncodedOperation.type(operation) == OperationType.ROOM_LOAD;
+        // ROOM_LOAD requires that the room is absent, and ROOM_LOAD_PART that it exists.
+        if (createsRoom != (room == null)) {
+            outcome.markRejected(createsRoom ? ErrorCode.ROOM_EXISTS : ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
         long item = EncodedOperation.value(operation) + ShardImageBuffer.VERSION_BYTES;

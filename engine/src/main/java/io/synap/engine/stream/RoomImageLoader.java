@@ -9,16 +9,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rebuilds rooms (streams) from serialized items: those of a shard image (a snapshot), or those that {@link RoomCopier}
- * emits. The items of an image arrive in any order, so a room has epoch 0 until its metadata item is read. Confined to
- * its shard's lock.
+ * emits. Confined to its shard's lock.
+ *
+ * <p>A room's epoch is the sequence number of the operation that created it. The items of an image arrive in any order,
+ * so the epoch is 0 until the room's metadata item is read. The oldest chunks of a room may be sealed, that is, stored
+ * in history files on disk.
  */
 final class RoomImageLoader {
+    /** Restores a consumer group under the number that its item contains. */
+    private static final int KEEP_GROUP_NUMBER = 0;
+
     private final ShardStreamStore store;
     private final StreamChunkAllocator chunks;
     private final ConsumerGroupStore groups;
     final RoomRetentionEnforcer retention;
     private final EventCorrelationIndex correlationIndex;
-    private final OperationBodyReader items = new OperationBodyReader();
+    private final OperationBodyReader itemReader = new OperationBodyReader();
 
     RoomImageLoader(
             ShardStreamStore store,
@@ -37,14 +43,15 @@ final class RoomImageLoader {
     void restoreItem(long item) {
         byte type = EncodedOperation.type(item);
         if (type == OperationType.SHARED_PENDING_IMAGE || type == OperationType.SHARED_DEAD_IMAGE) {
-            groups.restoreEntries(item, 0);
+            groups.restoreEntries(item, KEEP_GROUP_NUMBER);
             return;
         }
         long name = EncodedOperation.key(item);
         int nameLength = EncodedOperation.keyLength(item);
         int database = EncodedOperation.database(item);
-        StreamRoom found = store.roomIndex().of(database).rooms.find(name, nameLength);
-        StreamRoom room = found == null ? store.addRoom(database, RawMemory.toArray(name, nameLength)) : found;
+        StreamRoom existingRoom = store.roomIndex().of(database).rooms.find(name, nameLength);
+        StreamRoom room =
+                existingRoom == null ? store.addRoom(database, RawMemory.toArray(name, nameLength)) : existingRoom;
         switch (type) {
             case OperationType.ROOM_ITEM -> {
                 if (room.epoch != 0) {
@@ -56,7 +63,7 @@ final class RoomImageLoader {
                 var _ = readChunk(room, item);
             }
             case OperationType.HISTORY_FILE_ITEM -> store.historyFiles.add(room, readFile(room, item));
-            case OperationType.SHARED_IMAGE -> groups.restoreGroup(room, item, 0);
+            case OperationType.SHARED_IMAGE -> groups.restoreGroup(room, item, KEEP_GROUP_NUMBER);
             default -> throw new IllegalStateException("image: an item has the unknown type " + type);
         }
     }
@@ -67,7 +74,7 @@ final class RoomImageLoader {
      * @param epoch the room's epoch, or 0 to use the item's
      */
     void restoreMetadata(StreamRoom room, long item, long epoch) {
-        long deadline = RoomImageCodec.read(room, items.of(item));
+        long deadline = RoomImageCodec.read(room, itemReader.of(item));
         room.epoch = epoch == 0 ? room.epoch : epoch;
         room.compactionIndex = room.config.compacted() ? store.newKeyIndex() : null;
         store.roomIndex().expireAt(room, deadline);
@@ -77,7 +84,7 @@ final class RoomImageLoader {
         return SealedHistoryFile.restore(
                 room,
                 chunks.largeValues,
-                items.of(item),
+                itemReader.of(item),
                 EncodedOperation.value(item) + EncodedOperation.valueLength(item));
     }
 
@@ -91,16 +98,16 @@ final class RoomImageLoader {
 
     /** Restores a chunk. Returns null if it holds retained dead letters instead of events of the room. */
     private @Nullable StreamEventChunk readChunk(StreamRoom room, long item) {
-        long baseOffset = items.of(item).getLong();
-        long baseMillis = items.getLong();
+        long baseOffset = itemReader.of(item).getLong();
+        long baseMillis = itemReader.getLong();
         long end = EncodedOperation.value(item) + EncodedOperation.valueLength(item);
         // A chunk of retained dead letters is stored with the complement of its base offset.
         if (baseOffset < 0) {
-            groups.groupsOf(room).retainedEvents().restore(~baseOffset, baseMillis, items.position(), end);
+            groups.groupsOf(room).retainedEvents().restore(~baseOffset, baseMillis, itemReader.position(), end);
             return null;
         }
         StreamEventChunk chunk = store.openChunk(room, baseOffset, baseMillis, 0);
-        chunk.restore(chunks.slab(), chunks.largeValues, items.position(), end);
+        chunk.restore(chunks.slab(), chunks.largeValues, itemReader.position(), end);
         return chunk;
     }
 
@@ -131,14 +138,16 @@ final class RoomImageLoader {
                 throw new IllegalStateException("image: events of a room that does not exist");
             }
             room.sortChunks();
-            long next = room.historyFiles == null ? 0 : room.historyFiles.sort();
+            // sort() returns the lowest offset that an in-memory chunk may have.
+            long nextOffsetMin = room.historyFiles == null ? 0 : room.historyFiles.sort();
+            // The snapshot does not record how far the room was trimmed.
             if (room.trimmedTo == RoomImageCodec.UNKNOWN) {
                 room.trimmedTo = room.firstOffset();
             }
             for (int index = room.sealedChunks; index < room.chunkCount(); index++) {
-                next = indexChunk(room, room.chunk(index), next);
+                nextOffsetMin = indexChunk(room, room.chunk(index), nextOffsetMin);
             }
-            if (next > room.nextOffset) {
+            if (nextOffsetMin > room.nextOffset) {
                 throw new IllegalStateException("image: a room has events after its end");
             }
             store.historyFiles.candidates.onRoomChanged(room);
@@ -147,14 +156,15 @@ final class RoomImageLoader {
     }
 
     /** Counts a chunk's events and adds them to the indexes; returns the lowest allowed offset of the next chunk. */
-    private long indexChunk(StreamRoom room, StreamEventChunk chunk, long next) {
-        if (chunk.count() == 0 || chunk.baseOffset < next) {
+    private long indexChunk(StreamRoom room, StreamEventChunk chunk, long nextOffsetMin) {
+        if (chunk.count() == 0 || chunk.baseOffset < nextOffsetMin) {
             throw new IllegalStateException("image: chunks of a room contradict each other");
         }
         for (int index = 0; index < chunk.count(); index++) {
             long event = chunk.event(index);
             room.length++;
             if (StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL)) {
+                // CAUSAL marks an event with a correlation_id or causation_id.
                 chunk.correlationItems += correlationIndex.add(chunk, event);
             }
             CompactionKeyIndex keys = room.compactionIndex;

@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
  * requested id, field count and fields. A room's epoch is the sequence number of the operation that created it.
  */
 final class RoomOperationExecutor {
+    /** The first of the mask bits that say which settings a configure operation contains. */
     private static final int SETS_EVENTS_MAX = 1;
+
     private static final int SETS_BYTES_MAX = 2;
     private static final int SETS_AGE_MAX = 4;
     private static final int SETS_COMPACTED = 8;
@@ -45,7 +47,7 @@ final class RoomOperationExecutor {
     private final EventCorrelationIndex correlationIndex;
     private final OperationBodyReader body = new OperationBodyReader();
     private final StreamIdGenerator idGenerator = new StreamIdGenerator();
-    private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
+    private final StreamEventFieldCursor fieldCursor = new StreamEventFieldCursor();
     /** The number of events in the last estimated append that may replace others by compaction. */
     private int keyedEventCount;
 
@@ -136,14 +138,14 @@ final class RoomOperationExecutor {
     void append(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
         StreamRoom room = find(operation);
         body.of(operation);
-        boolean create = body.getByte() != 0;
-        if (room == null && !create) {
+        boolean createIfMissing = body.getByte() != 0;
+        if (room == null && !createIfMissing) {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
         retention.readTrim(body);
         int count = body.getInt();
-        long events = body.position();
+        long eventsAddress = body.position();
         ErrorCode error = validateEvents(room, count, now);
         if (error != null) {
             outcome.markRejected(error, 0);
@@ -153,8 +155,11 @@ final class RoomOperationExecutor {
             room = create(operation, sequence, now);
         }
         units.beforeChange(room);
-        body.of(events, EncodedOperation.value(operation) + EncodedOperation.valueLength(operation) - events);
+        body.of(
+                eventsAddress,
+                EncodedOperation.value(operation) + EncodedOperation.valueLength(operation) - eventsAddress);
         beginIds(room, now);
+        // After a crash (skipPending), the first append skips the offsets that lost events may have had.
         room.nextOffset = room.appendOffset();
         room.skipPending = false;
         for (int i = 0; i < count; i++) {
@@ -176,19 +181,24 @@ final class RoomOperationExecutor {
         store.notifyReady(room);
     }
 
-    /** See {@link io.synap.engine.family.DataTypeStore#growth}. Events replaced by compaction are not subtracted. */
+    /**
+     * Estimates the bytes that an append adds, less those that trimming would free; 0 if it would be rejected. Events
+     * replaced by compaction are not subtracted.
+     */
     long growth(long operation, long now) {
         StreamRoom room = find(operation);
         body.of(operation);
-        boolean create = body.getByte() != 0;
+        boolean createIfMissing = body.getByte() != 0;
         retention.readTrim(body);
         int count = body.getInt();
-        long events = body.position();
-        if ((room == null && !create) || validateEvents(room, count, now) != null) {
+        long eventsAddress = body.position();
+        if ((room == null && !createIfMissing) || validateEvents(room, count, now) != null) {
             return 0;
         }
-        body.of(events, EncodedOperation.value(operation) + EncodedOperation.valueLength(operation) - events);
-        long addedBytes = bytesMax(count, room != null && room.compactionIndex != null, now);
+        body.of(
+                eventsAddress,
+                EncodedOperation.value(operation) + EncodedOperation.valueLength(operation) - eventsAddress);
+        long addedBytes = estimateEventBytes(count, room != null && room.compactionIndex != null, now);
         return room == null
                 ? addedBytes + StreamRoom.OVERHEAD_BYTES + EncodedOperation.keyLength(operation)
                 : addedBytes - retention.freedBy(room, count - keyedEventCount, addedBytes);
@@ -213,11 +223,14 @@ final class RoomOperationExecutor {
         var _ = idGenerator.next(body, now);
         var _ = body.getInt();
         long fields = body.bytes();
-        return cursor.of(fields, body.bytesLength());
+        return fieldCursor.of(fields, body.bytesLength());
     }
 
-    /** The maximum size of the events in the rest of the body, with their chunks and index items. */
-    private long bytesMax(int count, boolean keyed, long now) {
+    /**
+     * Returns an upper bound for the size of the events in the rest of the body, with their chunks and index items. It
+     * also sets {@link #keyedEventCount}.
+     */
+    private long estimateEventBytes(int count, boolean isCompacted, long now) {
         long bytes = 0;
         keyedEventCount = 0;
         for (int i = 0; i < count; i++) {
@@ -225,21 +238,21 @@ final class RoomOperationExecutor {
             var _ = idGenerator.next(body, now);
             var _ = body.getInt();
             long fields = body.bytes();
-            int indexed = 0;
-            cursor.of(fields, body.bytesLength());
-            while (cursor.next()) {
-                int code = cursor.code();
+            int indexItemCount = 0;
+            fieldCursor.of(fields, body.bytesLength());
+            while (fieldCursor.next()) {
+                int code = fieldCursor.code();
                 boolean causal =
                         code == StreamEventFieldFormat.CORRELATION_ID || code == StreamEventFieldFormat.CAUSATION_ID;
-                boolean replaces = keyed && code == StreamEventFieldFormat.KEY;
-                indexed += causal || replaces ? 1 : 0;
+                boolean replaces = isCompacted && code == StreamEventFieldFormat.KEY;
+                indexItemCount += causal || replaces ? 1 : 0;
                 keyedEventCount += replaces ? 1 : 0;
             }
-            bytes +=
-                    StoredStreamEvent.bytesMax(body.bytesLength()) + (long) StreamEventChunk.INDEX_ITEM_BYTES * indexed;
+            bytes += StoredStreamEvent.bytesMax(body.bytesLength())
+                    + (long) StreamEventChunk.INDEX_ITEM_BYTES * indexItemCount;
         }
-        long chunks = 1 + count / StreamEventChunk.EVENTS_MAX + bytes / StoredStreamEvent.INLINE_BYTES_MAX;
-        return bytes + chunks * StreamEventChunk.OVERHEAD_BYTES;
+        long chunkCountMax = 1 + count / StreamEventChunk.EVENTS_MAX + bytes / StoredStreamEvent.INLINE_BYTES_MAX;
+        return bytes + chunkCountMax * StreamEventChunk.OVERHEAD_BYTES;
     }
 
     /** Why the events in the rest of the body cannot be appended; null if they can. */
@@ -285,22 +298,24 @@ final class RoomOperationExecutor {
         int fieldsLength = body.bytesLength();
         boolean large = fieldsLength > StoredStreamEvent.INLINE_BYTES_MAX;
         int flags = flagsOf(fields, fieldsLength, now) | (large ? StoredStreamEvent.LARGE : 0);
-        int head = StoredStreamEvent.headerLength(flags);
-        int length = head + (large ? 8 : fieldsLength);
+        int headerBytes = StoredStreamEvent.headerLength(flags);
+        // Large fields are stored outside the chunk, which holds only their 8-byte address.
+        int length = headerBytes + (large ? 8 : fieldsLength);
         long offset = room.nextOffset++;
         StreamEventChunk chunk = chunkFor(room, offset, length, large);
         long event = chunk.reserve(chunks.slab(), length, offset, idGenerator.millis);
+        // The one-byte count saturates; the highest value tells readers to count the fields themselves.
         RawMemory.putByte(
                 event + FIELD_COUNT_OFFSET, (byte) Math.min(fieldCount, StoredStreamEvent.FIELDS_COUNTED_MAX + 1));
         StoredStreamEvent.putHeader(event, flags, idGenerator.number, now, appendPosition);
         if (large) {
             long largeValue = chunks.largeValues.create(fieldsLength);
             LargeValueAllocator.write(largeValue, 0, fieldsLength, fields);
-            RawMemory.putLong(event + head, largeValue);
+            RawMemory.putLong(event + headerBytes, largeValue);
         } else {
-            RawMemory.copy(fields, event + head, fieldsLength);
+            RawMemory.copy(fields, event + headerBytes, fieldsLength);
         }
-        long before = chunk.usedBytes();
+        long usedBytesBefore = chunk.usedBytes();
         chunk.commit(event);
         if ((flags & StoredStreamEvent.CAUSAL) != 0) {
             chunk.correlationItems += correlationIndex.add(chunk, event);
@@ -308,13 +323,17 @@ final class RoomOperationExecutor {
         CompactionKeyIndex keys = room.compactionIndex;
         boolean replaces = keys != null && (flags & StoredStreamEvent.KEYED) != 0;
         chunk.keyItems += replaces ? 1 : 0;
-        store.onEventAdded(room, StoredStreamEvent.bytes(event), chunk.usedBytes() - before);
+        store.onEventAdded(room, StoredStreamEvent.bytes(event), chunk.usedBytes() - usedBytesBefore);
         sink.value(event);
         if (keys != null && replaces) {
-            replace(room, keys, event);
+            compactByKey(room, keys, event);
         }
     }
 
+    /**
+     * Returns the last in-memory chunk if the event fits there, otherwise opens another. A large event always starts a
+     * chunk.
+     */
     private StreamEventChunk chunkFor(StreamRoom room, long offset, int length, boolean large) {
         int last = room.chunkCount() - 1;
         if (last >= room.sealedChunks) {
@@ -328,12 +347,16 @@ final class RoomOperationExecutor {
         return store.openChunk(room, offset, idGenerator.millis, length);
     }
 
+    /**
+     * Returns an event's header flags: WIDE_NUMBER if its id's sequence number exceeds 32 bits, OWN_TIME if the append
+     * time differs from the id's, KEYED if it has a key, and CAUSAL if it has a correlation or causation id.
+     */
     private int flagsOf(long fields, int length, long now) {
         int flags = (idGenerator.number >>> 32 == 0 ? 0 : StoredStreamEvent.WIDE_NUMBER)
                 | (idGenerator.millis == now ? 0 : StoredStreamEvent.OWN_TIME);
-        cursor.of(fields, length);
-        while (cursor.next()) {
-            flags |= switch (cursor.code()) {
+        fieldCursor.of(fields, length);
+        while (fieldCursor.next()) {
+            flags |= switch (fieldCursor.code()) {
                 case StreamEventFieldFormat.KEY -> StoredStreamEvent.KEYED;
                 case StreamEventFieldFormat.CORRELATION_ID, StreamEventFieldFormat.CAUSATION_ID ->
                     StoredStreamEvent.CAUSAL;
@@ -344,7 +367,7 @@ final class RoomOperationExecutor {
     }
 
     /** Removes the earlier event with the same key, because the room is compacted. */
-    private void replace(StreamRoom room, CompactionKeyIndex keys, long event) {
+    private void compactByKey(StreamRoom room, CompactionKeyIndex keys, long event) {
         long previousOffset = keys.findOther(room, event);
         keys.add(event);
         if (previousOffset >= 0) {
@@ -396,6 +419,7 @@ final class RoomOperationExecutor {
         outcome.markApplied(room.epoch);
     }
 
+    /** Removes one event, and updates the room's highest deleted id (max-deleted-entry-id in Redis). */
     private void removeEvent(StreamRoom room, long offset) {
         units.beforeChange(room);
         long event = room.event(offset);

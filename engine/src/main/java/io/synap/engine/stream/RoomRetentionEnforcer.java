@@ -8,10 +8,14 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.StreamOperation.Trim;
 
 /**
- * Trims the oldest events of rooms, on request or by the rooms' retention settings. Confined to its shard's lock.
+ * Trims the oldest events of rooms (streams), on request or by the rooms' retention settings. Confined to its shard's
+ * lock.
  *
- * <p>Retention keeps the events that consumer groups protect, and retention by size also keeps the newest event. A
- * requested trim has neither exception.
+ * <p>A consumer group can protect the events that it has not acknowledged. Retention keeps those, and retention by size
+ * also keeps the newest event. A requested trim has neither exception.
+ *
+ * <p>Events are stored in chunks, of which the oldest may be in history files on disk. The parameters of a trim are
+ * held in fields, which {@link #readTrim} or {@link #trimForRetention} sets.
  */
 final class RoomRetentionEnforcer {
     private final ShardStreamStore store;
@@ -26,12 +30,12 @@ final class RoomRetentionEnforcer {
     private boolean approximate;
 
     /** The threshold for {@link #trimBy}: a length, a byte size, an offset, a time, or the milliseconds of an id. */
-    private long bound;
+    private long threshold;
 
-    private long boundIdNumber;
+    private long thresholdIdNumber;
 
     /** The maximum number of events to remove; 0 for no limit. */
-    private long limit;
+    private long removedEventsMax;
     /** Whether the current trim comes from the room's settings, not from a request. */
     private boolean isRetention;
 
@@ -46,16 +50,16 @@ final class RoomRetentionEnforcer {
         trimBy = Trim.By.of(body.getByte());
         if (trimBy != Trim.By.NOTHING) {
             approximate = body.getByte() != 0;
-            bound = body.getLong();
-            boundIdNumber = body.getLong();
-            limit = body.getLong();
+            threshold = body.getLong();
+            thresholdIdNumber = body.getLong();
+            removedEventsMax = body.getLong();
         }
     }
 
     /** Executes the trim from {@link #readTrim}, and returns the number of removed events. */
     long applyRequestedTrim(StreamRoom room) {
         isRetention = false;
-        return trimBy == Trim.By.NOTHING ? 0 : trim(room, Long.MAX_VALUE);
+        return trimBy == Trim.By.NOTHING ? 0 : executeTrim(room, Long.MAX_VALUE);
     }
 
     /**
@@ -66,11 +70,11 @@ final class RoomRetentionEnforcer {
         long removed = 0;
         StreamRoom.Config config = room.config;
         if (config.eventsMax() > 0 && room.length > config.eventsMax()) {
-            removed += trim(room, Trim.By.LENGTH, config.eventsMax(), 0, protectedOffset(room));
+            removed += trimForRetention(room, Trim.By.LENGTH, config.eventsMax(), 0, protectedOffset(room));
         }
         if (config.bytesMax() > 0 && room.bytes > config.bytesMax()) {
             long protectedFrom = Math.min(protectedOffset(room), room.nextOffset - 1);
-            removed += trim(room, Trim.By.BYTES, config.bytesMax(), 0, protectedFrom);
+            removed += trimForRetention(room, Trim.By.BYTES, config.bytesMax(), 0, protectedFrom);
         }
         return removed;
     }
@@ -88,15 +92,15 @@ final class RoomRetentionEnforcer {
         }
         StreamRoom.Config config = room.config;
         long eventsMax = config.eventsMax() > 0 ? config.eventsMax() : Long.MAX_VALUE;
-        if (trimBy == Trim.By.LENGTH && !approximate && limit == 0) {
-            eventsMax = Math.min(eventsMax, bound);
+        if (trimBy == Trim.By.LENGTH && !approximate && removedEventsMax == 0) {
+            eventsMax = Math.min(eventsMax, threshold);
         }
         long bytesMax = config.bytesMax() > 0 ? config.bytesMax() : Long.MAX_VALUE;
         long protectedFrom = protectedOffset(room);
         long events = room.length + added;
         long freed = 0;
-        for (int at = 0; at < room.chunkCount(); at++) {
-            StreamEventChunk chunk = room.chunk(at);
+        for (int chunkIndex = 0; chunkIndex < room.chunkCount(); chunkIndex++) {
+            StreamEventChunk chunk = room.chunk(chunkIndex);
             for (int index = 0; index < chunk.count(); index++) {
                 long event = chunk.event(index);
                 boolean fits = events <= eventsMax && room.bytes + addedBytes - freed <= bytesMax;
@@ -110,22 +114,24 @@ final class RoomRetentionEnforcer {
         return Math.min(freed, addedBytes);
     }
 
+    /** Returns the lowest offset that a consumer group protects from retention, or Long.MAX_VALUE if there is none. */
     private static long protectedOffset(StreamRoom room) {
         RoomConsumerGroups groups = room.groups;
         return groups == null ? Long.MAX_VALUE : groups.protectedOffset();
     }
 
-    private long trim(StreamRoom room, Trim.By criterion, long newBound, long eventsMax, long protectedFrom) {
+    private long trimForRetention(
+            StreamRoom room, Trim.By criterion, long newThreshold, long eventsMax, long protectedFrom) {
         trimBy = criterion;
         approximate = false;
-        bound = newBound;
-        boundIdNumber = 0;
-        limit = eventsMax;
+        threshold = newThreshold;
+        thresholdIdNumber = 0;
+        removedEventsMax = eventsMax;
         isRetention = true;
-        return trim(room, protectedFrom);
+        return executeTrim(room, protectedFrom);
     }
 
-    private long trim(StreamRoom room, long protectedFrom) {
+    private long executeTrim(StreamRoom room, long protectedFrom) {
         long removed = 0;
         while (room.chunkCount() > 0) {
             int fileEvents =
@@ -136,8 +142,8 @@ final class RoomRetentionEnforcer {
             }
             StreamEventChunk chunk = room.chunk(0);
             int trimCount = trimCount(room, chunk);
-            if (limit > 0) {
-                trimCount = (int) Math.min(trimCount, limit - removed);
+            if (removedEventsMax > 0) {
+                trimCount = (int) Math.min(trimCount, removedEventsMax - removed);
             }
             if (trimCount > 0 && protectedFrom != Long.MAX_VALUE) {
                 trimCount = Math.min(trimCount, chunk.ceiling(protectedFrom));
@@ -166,14 +172,14 @@ final class RoomRetentionEnforcer {
      */
     private int trimFirstFile(StreamRoom room, RoomHistoryFiles files, long protectedFrom, long removed) {
         SealedHistoryFile file = files.get(0);
-        if (limit > 0 && limit - removed < file.count()) {
+        if (removedEventsMax > 0 && removedEventsMax - removed < file.count()) {
             return 0;
         }
         boolean trimsAll = switch (trimBy) {
             case NOTHING -> false;
-            case LENGTH -> room.length - bound >= file.count();
-            case BYTES -> room.bytes - bound >= file.bytes();
-            case OFFSET -> lastOffset(room, file) < bound;
+            case LENGTH -> room.length - threshold >= file.count();
+            case BYTES -> room.bytes - threshold >= file.bytes();
+            case OFFSET -> lastOffset(room, file) < threshold;
             case ID, TIME -> {
                 StreamEventChunk last = room.chunk(file.chunkCount() - 1);
                 yield trimCount(room, last) == last.count();
@@ -194,6 +200,10 @@ final class RoomRetentionEnforcer {
         return file.count();
     }
 
+    /**
+     * Returns the offset of the last event in the room's first history file. It decodes the last chunk only if the file
+     * cannot report that offset itself.
+     */
     private static long lastOffset(StreamRoom room, SealedHistoryFile first) {
         long intactOffset = first.intactLastOffset();
         return intactOffset >= 0
@@ -228,11 +238,11 @@ final class RoomRetentionEnforcer {
     private int trimCount(StreamRoom room, StreamEventChunk chunk) {
         return switch (trimBy) {
             case NOTHING -> 0;
-            case LENGTH -> (int) Math.max(0, Math.min(chunk.count(), room.length - bound));
-            case ID -> chunk.ceilingOfId(bound, boundIdNumber);
-            case OFFSET -> chunk.ceiling(bound);
-            case TIME -> chunk.ceilingOfTime(bound);
-            case BYTES -> trimCountByBytes(room.bytes - bound, chunk);
+            case LENGTH -> (int) Math.max(0, Math.min(chunk.count(), room.length - threshold));
+            case ID -> chunk.ceilingOfId(threshold, thresholdIdNumber);
+            case OFFSET -> chunk.ceiling(threshold);
+            case TIME -> chunk.ceilingOfTime(threshold);
+            case BYTES -> trimCountByBytes(room.bytes - threshold, chunk);
         };
     }
 
@@ -273,6 +283,7 @@ final class RoomRetentionEnforcer {
             return Long.MAX_VALUE;
         }
         long deadline = StoredStreamEvent.time(room.firstEvent()) + age;
+        // A negative deadline means that the sum has overflowed.
         return deadline < 0 ? Long.MAX_VALUE : deadline;
     }
 
@@ -286,7 +297,7 @@ final class RoomRetentionEnforcer {
         while (removed < eventsMax && deadlines.firstMajor() <= now) {
             StreamRoom room = store.roomByNumber(deadlines.firstPayload());
             long cutoffMillis = now - room.config.ageMillisMax() + 1;
-            removed += trim(room, Trim.By.TIME, cutoffMillis, eventsMax - removed, protectedOffset(room));
+            removed += trimForRetention(room, Trim.By.TIME, cutoffMillis, eventsMax - removed, protectedOffset(room));
             schedule(room);
         }
         chunks.freeDropped();

@@ -32,6 +32,7 @@ final class RoomSealExecutor {
     /** No chunk is added to a history file of this size, even if the operation requests it. */
     private static final long CONTENT_BYTES_MAX = 64 << 20;
 
+    /** The fields whose hashes an outline keeps, so that sealed events can still be found by them. */
     private static final int[] CAUSE_FIELDS = {
         StreamEventFieldFormat.CORRELATION_ID, StreamEventFieldFormat.CAUSATION_ID
     };
@@ -40,7 +41,7 @@ final class RoomSealExecutor {
     private final StreamChunkAllocator chunks;
     private final ShardHistoryFileTable fileTable;
     private final OperationBodyReader body = new OperationBodyReader();
-    private final HistoryFileOutlineReader reader = new HistoryFileOutlineReader();
+    private final HistoryFileOutlineReader outlineReader = new HistoryFileOutlineReader();
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
 
     RoomSealExecutor(ShardStreamStore store, StreamChunkAllocator chunks, ShardHistoryFileTable fileTable) {
@@ -57,7 +58,10 @@ final class RoomSealExecutor {
                 && room.unsealedBytes() - room.chunk(room.chunkCount() - 1).bytes >= ShardHistory.FILE_BYTES_MIN;
     }
 
-    /** See {@link ShardHistory#nextSeal}. */
+    /**
+     * Plans the seal of a room's oldest chunks into the given file. Returns null if the room has at most
+     * {@code keepBytes} in memory, or too little for a file.
+     */
     static @Nullable Seal nextSeal(StreamRoom room, long keepBytes, HistoryFileId fileId) {
         long excess = room.unsealedBytes() - keepBytes;
         if (excess <= 0 || !isSealable(room)) {
@@ -90,7 +94,12 @@ final class RoomSealExecutor {
         return oldestChunks;
     }
 
-    /** See {@link ShardHistory#nextReseal}. */
+    /**
+     * Plans the room's next reseal, or returns null if none is due.
+     *
+     * @param removedBefore a file is due if one of its events was removed before this time
+     * @param target the id for the rewritten file
+     */
     static @Nullable Reseal nextReseal(
             StreamRoom room, long removedBefore, Predicate<HistoryFileId> isReadable, HistoryFileId target) {
         RoomHistoryFiles files = room.historyFiles;
@@ -101,8 +110,8 @@ final class RoomSealExecutor {
             }
         }
         RoomConsumerGroups groups = room.groups;
-        // No file of the room is due. Look for a file that only retained dead letters use, and that may still contain
-        // other events.
+        // No file of the room is due. Dead letters can be retained after they are trimmed, and keep their file alive.
+        // Looks for one whose file may still contain other events (it is not isolated).
         long event = groups == null ? 0 : groups.retainedEvents().firstNotIsolated();
         if (event == 0) {
             return null;
@@ -117,6 +126,7 @@ final class RoomSealExecutor {
     /** Executes {@link OperationType#ROOM_SEAL} or {@link OperationType#ROOM_RESEAL}. */
     void execute(long operation, OperationOutcome outcome) {
         StreamRoom room = store.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        // A different epoch means that the room was recreated after the operation was planned.
         if (room == null || room.epoch != body.of(operation).getLong()) {
             outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
@@ -134,6 +144,10 @@ final class RoomSealExecutor {
         }
     }
 
+    /**
+     * Moves the chunks in an offset range to a history file. Returns false if the plan no longer matches the room, or
+     * the file id is in use.
+     */
     private boolean seal(StreamRoom room, long firstOffset, long lastOffset, HistoryFileId id) {
         List<StreamEventChunk> oldestChunks = oldestChunks(room, lastOffset, CONTENT_BYTES_MAX);
         if (room.config.compacted()
@@ -158,13 +172,13 @@ final class RoomSealExecutor {
             outline.addChunk(
                     chunk.baseOffset, StoredStreamEvent.idMillis(chunk.firstEvent()), chunk.count(), chunk.bytes);
             for (int at = 0; at < chunk.count(); at++) {
-                add(chunk.event(at), outline);
+                addToOutline(chunk.event(at), outline);
             }
         }
         return outline;
     }
 
-    private void add(long event, HistoryFileOutlineWriter outline) {
+    private void addToOutline(long event, HistoryFileOutlineWriter outline) {
         boolean causal = StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL);
         outline.addEvent(
                 StoredStreamEvent.flags(event),
@@ -198,6 +212,10 @@ final class RoomSealExecutor {
         }
     }
 
+    /**
+     * Replaces the file {@code source} with an erased copy named {@code id}. Returns false if the room no longer uses
+     * the source, or the id is in use.
+     */
     private boolean reseal(StreamRoom room, long firstOffset, HistoryFileId source, HistoryFileId id) {
         SealedHistoryFile file = ShardHistoryFileTable.find(room, firstOffset, source);
         RoomConsumerGroups groups = room.groups;
@@ -209,22 +227,26 @@ final class RoomSealExecutor {
         }
         // Walk the live ranges in file order and erase the gaps. Retained dead letters come first, because they were
         // trimmed from the start of the room.
-        List<HistoryFileRange> erased = new ArrayList<>();
-        int end = 0;
+        List<HistoryFileRange> erasedRanges = new ArrayList<>();
+        int liveEnd = 0;
         for (long event : deadLetters) {
-            end = eraseGapBefore(
-                    erased, source, end, SealedEventReference.position(event), SealedEventReference.length(event));
+            liveEnd = eraseGapBefore(
+                    erasedRanges,
+                    source,
+                    liveEnd,
+                    SealedEventReference.position(event),
+                    SealedEventReference.length(event));
         }
         for (int chunk = 0; file != null && chunk < file.chunkCount(); chunk++) {
-            for (reader.of(file, chunk); reader.next(); ) {
-                end = file.isRemoved(reader.index)
-                        ? end
-                        : eraseGapBefore(erased, source, end, reader.position, reader.length);
+            for (outlineReader.of(file, chunk); outlineReader.next(); ) {
+                liveEnd = file.isRemoved(outlineReader.index)
+                        ? liveEnd
+                        : eraseGapBefore(erasedRanges, source, liveEnd, outlineReader.position, outlineReader.length);
             }
         }
         int length = file != null ? file.contentLength() : SealedEventReference.contentLength(deadLetters.getFirst());
-        var _ = eraseGapBefore(erased, source, end, length, 0);
-        fileTable.references.store().addErased(id, source, length, erased);
+        var _ = eraseGapBefore(erasedRanges, source, liveEnd, length, 0);
+        fileTable.references.store().addErased(id, source, length, erasedRanges);
         if (file != null) {
             fileTable.rename(file, id);
         }
@@ -236,9 +258,9 @@ final class RoomSealExecutor {
 
     /** Marks the gap between the previous live range and this range for erasure. Returns the end of this range. */
     private static int eraseGapBefore(
-            List<HistoryFileRange> erased, HistoryFileId source, int end, int position, int length) {
-        if (position > end) {
-            erased.add(new HistoryFileRange(source, end, position - end));
+            List<HistoryFileRange> erasedRanges, HistoryFileId source, int liveEnd, int position, int length) {
+        if (position > liveEnd) {
+            erasedRanges.add(new HistoryFileRange(source, liveEnd, position - liveEnd));
         }
         return position + length;
     }

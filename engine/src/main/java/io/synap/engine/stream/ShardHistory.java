@@ -30,6 +30,7 @@ public final class ShardHistory {
     /** A history file ends with the chunk that reaches this size. */
     public static final int FILE_BYTES_MAX = 4 << 20;
 
+    /** A placeholder target for checking whether a reseal is due, without executing it. */
     private static final HistoryFileId ANY_FILE = new HistoryFileId(0, 0);
 
     private final ShardStreamStore streamStore;
@@ -48,7 +49,7 @@ public final class ShardHistory {
         fileTable.references.useStore(store);
     }
 
-    /** @throws IllegalStateException if no store is set */
+    /** Returns the store of the history files. @throws IllegalStateException if no store is set */
     public HistoryFileStore store() {
         return fileTable.references.store();
     }
@@ -93,12 +94,12 @@ public final class ShardHistory {
         return fileTable.candidates.isDue();
     }
 
-    /** False if {@link #sealable} is empty. From any thread. */
+    /** Whether {@link #sealable} may return any room; false is certain. Thread-safe. */
     public boolean hasSealable() {
         return fileTable.candidates.hasSealable();
     }
 
-    /** False if {@link #resealable} is empty. From any thread. */
+    /** Whether {@link #resealable} may return any room; false is certain. Thread-safe. */
     public boolean hasResealable() {
         return fileTable.candidates.hasResealable();
     }
@@ -113,6 +114,7 @@ public final class ShardHistory {
 
     /** Returns the rooms of all databases with a history file that still contains the fields of removed events. */
     public List<StreamRoom> resealable() {
+        // NEVER is later than any removal time, so every file with a removed event qualifies.
         return fileTable.candidates.resealable(room -> nextReseal(room, SealedHistoryFile.NEVER, ANY_FILE) != null);
     }
 

@@ -23,12 +23,19 @@ import org.jspecify.annotations.Nullable;
 final class ShardHistoryFileTable {
     private static final int FREED_PER_SLICE = 64;
 
+    /** The reference counts of the files, which rooms, their copies and retained dead letters can share. */
     final HistoryFileReferences references;
+
     final SealedFieldReader fieldReader;
     final DecodedChunkCache decodedChunks;
+
+    /** The index of sealed events by correlation_id and causation_id. It covers only database 0. */
     final SealedCauseIndex<StreamRoom> causes = new SealedCauseIndex<>(room -> room.database() == 0);
+
+    /** The rooms that may need a seal or reseal. */
     final SealCandidates<StreamRoom> candidates = new SealCandidates<>(
             RoomSealExecutor::isSealable, room -> room.unsealedBytes() > room.config.memoryBytes());
+
     final SingleWriterCounter fileCount = new SingleWriterCounter();
     final SingleWriterCounter events = new SingleWriterCounter();
     final SingleWriterCounter bytes = new SingleWriterCounter();
@@ -74,6 +81,7 @@ final class ShardHistoryFileTable {
         causes.remove(file);
         updateCounters(room, file, -1);
         references.release(file.id());
+        // The file is still referenced, for example by dead letters, so the removed events may need erasing.
         if (references.has(file.id())) {
             candidates.markResealable(room);
         }
@@ -85,6 +93,7 @@ final class ShardHistoryFileTable {
         }
     }
 
+    /** Adds a file to the room's and the shard's totals ({@code sign} 1), or subtracts it (-1). */
     private void updateCounters(StreamRoom room, SealedHistoryFile file, int sign) {
         countEvents(room, (long) sign * file.count(), sign * file.bytes());
         room.sealedChunks += sign * file.chunkCount();
@@ -111,11 +120,11 @@ final class ShardHistoryFileTable {
         SealedHistoryFile file = Objects.requireNonNull(chunk.historyFile);
         RoomHistoryFiles files = Objects.requireNonNull(room.historyFiles);
         units.beforeChange(file);
-        int at = file.chunkOf(chunk.baseOffset);
+        int chunkIndex = file.chunkOf(chunk.baseOffset);
         long bytesBefore = file.bytes();
         for (int i = 0; i < count; i++) {
             long event = chunk.event(index);
-            file.remove(at, SealedEventReference.index(event), StoredStreamEvent.bytes(event), now);
+            file.remove(chunkIndex, SealedEventReference.index(event), StoredStreamEvent.bytes(event), now);
             decodedChunks.remove(chunk, index);
         }
         files.onEventsRemoved(count, bytesBefore - file.bytes());
@@ -134,8 +143,8 @@ final class ShardHistoryFileTable {
     /** Returns the room's history file that covers the offset, or null if there is none or it has another id. */
     static @Nullable SealedHistoryFile find(StreamRoom room, long offset, HistoryFileId id) {
         RoomHistoryFiles files = room.historyFiles;
-        int at = files == null ? -1 : files.fileIndexOf(offset);
-        return files != null && at >= 0 && files.get(at).id().equals(id) ? files.get(at) : null;
+        int fileIndex = files == null ? -1 : files.fileIndexOf(offset);
+        return files != null && fileIndex >= 0 && files.get(fileIndex).id().equals(id) ? files.get(fileIndex) : null;
     }
 
     /** Switches a history file to the id of its resealed copy, in which removed events are erased. */

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * at once, but is freed incrementally, after open shard images (snapshots) have read it.
  */
 public final class ShardStreamStore implements DataTypeStore {
-    private final ReadinessListener readiness;
+    private final ReadinessListener readinessListener;
     private final long hashSeed;
     private final ShardRoomIndex roomIndex;
     /** The database in which rooms are found and listed. */
@@ -65,6 +65,8 @@ public final class ShardStreamStore implements DataTypeStore {
     final ShardHistoryFileTable historyFiles;
     private final RoomSealExecutor sealExecutor;
     private final ShardHistory history;
+
+    /** The compaction indexes that are no longer used, and are freed incrementally. */
     private final ArrayDeque<CompactionKeyIndex> retiredKeyIndexes = new ArrayDeque<>();
     /** Changed only under the lock. */
     private final AtomicLong usedBytes = new AtomicLong();
@@ -73,22 +75,22 @@ public final class ShardStreamStore implements DataTypeStore {
     private final OperationBodyReader body = new OperationBodyReader();
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
 
-    /** @param time the time of the shard's last operation */
-    public ShardStreamStore(ShardResources parts, LongSupplier time) {
-        this.readiness = parts.readiness();
-        this.hashSeed = parts.hashSeed();
-        this.roomIndex = new ShardRoomIndex(hashSeed, parts.units());
-        this.nodes = new SlabAllocator(parts.pool());
+    /** Creates an empty store. @param time supplies the time of the shard's last operation */
+    public ShardStreamStore(ShardResources resources, LongSupplier time) {
+        this.readinessListener = resources.readiness();
+        this.hashSeed = resources.hashSeed();
+        this.roomIndex = new ShardRoomIndex(hashSeed, resources.units());
+        this.nodes = new SlabAllocator(resources.pool());
         HandleTable<StreamEventChunk> chunkNumbers = new HandleTable<>();
         this.correlationIndex = new EventCorrelationIndex(nodes, hashSeed, chunkNumbers);
-        this.chunks = new StreamChunkAllocator(parts.pool(), parts.units(), chunkNumbers, correlationIndex);
+        this.chunks = new StreamChunkAllocator(resources.pool(), resources.units(), chunkNumbers, correlationIndex);
         this.largeValues = chunks.largeValues;
-        this.historyFiles = new ShardHistoryFileTable(this, chunks, parts.pool());
+        this.historyFiles = new ShardHistoryFileTable(this, chunks, resources.pool());
         this.sealExecutor = new RoomSealExecutor(this, chunks, historyFiles);
         this.history = new ShardHistory(this, historyFiles, time);
         this.retention = new RoomRetentionEnforcer(this, chunks, nodes);
         this.roomExecutor = new RoomOperationExecutor(this, chunks, retention, correlationIndex);
-        this.groups = new ConsumerGroupStore(parts, this, this::addUsedBytes);
+        this.groups = new ConsumerGroupStore(resources, this, this::addUsedBytes);
         this.imageLoader = new RoomImageLoader(this, chunks, groups, retention, correlationIndex);
         this.copier = new RoomCopier(this, imageLoader, groups);
     }
@@ -102,7 +104,10 @@ public final class ShardStreamStore implements DataTypeStore {
         return roomIndex;
     }
 
-    /** The sealed events. */
+    /**
+     * Returns the access to sealed events, whose fields are in history files on disk. Only their outlines (offset, id,
+     * time and size) stay in memory.
+     */
     public ShardHistory history() {
         return history;
     }
@@ -196,6 +201,7 @@ public final class ShardStreamStore implements DataTypeStore {
             case OperationType.ROOM_DELETE, OperationType.ROOM_EXPIRED -> roomExecutor.delete(operation, outcome);
             case OperationType.ROOM_EXPIRE -> expire(operation, outcome);
             case OperationType.ROOM_MOVE -> move(operation, outcome);
+            // This marker changes no data. It is only recorded in the log.
             case OperationType.ROOM_LEFT -> outcome.markApplied(0);
             case OperationType.ROOM_LOAD, OperationType.ROOM_LOAD_PART -> copier.load(operation, sequence, outcome);
             case OperationType.ROOM_APPEND -> roomExecutor.append(operation, sequence, now, outcome, sink);
@@ -207,6 +213,7 @@ public final class ShardStreamStore implements DataTypeStore {
         }
     }
 
+    /** Sets or clears a room's TTL. */
     private void expire(long operation, OperationOutcome outcome) {
         StreamRoom room = find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         if (room == null) {
@@ -219,6 +226,10 @@ public final class ShardStreamStore implements DataTypeStore {
         outcome.setNumber(1);
     }
 
+    /**
+     * Renames a room, possibly from another database. The operation's key is the target name, and its body holds the
+     * source database and name. Waiting clients are woken under both names.
+     */
     private void move(long operation, OperationOutcome outcome) {
         byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         StreamRoom room = roomIndex.of(body.of(operation).getByte()).rooms.find(body.array());
@@ -256,9 +267,10 @@ public final class ShardStreamStore implements DataTypeStore {
     }
 
     /** The size of the event that an append of a single event would replace by compaction; 0 if there is none. */
-    public long replacedBytes(StreamRoom room, long append, long now) {
+    public long replacedBytes(StreamRoom room, long appendOperation, long now) {
         CompactionKeyIndex keys = room.compactionIndex;
-        StreamEventFieldCursor fields = roomExecutor.singleEvent(append, now);
+        StreamEventFieldCursor fields = roomExecutor.singleEvent(appendOperation, now);
+        // With -1, the lookup excludes no offset.
         long offset = keys != null && fields != null && fields.seek(StreamEventFieldFormat.KEY)
                 ? keys.find(room, fields, -1)
                 : -1;
@@ -266,13 +278,13 @@ public final class ShardStreamStore implements DataTypeStore {
     }
 
     /** Why the events of an append would be rejected, for example for their ids; null if they would not. Changes nothing. */
-    public @Nullable ErrorCode rejection(long append, long now) {
-        return roomExecutor.rejection(append, now);
+    public @Nullable ErrorCode rejection(long appendOperation, long now) {
+        return roomExecutor.rejection(appendOperation, now);
     }
 
     /** Whether an append has a single event, and that lacks the field with this code. */
-    public boolean lacksField(long append, int code, long now) {
-        StreamEventFieldCursor fields = roomExecutor.singleEvent(append, now);
+    public boolean lacksField(long appendOperation, int code, long now) {
+        StreamEventFieldCursor fields = roomExecutor.singleEvent(appendOperation, now);
         return fields != null && !fields.seek(code);
     }
 
@@ -299,8 +311,8 @@ public final class ShardStreamStore implements DataTypeStore {
     @Override
     public long advance(long limit, long sequence, long now) {
         historyFiles.now = now;
-        long done = retention.advance(limit, now);
-        return done + groups.advance(limit - done, now);
+        long processed = retention.advance(limit, now);
+        return processed + groups.advance(limit - processed, now);
     }
 
     /**
@@ -330,7 +342,7 @@ public final class ShardStreamStore implements DataTypeStore {
         return roomExecutor.create(operation, sequence, now);
     }
 
-    /** Adds a room; the caller must set its epoch. */
+    /** Adds a room. The caller must set its epoch, the sequence number of the operation that created it. */
     StreamRoom addRoom(int database, byte[] name) {
         int number = roomIndex.numbers.allocate();
         StreamRoom room = new StreamRoom(this, roomIndex.getOrCreate(database), name, number);
@@ -408,12 +420,12 @@ public final class ShardStreamStore implements DataTypeStore {
     private void removeEvent(StreamRoom room, StreamEventChunk chunk, int index) {
         long event = chunk.event(index);
         long bytes = StoredStreamEvent.bytes(event);
-        long before = chunk.usedBytes();
+        long usedBytesBefore = chunk.usedBytes();
         chunks.releaseEvent(chunk, event, room.compactionIndex);
         chunk.remove(chunks.slab(), index);
         room.length--;
         room.bytes -= bytes;
-        addUsedBytes(chunk.usedBytes() - before);
+        addUsedBytes(chunk.usedBytes() - usedBytesBefore);
     }
 
     /** Counts an added event with its size; {@code used} includes its items in indexes. */
@@ -424,10 +436,10 @@ public final class ShardStreamStore implements DataTypeStore {
     }
 
     /** Switches compaction on for future events, or off. */
-    void setCompacted(StreamRoom room, boolean on) {
-        CompactionKeyIndex before = room.compactionIndex;
-        if (before != null) {
-            retiredKeyIndexes.add(before);
+    void setCompacted(StreamRoom room, boolean isEnabled) {
+        CompactionKeyIndex oldIndex = room.compactionIndex;
+        if (oldIndex != null) {
+            retiredKeyIndexes.add(oldIndex);
             for (int chunkIndex = room.sealedChunks; chunkIndex < room.chunkCount(); chunkIndex++) {
                 StreamEventChunk chunk = room.chunk(chunkIndex);
                 addUsedBytes(-chunk.usedBytes());
@@ -435,8 +447,8 @@ public final class ShardStreamStore implements DataTypeStore {
                 addUsedBytes(chunk.usedBytes());
             }
         }
-        room.compactionIndex = on ? newKeyIndex() : null;
-        room.compactedFrom = on ? room.nextOffset : 0;
+        room.compactionIndex = isEnabled ? newKeyIndex() : null;
+        room.compactedFrom = isEnabled ? room.nextOffset : 0;
     }
 
     CompactionKeyIndex newKeyIndex() {
@@ -445,7 +457,7 @@ public final class ShardStreamStore implements DataTypeStore {
 
     /** Wakes the clients that wait for this room. */
     void notifyReady(StreamRoom room) {
-        readiness.ready(Kind.ROOM, room.name());
+        readinessListener.ready(Kind.ROOM, room.name());
     }
 
     void addUsedBytes(long bytes) {

@@ -35,14 +35,17 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     }
 
     final StreamRoom room;
+
+    /** The group's identifier within the shard. */
     final int number;
+
     private final byte[] name;
     final PendingEntriesList pendingEntries;
     final ConsumerGroupCounters counters = new ConsumerGroupCounters();
 
     private final NameTable<GroupConsumer> consumers;
     /** The consumers by slot; the first slot stands for no consumer. */
-    private final List<@Nullable GroupConsumer> slots = new ArrayList<>();
+    private final List<@Nullable GroupConsumer> consumersBySlot = new ArrayList<>();
 
     Config config;
     /** A lower bound for the offset of the next undelivered event. */
@@ -51,7 +54,10 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     long lastIdMillis;
     long lastIdNumber;
     long entriesRead = GroupEntriesReadCalculator.UNKNOWN;
+
+    /** The number of the last delivery. A receipt contains this number, so that a stale ack can be detected. */
     long deliveryCounter;
+
     int lastConsumerNumber;
     int lastRedriveNumber;
 
@@ -63,8 +69,8 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     GroupDeliveryThrottle throttle;
 
     /**
-     * Every pending event below this offset is in {@link RetainedDeadLetterEvents}, so {@link #protectedOffset} checks each event
-     * only once.
+     * All pending events below this offset were trimmed from the room and are kept separately, so they do not hold back
+     * retention. {@link #protectedOffset} advances this search hint.
      */
     private long retainedBelow;
 
@@ -85,7 +91,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         this.config = config;
         this.pendingEntries = new PendingEntriesList(this, memory, units);
         this.consumers = new NameTable<>(hashSeed);
-        this.slots.add(null);
+        this.consumersBySlot.add(null);
     }
 
     @Override
@@ -179,12 +185,12 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     /** The consumer of a pending event; null if no consumer has it. */
     public @Nullable GroupConsumer holder(long pending) {
-        return slots.get(PendingStreamEntry.slot(pending));
+        return consumersBySlot.get(PendingStreamEntry.slot(pending));
     }
 
     /** The consumer with this number, see {@link DeliveryFailureHistory#consumer}; null if it was removed. */
     public @Nullable GroupConsumer consumerByNumber(int consumerNumber) {
-        for (GroupConsumer consumer : slots) {
+        for (GroupConsumer consumer : consumersBySlot) {
             if (consumer != null && consumer.number == consumerNumber) {
                 return consumer;
             }
@@ -243,12 +249,12 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
      * @return the offset to continue from, -1 at the end; if the visitor stopped, the offset of that event
      */
     public long visitPending(@Nullable GroupConsumer consumer, long fromOffset, int limit, PendingVisitor visitor) {
-        long offset = next(consumer, fromOffset);
+        long offset = nextPendingOffset(consumer, fromOffset);
         for (int i = 0; i < limit && offset >= 0; i++) {
             if (!visitor.pending(pendingEntries.pending.get(offset))) {
                 return offset;
             }
-            offset = next(consumer, offset + 1);
+            offset = nextPendingOffset(consumer, offset + 1);
         }
         return offset;
     }
@@ -265,7 +271,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         return offset;
     }
 
-    private long next(@Nullable GroupConsumer consumer, long fromOffset) {
+    private long nextPendingOffset(@Nullable GroupConsumer consumer, long fromOffset) {
         return consumer == null
                 ? pendingEntries.pending.ceiling(fromOffset)
                 : pendingEntries.nextOffsetOf(consumer.slot, Math.max(0, fromOffset));
@@ -290,7 +296,11 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         return redrive == null ? first : Math.min(first, redrive.dueMillis());
     }
 
-    /** When the lease of an event that is delivered now ends; 0 for never. */
+    /**
+     * Returns when a lease that starts at {@code now} ends; 0 for never.
+     *
+     * @param leaseMillis the requested duration; 0 for the group's default
+     */
     long leaseEnd(long now, long leaseMillis) {
         long lease = leaseMillis > 0 ? leaseMillis : config.leaseMillis();
         return lease == 0 ? 0 : now + lease;
@@ -315,7 +325,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     }
 
     GroupConsumer consumerAt(int slot) {
-        GroupConsumer consumer = slots.get(slot);
+        GroupConsumer consumer = consumersBySlot.get(slot);
         if (consumer == null) {
             throw new IllegalStateException("a pending event has no consumer");
         }
@@ -324,12 +334,12 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     void addConsumer(GroupConsumer consumer) {
         // Reuse the first free slot after the reserved slot 0. The result is 0 if none is free.
-        int slot = slots.subList(1, slots.size()).indexOf(null) + 1;
+        int slot = consumersBySlot.subList(1, consumersBySlot.size()).indexOf(null) + 1;
         if (slot == 0) {
-            slot = slots.size();
-            slots.add(consumer);
+            slot = consumersBySlot.size();
+            consumersBySlot.add(consumer);
         } else {
-            slots.set(slot, consumer);
+            consumersBySlot.set(slot, consumer);
         }
         consumer.slot = slot;
         consumers.add(consumer);
@@ -337,7 +347,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     /** Removes a consumer without pending events. */
     void removeConsumer(GroupConsumer consumer) {
-        slots.set(consumer.slot, null);
+        consumersBySlot.set(consumer.slot, null);
         consumers.remove(consumer);
     }
 

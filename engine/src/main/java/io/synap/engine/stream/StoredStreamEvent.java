@@ -28,6 +28,9 @@ import io.synap.protocol.operation.StreamOperation.EventId;
  * {@link StreamRoom#withFields}.
  */
 public final class StoredStreamEvent {
+    /** The size of the address that an event stores in place of large fields. */
+    private static final int ADDRESS_BYTES = 8;
+
     private static final int LENGTH_OFFSET = 2;
     private static final int OFFSET_DELTA_FIELD = 4;
     private static final int FLAGS_OFFSET = 6;
@@ -35,6 +38,8 @@ public final class StoredStreamEvent {
     private static final int MILLIS_DELTA_OFFSET = 8;
     private static final int ID_NUMBER_OFFSET = 12;
     static final int HEADER_BYTES = 16;
+
+    /** The header size with all three optional i64 fields. */
     static final int HEADER_BYTES_MAX = HEADER_BYTES + 24;
     /** If the fields have more bytes, they are stored as a large value. */
     static final int INLINE_BYTES_MAX = 16 << 10;
@@ -97,9 +102,9 @@ public final class StoredStreamEvent {
 
     /** The number of fields. */
     public static int fieldCount(long event) {
-        int counted = RawMemory.getUnsignedByte(event + FIELD_COUNT_OFFSET);
-        if (counted <= FIELDS_COUNTED_MAX) {
-            return counted;
+        int storedCount = RawMemory.getUnsignedByte(event + FIELD_COUNT_OFFSET);
+        if (storedCount <= FIELDS_COUNTED_MAX) {
+            return storedCount;
         }
         int count = 0;
         StreamEventFieldCursor cursor = new StreamEventFieldCursor().of(event);
@@ -153,7 +158,10 @@ public final class StoredStreamEvent {
         return RawMemory.getLong(fields(event));
     }
 
-    /** Its position in the order of all appends in the shard; only for events with CAUSAL. */
+    /**
+     * Returns the event's position among all appends in the shard, which is the last i64 of its header. The event must
+     * have the CAUSAL flag.
+     */
     static long appendPosition(long event) {
         return RawMemory.getLong(body(event) - 8);
     }
@@ -165,20 +173,20 @@ public final class StoredStreamEvent {
     /** Writes the flags and the id's sequence number, and the optional header fields that the flags select. */
     static void putHeader(long event, int flags, long number, long time, long appendPosition) {
         RawMemory.putByte(event + FLAGS_OFFSET, (byte) flags);
-        long at = event + HEADER_BYTES;
+        long fieldAddress = event + HEADER_BYTES;
         if ((flags & WIDE_NUMBER) != 0) {
             RawMemory.putInt(event + ID_NUMBER_OFFSET, 0);
-            RawMemory.putLong(at, number);
-            at += 8;
+            RawMemory.putLong(fieldAddress, number);
+            fieldAddress += 8;
         } else {
             RawMemory.putInt(event + ID_NUMBER_OFFSET, (int) number);
         }
         if ((flags & OWN_TIME) != 0) {
-            RawMemory.putLong(at, time);
-            at += 8;
+            RawMemory.putLong(fieldAddress, time);
+            fieldAddress += 8;
         }
         if ((flags & CAUSAL) != 0) {
-            RawMemory.putLong(at, appendPosition);
+            RawMemory.putLong(fieldAddress, appendPosition);
         }
     }
 
@@ -206,10 +214,13 @@ public final class StoredStreamEvent {
         return EventId.compare(idMillis(event), idNumber(event), millis, number);
     }
 
-    /** The maximum size of an event with this many bytes of fields. */
+    /**
+     * Returns an upper bound for the size of an event with this many bytes of fields. A large event also starts its own
+     * chunk.
+     */
     static long bytesMax(int fieldsLength) {
         long fields = fieldsLength > INLINE_BYTES_MAX
-                ? 8 + StreamEventChunk.OVERHEAD_BYTES + LargeValueAllocator.bytes(fieldsLength)
+                ? ADDRESS_BYTES + StreamEventChunk.OVERHEAD_BYTES + LargeValueAllocator.bytes(fieldsLength)
                 : fieldsLength;
         return HEADER_BYTES_MAX + StreamEventChunk.SLOT_BYTES + fields;
     }
@@ -220,7 +231,7 @@ public final class StoredStreamEvent {
             return length(event) + (long) StreamEventChunk.SLOT_BYTES;
         }
         int length = fieldsLength(event);
-        long fields = has(event, LARGE) ? 8 + LargeValueAllocator.bytes(length) : length;
+        long fields = has(event, LARGE) ? ADDRESS_BYTES + LargeValueAllocator.bytes(length) : length;
         return headerLength(flags(event)) + fields + StreamEventChunk.SLOT_BYTES;
     }
 
@@ -229,6 +240,7 @@ public final class StoredStreamEvent {
         RawMemory.putShort(event, (short) (event - block));
     }
 
+    /** Returns the address of the chunk block that contains the event. */
     static long block(long event) {
         return event - RawMemory.getUnsignedShort(event);
     }

@@ -9,10 +9,10 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory of all chunks of a shard. Confined to its shard's lock.
+ * Allocates and frees the off-heap chunks that hold a shard's stream events. Confined to its shard's lock.
  *
- * <p>A dropped chunk no longer belongs to the state. It is detached and freed later in small steps, with each change
- * and in housekeeping, but not before all images that need it have read it.
+ * <p>A dropped chunk no longer belongs to the state. It is freed in small steps, during later writes and background
+ * reclamation, but only after all open snapshots that contain it have read it.
  */
 final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
     /** Releasing one event is a step; freeing a chunk counts as this many. */
@@ -25,24 +25,27 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
 
     final LargeValueAllocator largeValues;
     final CopyOnWriteUnitRegistry units;
-    private final HandleTable<StreamEventChunk> chunks;
+    private final HandleTable<StreamEventChunk> chunksByNumber;
     private final ArrayDeque<StreamEventChunk> droppedChunks = new ArrayDeque<>();
     /** The number of events already released in the first dropped chunk. */
     private int releasedEvents;
     /** The slabs that a reset left to be freed. */
-    private final ArrayDeque<SlabAllocator> retired = new ArrayDeque<>();
+    private final ArrayDeque<SlabAllocator> retiredSlabs = new ArrayDeque<>();
 
     private final EventCorrelationIndex correlationIndex;
+
+    /** The head of the linked list of large values that a reset left to be freed; 0 if there are none. */
     private long retiredLargeValues;
+
     private SlabAllocator slab;
 
     StreamChunkAllocator(
             PagePool pool,
             CopyOnWriteUnitRegistry units,
-            HandleTable<StreamEventChunk> chunks,
+            HandleTable<StreamEventChunk> chunksByNumber,
             EventCorrelationIndex correlationIndex) {
         this.units = units;
-        this.chunks = chunks;
+        this.chunksByNumber = chunksByNumber;
         this.correlationIndex = correlationIndex;
         this.largeValues = new LargeValueAllocator(pool);
         this.slab = new SlabAllocator(pool);
@@ -54,14 +57,15 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
 
     /** Adds a chunk to a room, for a first event of this length. */
     StreamEventChunk open(StreamRoom room, long offset, long millis, int length) {
-        StreamEventChunk chunk = open(new StreamEventChunk(room, offset, /* retained= */ false), millis, length);
+        StreamEventChunk chunk =
+                registerAndAllocate(new StreamEventChunk(room, offset, /* retained= */ false), millis, length);
         room.addChunk(chunk);
         return chunk;
     }
 
     /** Creates a chunk for {@link RetainedDeadLetterEvents}. */
     StreamEventChunk openRetained(StreamRoom room, long offset, long millis, int length) {
-        return open(new StreamEventChunk(room, offset, /* retained= */ true), millis, length);
+        return registerAndAllocate(new StreamEventChunk(room, offset, /* retained= */ true), millis, length);
     }
 
     /** Copies a large value. */
@@ -72,9 +76,9 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
         return copy;
     }
 
-    private StreamEventChunk open(StreamEventChunk chunk, long millis, int length) {
-        chunk.number = chunks.allocate();
-        chunks.put(chunk.number, chunk);
+    private StreamEventChunk registerAndAllocate(StreamEventChunk chunk, long millis, int length) {
+        chunk.number = chunksByNumber.allocate();
+        chunksByNumber.put(chunk.number, chunk);
         chunk.open(slab, millis, length);
         units.add(chunk);
         return chunk;
@@ -90,25 +94,28 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
     /** Frees a few chunks; called with each change. */
     void freeDropped() {
         if (!droppedChunks.isEmpty()) {
-            var _ = freeDropped(STEPS_PER_CHANGE);
+            var _ = freeDroppedWithinBudget(STEPS_PER_CHANGE);
         }
     }
 
     /** Frees about this many chunks and events at once. */
     void freeDropped(int chunkCount, int events) {
-        var _ = freeDropped(chunkCount * STEPS_PER_CHUNK + events);
+        var _ = freeDroppedWithinBudget(chunkCount * STEPS_PER_CHUNK + events);
     }
 
     /** Frees chunks in this many steps; returns true if more can be freed. */
-    private boolean freeDropped(int steps) {
-        int left = steps;
-        while (left > 0) {
+    private boolean freeDroppedWithinBudget(int steps) {
+        int remainingSteps = steps;
+        while (remainingSteps > 0) {
             StreamEventChunk chunk = droppedChunks.peek();
             if (chunk == null || units.isNeeded(chunk)) {
                 return false;
             }
             CompactionKeyIndex keys = chunk.room.compactionIndex;
-            for (; chunk.hasExternalReferences && releasedEvents < chunk.count() && left > 0; left--) {
+            // Events need to be released one by one only if they are indexed or own a large value.
+            for (;
+                    chunk.hasExternalReferences && releasedEvents < chunk.count() && remainingSteps > 0;
+                    remainingSteps--) {
                 releaseEvent(chunk, chunk.event(releasedEvents++), keys);
             }
             if (!chunk.hasExternalReferences || releasedEvents == chunk.count()) {
@@ -116,8 +123,8 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
                 releasedEvents = 0;
                 slab.free(chunk.block);
                 units.remove(chunk);
-                chunks.remove(chunk.number);
-                left -= STEPS_PER_CHUNK;
+                chunksByNumber.remove(chunk.number);
+                remainingSteps -= STEPS_PER_CHUNK;
             }
         }
         return !droppedChunks.isEmpty();
@@ -126,6 +133,7 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
     /** Releases the data that an event refers to, and removes it from the indexes. */
     void releaseEvent(StreamEventChunk chunk, long event, @Nullable CompactionKeyIndex keys) {
         if (StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL)) {
+            // CAUSAL marks an event with a correlation_id or causation_id.
             chunk.correlationItems -= correlationIndex.remove(event);
         }
         if (keys != null && StoredStreamEvent.has(event, StoredStreamEvent.KEYED) && keys.remove(event)) {
@@ -138,7 +146,7 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
 
     /** Does a small part of the housekeeping; returns true if there is more to do. */
     boolean reclaimMemory() {
-        boolean more = freeDropped(STEPS_PER_SLICE);
+        boolean more = freeDroppedWithinBudget(STEPS_PER_SLICE);
         more |= largeValues.freeUnused(LARGE_CHUNKS_PER_SLICE);
         more |= slab.defragment(this);
         return freeRetired() || more;
@@ -148,16 +156,16 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
         for (int i = 0; i < RETIRED_PER_SLICE && retiredLargeValues != 0; i++) {
             retiredLargeValues = largeValues.releaseFirst(retiredLargeValues);
         }
-        SlabAllocator first = retired.peek();
+        SlabAllocator first = retiredSlabs.peek();
         if (first != null && first.freePages(RETIRED_PER_SLICE) == 0) {
-            retired.remove();
+            retiredSlabs.remove();
         }
-        return retiredLargeValues != 0 || !retired.isEmpty();
+        return retiredLargeValues != 0 || !retiredSlabs.isEmpty();
     }
 
     @Override
     public void move(long block) {
-        StreamEventChunk chunk = chunks.get(StreamEventChunk.numberOf(block));
+        StreamEventChunk chunk = chunksByNumber.get(StreamEventChunk.numberOf(block));
         if (chunk != null && chunk.block == block) {
             chunk.move(slab);
         }
@@ -165,13 +173,13 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
 
     /** Removes everything, and frees it later. */
     void reset(SlabAllocator nodes) {
-        retired.add(slab.takeAll());
-        retired.add(nodes.takeAll());
+        retiredSlabs.add(slab.takeAll());
+        retiredSlabs.add(nodes.takeAll());
         while (retiredLargeValues != 0) {
             retiredLargeValues = largeValues.releaseFirst(retiredLargeValues);
         }
         retiredLargeValues = largeValues.takeOwned();
-        chunks.clear();
+        chunksByNumber.clear();
         droppedChunks.clear();
         releasedEvents = 0;
     }

@@ -45,7 +45,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
 
     final StreamRoom room;
     final long baseOffset;
-    /** Whether its events were already removed from the room, see {@link RetainedDeadLetterEvents}. */
+    /** Whether the chunk holds events that were trimmed from the room, but are kept because they are dead letters. */
     private final boolean retained;
     /** Its number in the shard's table of chunks. */
     int number;
@@ -53,13 +53,15 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     long block;
     private int capacity;
     /** The used bytes from the start of the block. */
-    private int used;
+    private int writeOffset;
     /** The size of all events ever added, with their slots. */
-    private int filled;
-    /** The directory's slots from {@code first} to before {@code end} belong to existing events. */
-    private int first;
+    private int appendedBytes;
+    /**
+     * The directory slots from {@code firstSlot} (inclusive) to {@code endSlot} (exclusive) belong to existing events.
+     */
+    private int firstSlot;
 
-    private int end;
+    private int endSlot;
     /** The size of the existing events in the block. */
     private int liveBytes;
     /** The logical size of the existing events, see {@link StoredStreamEvent#bytes}. */
@@ -69,7 +71,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
      * Whether the chunk holds a single event whose fields are stored outside the block. Such a chunk accepts no other
      * event.
      */
-    private boolean large;
+    private boolean holdsLargeEvent;
     /** The approximate size of an index item. Items are added in random order, so nodes are two thirds full. */
     static final int INDEX_ITEM_BYTES = 42;
 
@@ -106,7 +108,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
 
     /** The number of existing events. */
     int count() {
-        return end - first;
+        return endSlot - firstSlot;
     }
 
     /** The logical size: its events, their items in indexes, and the chunk itself. */
@@ -115,8 +117,8 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     }
 
     /**
-     * Returns the logical size of an event. A sealed, retained dead letter counts without its fields, because retention
-     * no longer applies to it.
+     * Returns the logical size of an event. A retained dead letter whose fields are on disk (sealed) counts without
+     * them, because retention no longer applies to it.
      */
     long bytesOf(long event) {
         return retained && StoredStreamEvent.isSealed(event)
@@ -126,12 +128,12 @@ final class StreamEventChunk extends CopyOnWriteUnit {
 
     /** The size of everything ever added. */
     int filled() {
-        return filled;
+        return appendedBytes;
     }
 
     /** An existing event by its index. */
     long event(int index) {
-        return block + RawMemory.getUnsignedShort(slot(first + index));
+        return block + RawMemory.getUnsignedShort(slotAddress(firstSlot + index));
     }
 
     long firstEvent() {
@@ -147,7 +149,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         int low = 0;
         int high = count();
         // Try the direct index first. It is right unless events were removed from the chunk.
-        long guess = offset - baseOffset - first;
+        long guess = offset - baseOffset - firstSlot;
         if (guess >= 0 && guess < high && StoredStreamEvent.offset(event((int) guess)) == offset) {
             return (int) guess;
         }
@@ -209,8 +211,8 @@ final class StreamEventChunk extends CopyOnWriteUnit {
      * chunk's base.
      */
     boolean canHold(int length, long offset, long millis) {
-        return !large
-                && filled + length + SLOT_BYTES <= FILLED_BYTES_MAX
+        return !holdsLargeEvent
+                && appendedBytes + length + SLOT_BYTES <= FILLED_BYTES_MAX
                 && offset - baseOffset < EVENTS_MAX
                 && (millis - baseMillis(block)) >>> 32 == 0;
     }
@@ -219,7 +221,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     void open(SlabAllocator slab, long baseMillis, int length) {
         allocate(slab, HEADER_BYTES + length + SLOT_BYTES);
         RawMemory.putLong(block + BASE_MILLIS_OFFSET, baseMillis);
-        used = HEADER_BYTES;
+        writeOffset = HEADER_BYTES;
     }
 
     private void allocate(SlabAllocator slab, int bytes) {
@@ -234,12 +236,12 @@ final class StreamEventChunk extends CopyOnWriteUnit {
      * then calls {@link #commit}.
      */
     long reserve(SlabAllocator slab, int length, long offset, long millis) {
-        int needed = used + length + (end + 1) * SLOT_BYTES;
-        if (needed > capacity) {
-            resize(slab, Math.max(needed, Math.min(2 * capacity, BLOCK_BYTES_MAX)));
+        int requiredBytes = writeOffset + length + (endSlot + 1) * SLOT_BYTES;
+        if (requiredBytes > capacity) {
+            resize(slab, Math.max(requiredBytes, Math.min(2 * capacity, BLOCK_BYTES_MAX)));
         }
-        long event = block + used;
-        RawMemory.putShort(event, (short) used);
+        long event = block + writeOffset;
+        RawMemory.putShort(event, (short) writeOffset);
         RawMemory.putShort(event + EVENT_LENGTH_OFFSET, (short) length);
         RawMemory.putShort(event + OFFSET_DELTA_FIELD, (short) (offset - baseOffset));
         RawMemory.putInt(event + EVENT_MILLIS_DELTA_OFFSET, (int) (millis - baseMillis(block)));
@@ -249,22 +251,22 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     /** Adds an event from {@link #reserve} to the chunk, after its content was written. */
     void commit(long event) {
         int length = StoredStreamEvent.length(event);
-        RawMemory.putShort(slot(end), (short) used);
-        end++;
-        used += length;
-        filled += length + SLOT_BYTES;
+        RawMemory.putShort(slotAddress(endSlot), (short) writeOffset);
+        endSlot++;
+        writeOffset += length;
+        appendedBytes += length + SLOT_BYTES;
         liveBytes += length;
         bytes += bytesOf(event);
-        large |= StoredStreamEvent.isLarge(event);
+        holdsLargeEvent |= StoredStreamEvent.isLarge(event);
         hasExternalReferences |= StoredStreamEvent.has(
                 event, StoredStreamEvent.LARGE | StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
     }
 
     /** Shrinks the block after its last event was added, if that saves at least an eighth. */
     void shrinkToFit(SlabAllocator slab) {
-        int needed = used + end * SLOT_BYTES;
-        if (8 * SizeClasses.blockBytes(needed) <= 7 * capacity) {
-            resize(slab, needed);
+        int requiredBytes = writeOffset + endSlot * SLOT_BYTES;
+        if (8 * SizeClasses.blockBytes(requiredBytes) <= 7 * capacity) {
+            resize(slab, requiredBytes);
         }
     }
 
@@ -274,8 +276,8 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         long millis = baseMillis(oldBlock);
         allocate(slab, newCapacity);
         RawMemory.putLong(block + BASE_MILLIS_OFFSET, millis);
-        RawMemory.copy(oldBlock + HEADER_BYTES, block + HEADER_BYTES, used - HEADER_BYTES);
-        int directoryBytes = end * SLOT_BYTES;
+        RawMemory.copy(oldBlock + HEADER_BYTES, block + HEADER_BYTES, writeOffset - HEADER_BYTES);
+        int directoryBytes = endSlot * SLOT_BYTES;
         RawMemory.copy(oldBlock + oldCapacity - directoryBytes, block + capacity - directoryBytes, directoryBytes);
         slab.free(oldBlock);
     }
@@ -286,24 +288,24 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         bytes -= bytesOf(event);
         liveBytes -= StoredStreamEvent.length(event);
         if (index == 0) {
-            first++;
+            firstSlot++;
         } else {
             // The later slots move up by one, towards the end of the block.
-            long from = slot(end - 1);
-            RawMemory.copy(from, from + SLOT_BYTES, (long) (end - 1 - (first + index)) * SLOT_BYTES);
-            end--;
+            long from = slotAddress(endSlot - 1);
+            RawMemory.copy(from, from + SLOT_BYTES, (long) (endSlot - 1 - (firstSlot + index)) * SLOT_BYTES);
+            endSlot--;
         }
-        if (count() > 0 && 2 * liveBytes < used - HEADER_BYTES && capacity > BLOCK_BYTES_MIN) {
-            rewrite(slab);
+        if (count() > 0 && 2 * liveBytes < writeOffset - HEADER_BYTES && capacity > BLOCK_BYTES_MIN) {
+            compact(slab);
         }
     }
 
     /** Copies the existing events to a block of the right size. */
-    private void rewrite(SlabAllocator slab) {
+    private void compact(SlabAllocator slab) {
         long oldBlock = block;
         int count = count();
         int newCapacity = HEADER_BYTES + liveBytes + count * SLOT_BYTES;
-        int oldFirstSlot = first;
+        int oldFirstSlot = firstSlot;
         int oldCapacity = capacity;
         long millis = baseMillis(oldBlock);
         allocate(slab, newCapacity);
@@ -315,12 +317,12 @@ final class StreamEventChunk extends CopyOnWriteUnit {
             int length = StoredStreamEvent.length(event);
             RawMemory.copy(event, at, length);
             StoredStreamEvent.updateBlockOffset(at, block);
-            RawMemory.putShort(slot(i), (short) (at - block));
+            RawMemory.putShort(slotAddress(i), (short) (at - block));
             at += length;
         }
-        first = 0;
-        end = count;
-        used = (int) (at - block);
+        firstSlot = 0;
+        endSlot = count;
+        writeOffset = (int) (at - block);
         slab.free(oldBlock);
     }
 
@@ -332,36 +334,38 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         slab.free(oldBlock);
     }
 
-    private long slot(int at) {
+    private long slotAddress(int at) {
         return block + capacity - (long) (at + 1) * SLOT_BYTES;
     }
 
     @Override
     protected long imageBytes() {
+        // 32 bytes are an upper bound for the 24-byte item header that writeTo() writes.
         return room.itemBytes(32L + liveBytes);
     }
 
     /**
-     * Writes the item, see {@link OperationType#CHUNK_ITEM}: i64 base offset, negative for {@link RetainedDeadLetterEvents}, i64 its
-     * milliseconds, i32 filled, i32 number of events, then the events. The large value of a large event follows at the
-     * end, and the event's reference to it is 0.
+     * Writes the snapshot item: i64 base offset (complemented for a retained chunk), i64 base milliseconds, i32
+     * appended bytes, i32 number of events, then the events. The fields of a large event follow at the end, and the
+     * event's address of them is written as 0.
      */
     @Override
     protected void writeTo(ShardImageBuffer target) {
         long at = room.beginItem(target, OperationType.CHUNK_ITEM).position();
         RawMemory.putLong(at, retained ? ~baseOffset : baseOffset);
         RawMemory.putLong(at + 8, baseMillis(block));
-        RawMemory.putInt(at + 16, filled);
+        RawMemory.putInt(at + 16, appendedBytes);
         RawMemory.putInt(at + 20, count());
         at += 24;
         for (int i = 0; i < count(); i++) {
             long event = event(i);
             int length = StoredStreamEvent.length(event);
             RawMemory.copy(event, at, length);
+            // Clears the event's position in the block, which depends on the memory layout.
             RawMemory.putShort(at, (short) 0);
             at += length;
         }
-        if (large) {
+        if (holdsLargeEvent) {
             long largeValue = StoredStreamEvent.largeValue(firstEvent());
             RawMemory.putLong(at - 8, 0);
             target.endWithLarge(at, room.store().largeValues, largeValue);
@@ -370,16 +374,19 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         }
     }
 
-    /** Reads the format of {@link #writeTo}, starting after the base. */
+    /**
+     * Reads the format of {@link #writeTo}. {@code item} points to the i32 appended bytes, which the i32 event count
+     * and the events follow.
+     */
     void restore(SlabAllocator slab, LargeValueAllocator largeValues, long item, long itemEnd) {
         int count = RawMemory.getInt(item + 4);
         long at = item + 8;
         for (int i = 0; i < count; i++) {
             at = restoreEvent(slab, largeValues, at, itemEnd);
         }
-        check(large ? count == 1 : at == itemEnd);
-        filled = RawMemory.getInt(item);
-        check(filled >= liveBytes + count * SLOT_BYTES && filled <= FILLED_BYTES_MAX);
+        check(holdsLargeEvent ? count == 1 : at == itemEnd);
+        appendedBytes = RawMemory.getInt(item);
+        check(appendedBytes >= liveBytes + count * SLOT_BYTES && appendedBytes <= FILLED_BYTES_MAX);
     }
 
     private long restoreEvent(SlabAllocator slab, LargeValueAllocator largeValues, long from, long itemEnd) {
@@ -387,11 +394,12 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         int length = StoredStreamEvent.length(from);
         check(length >= StoredStreamEvent.headerLength(StoredStreamEvent.flags(from))
                 && length <= itemEnd - from
-                && !large);
+                && !holdsLargeEvent);
         long offset = baseOffset + RawMemory.getUnsignedShort(from + OFFSET_DELTA_FIELD);
         check(offset - baseOffset < EVENTS_MAX && (count() == 0 || offset > StoredStreamEvent.offset(lastEvent())));
         long millis = baseMillis(block) + (RawMemory.getInt(from + EVENT_MILLIS_DELTA_OFFSET) & 0xffff_ffffL);
         long event = reserve(slab, length, offset, millis);
+        // The copy overwrites the block position that reserve() has set, so it is saved and put back.
         int blockOffset = RawMemory.getUnsignedShort(event);
         RawMemory.copy(from, event, length);
         RawMemory.putShort(event, (short) blockOffset);

@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 public final class StreamEventFieldCursor {
     private static final int CHUNK_BYTES = 1 << 16;
     /** Values are hashed in parts of this size, because a value may continue in the next chunk. */
-    private static final int HASHED_BYTES = 256;
+    private static final int HASH_BLOCK_BYTES = 256;
 
     /** The address of the fields, or 0 if they are stored as a large value. */
-    private long fields;
+    private long fieldsAddress;
 
     private long largeValue;
-    private int end;
-    private int next;
+    private int fieldsLength;
+    private int nextFieldPosition;
     private int code;
     private int namePosition;
     private int nameLength;
@@ -35,41 +35,44 @@ public final class StreamEventFieldCursor {
     /** Starts before the first field. */
     public StreamEventFieldCursor of(long event) {
         boolean large = StoredStreamEvent.isLarge(event);
-        fields = large ? 0 : StoredStreamEvent.fields(event);
+        fieldsAddress = large ? 0 : StoredStreamEvent.fields(event);
         largeValue = large ? StoredStreamEvent.largeValue(event) : 0;
-        end = StoredStreamEvent.fieldsLength(event);
-        next = 0;
+        fieldsLength = StoredStreamEvent.fieldsLength(event);
+        nextFieldPosition = 0;
         return this;
     }
 
     /** Starts before the first field in an encoded operation. */
     public StreamEventFieldCursor of(long address, int length) {
-        fields = address;
+        fieldsAddress = address;
         largeValue = 0;
-        end = length;
-        next = 0;
+        fieldsLength = length;
+        nextFieldPosition = 0;
         return this;
     }
 
-    /** Moves to the next field; false if there is none. */
+    /**
+     * Moves to the next field; false if there is none. A field is a one-byte name code, the length-prefixed name if
+     * that code is 0, and the length-prefixed value. Lengths are varints.
+     */
     public boolean next() {
-        if (next >= end) {
+        if (nextFieldPosition >= fieldsLength) {
             return false;
         }
-        code = fields != 0
-                ? RawMemory.getUnsignedByte(fields + next)
-                : RawMemory.getUnsignedByte(LargeValueAllocator.address(largeValue, next));
-        int at = next + 1;
+        code = fieldsAddress != 0
+                ? RawMemory.getUnsignedByte(fieldsAddress + nextFieldPosition)
+                : RawMemory.getUnsignedByte(LargeValueAllocator.address(largeValue, nextFieldPosition));
+        int position = nextFieldPosition + 1;
         nameLength = StreamEventFieldFormat.nameLength(code);
         if (code == 0) {
-            nameLength = varint(at);
-            at += StreamEventFieldFormat.varintBytes(nameLength);
-            namePosition = at;
-            at += nameLength;
+            nameLength = varint(position);
+            position += StreamEventFieldFormat.varintBytes(nameLength);
+            namePosition = position;
+            position += nameLength;
         }
-        valueLength = varint(at);
-        valuePosition = at + StreamEventFieldFormat.varintBytes(valueLength);
-        next = valuePosition + valueLength;
+        valueLength = varint(position);
+        valuePosition = position + StreamEventFieldFormat.varintBytes(valueLength);
+        nextFieldPosition = valuePosition + valueLength;
         return true;
     }
 
@@ -128,16 +131,20 @@ public final class StreamEventFieldCursor {
         if (valueLength != length) {
             return false;
         }
-        if (fields != 0) {
-            return RawMemory.same(fields + valuePosition, address, length);
+        if (fieldsAddress != 0) {
+            return RawMemory.same(fieldsAddress + valuePosition, address, length);
         }
-        int done = 0;
-        while (done < length) {
-            int part = Math.min(length - done, CHUNK_BYTES - ((valuePosition + done) & (CHUNK_BYTES - 1)));
-            if (!RawMemory.same(LargeValueAllocator.address(largeValue, valuePosition + done), address + done, part)) {
+        int comparedBytes = 0;
+        while (comparedBytes < length) {
+            int part = Math.min(
+                    length - comparedBytes, CHUNK_BYTES - ((valuePosition + comparedBytes) & (CHUNK_BYTES - 1)));
+            if (!RawMemory.same(
+                    LargeValueAllocator.address(largeValue, valuePosition + comparedBytes),
+                    address + comparedBytes,
+                    part)) {
                 return false;
             }
-            done += part;
+            comparedBytes += part;
         }
         return true;
     }
@@ -146,84 +153,90 @@ public final class StreamEventFieldCursor {
         if (valueLength != other.valueLength) {
             return false;
         }
-        int done = 0;
-        while (done < valueLength) {
-            int part = Math.min(HASHED_BYTES, valueLength - done);
+        int comparedBytes = 0;
+        while (comparedBytes < valueLength) {
+            int part = Math.min(HASH_BLOCK_BYTES, valueLength - comparedBytes);
             if (!RawMemory.same(
-                    contiguous(valuePosition + done, part), other.contiguous(other.valuePosition + done, part), part)) {
+                    contiguous(valuePosition + comparedBytes, part),
+                    other.contiguous(other.valuePosition + comparedBytes, part),
+                    part)) {
                 return false;
             }
-            done += part;
+            comparedBytes += part;
         }
         return true;
     }
 
     /** A hash of the value, which does not depend on how it is stored. */
     long valueHash(long seed) {
-        return hash(valuePosition, valueLength, seed);
+        return hashRange(valuePosition, valueLength, seed);
     }
 
     long nameHash(long seed) {
-        return code != 0 ? hash(nameAddress(), nameLength, seed) : hash(namePosition, nameLength, seed);
+        return code != 0 ? hash(nameAddress(), nameLength, seed) : hashRange(namePosition, nameLength, seed);
     }
 
-    private long hash(int from, int length, long seed) {
+    private long hashRange(int from, int length, long seed) {
         long hash = seed;
-        int at = 0;
+        int position = 0;
         do {
-            int part = Math.min(HASHED_BYTES, length - at);
-            hash = KeyHash.hash(contiguous(from + at, part), part, hash);
-            at += part;
-        } while (at < length);
+            int part = Math.min(HASH_BLOCK_BYTES, length - position);
+            hash = KeyHash.hash(contiguous(from + position, part), part, hash);
+            position += part;
+        } while (position < length);
         return hash;
     }
 
     /** The hash of a value at one address. */
     static long hash(long value, int length, long seed) {
         long hash = seed;
-        int at = 0;
+        int position = 0;
         do {
-            int part = Math.min(HASHED_BYTES, length - at);
-            hash = KeyHash.hash(value + at, part, hash);
-            at += part;
-        } while (at < length);
+            int part = Math.min(HASH_BLOCK_BYTES, length - position);
+            hash = KeyHash.hash(value + position, part, hash);
+            position += part;
+        } while (position < length);
         return hash;
     }
 
-    private long contiguous(int at, int length) {
-        long address = address(at, length);
+    /**
+     * Returns the address of a short range of the fields. A range that spans chunks is first copied to the scratch
+     * buffer.
+     */
+    private long contiguous(int position, int length) {
+        long address = address(position, length);
         if (address == 0 && length > 0) {
-            NativeBuffer copy = scratch == null ? new NativeBuffer(HASHED_BYTES) : scratch;
+            NativeBuffer copy = scratch == null ? new NativeBuffer(HASH_BLOCK_BYTES) : scratch;
             scratch = copy;
             address = copy.address();
-            copy(at, length, address);
+            copy(position, length, address);
         }
         return address;
     }
 
-    private long address(int at, int length) {
-        if (fields != 0) {
-            return fields + at;
+    private long address(int position, int length) {
+        if (fieldsAddress != 0) {
+            return fieldsAddress + position;
         }
-        boolean inOneChunk = (at & (CHUNK_BYTES - 1)) + (long) length <= CHUNK_BYTES;
-        return inOneChunk && length > 0 ? LargeValueAllocator.address(largeValue, at) : 0;
+        boolean inOneChunk = (position & (CHUNK_BYTES - 1)) + (long) length <= CHUNK_BYTES;
+        return inOneChunk && length > 0 ? LargeValueAllocator.address(largeValue, position) : 0;
     }
 
-    private void copy(int at, int length, long target) {
-        if (fields != 0) {
-            RawMemory.copy(fields + at, target, length);
+    private void copy(int position, int length, long target) {
+        if (fieldsAddress != 0) {
+            RawMemory.copy(fieldsAddress + position, target, length);
         } else if (length > 0) {
-            LargeValueAllocator.copy(largeValue, at, length, target);
+            LargeValueAllocator.copy(largeValue, position, length, target);
         }
     }
 
-    private int varint(int at) {
-        if (fields != 0) {
-            return StreamEventFieldFormat.varint(fields + at);
+    private int varint(int position) {
+        if (fieldsAddress != 0) {
+            return StreamEventFieldFormat.varint(fieldsAddress + position);
         }
         int number = 0;
         for (int i = 0; ; i++) {
-            int part = RawMemory.getByte(LargeValueAllocator.address(largeValue, at + i));
+            int part = RawMemory.getByte(LargeValueAllocator.address(largeValue, position + i));
             number |= (part & 0x7f) << (7 * i);
             if (part >= 0) {
                 return number;

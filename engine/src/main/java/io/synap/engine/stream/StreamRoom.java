@@ -54,11 +54,19 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
     }
 
     private final ShardStreamStore store;
+
+    /**
+     * The database and name. After a rename, open snapshots still see the value from the time at which they were
+     * opened.
+     */
     private final ImageVersionedValue<QualifiedRoomName> qualifiedName;
     /** The room's number in the shard's table, which is local to this replica. */
     final int number;
 
-    /** See {@link #epoch()}. During a restore it is 0 until the room's metadata is read. */
+    /**
+     * The sequence number of the operation that created the room. During a restore it is 0 until the room's metadata is
+     * read.
+     */
     long epoch;
 
     long created;
@@ -200,25 +208,27 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
 
     /** Counts existing events from this offset on. */
     long lengthFrom(long offset) {
+        // No event was removed from the middle, so the offsets give the count.
         if (length == countFrom(firstOffset())) {
             return countFrom(offset);
         }
         int chunkIndex = chunkOf(offset);
-        int before = chunk(chunkIndex).ceiling(offset);
+        int eventsBeforeInChunk = chunk(chunkIndex).ceiling(offset);
+        // The first sealedChunks chunks belong to history files, which keep their own counts.
         if (historyFiles != null && chunkIndex < sealedChunks) {
-            return length - historyFiles.lengthBefore(chunkIndex) - before;
+            return length - historyFiles.lengthBefore(chunkIndex) - eventsBeforeInChunk;
         }
         // Counts from the nearer end, because groups are usually near the start or the end.
         boolean isNearStart = chunkIndex - sealedChunks < chunkCount() - chunkIndex;
-        long others = isNearStart ? sealedLength() : 0;
+        long eventsInOtherChunks = isNearStart ? sealedLength() : 0;
         for (int other = isNearStart ? sealedChunks : chunkIndex + 1;
                 other < (isNearStart ? chunkIndex : chunkCount());
                 other++) {
-            others += chunk(other).count();
+            eventsInOtherChunks += chunk(other).count();
         }
         return isNearStart
-                ? length - others - before
-                : others + chunk(chunkIndex).count() - before;
+                ? length - eventsInOtherChunks - eventsBeforeInChunk
+                : eventsInOtherChunks + chunk(chunkIndex).count() - eventsBeforeInChunk;
     }
 
     /**
@@ -233,6 +243,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
             return true;
         }
         long nextExisting = ceiling(offset);
+        // The offset was used unless a gap that was skipped after a crash lies between it and the next existing event.
         return EpochSequenceNumbers.isContiguous(offset, nextExisting < 0 ? nextOffset - 1 : nextExisting);
     }
 
@@ -419,7 +430,10 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, Hist
         return RoomSliceReader.readBack(this, from, to, countMax, bytesMax, /* withFields= */ true, sink);
     }
 
-    /** Like {@link #read}, but sealed events are passed as outlines, so it never misses. */
+    /**
+     * Like {@link #read}, but passes sealed events as outlines (offset, id, time and size, without fields), so it never
+     * needs the disk.
+     */
     public long readOutlines(long from, long to, int countMax, long bytesMax, OperationResultSink sink) {
         return RoomSliceReader.read(this, from, to, countMax, bytesMax, /* withFields= */ false, sink);
     }

@@ -9,15 +9,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history files of a room, in offset order. Confined to its shard's lock. Their chunks are numbered from 0 across
- * all files.
+ * The history files of a room (a stream), in offset order. A history file holds the fields of old events on disk, and
+ * its outline describes those events in memory. The chunks of events are numbered from 0 across all files. Confined to
+ * its shard's lock.
  */
 public final class RoomHistoryFiles {
     private final HistoryFileOutlineReader reader = new HistoryFileOutlineReader();
-    /** The files. The entries before {@link #first} were removed and are null. */
+    /** The files. The entries before {@link #firstIndex} were removed and are null. */
     private final List<@Nullable SealedHistoryFile> files = new ArrayList<>();
 
-    private int first;
+    private int firstIndex;
     /** The offset of the oldest event; -1 until it is needed. */
     private long firstOffset = -1;
 
@@ -60,11 +61,11 @@ public final class RoomHistoryFiles {
     }
 
     public int size() {
-        return files.size() - first;
+        return files.size() - firstIndex;
     }
 
     public SealedHistoryFile get(int index) {
-        return Objects.requireNonNull(files.get(first + index));
+        return Objects.requireNonNull(files.get(firstIndex + index));
     }
 
     /** Returns the number of chunks before a file. */
@@ -111,14 +112,14 @@ public final class RoomHistoryFiles {
     /** The number of events before a chunk. */
     public long lengthBefore(int chunk) {
         SealedHistoryFile file = fileOfChunk(chunk);
-        long before = 0;
+        long eventCount = 0;
         for (int index = 0; get(index) != file; index++) {
-            before += get(index).count;
+            eventCount += get(index).count;
         }
         for (int index = chunk - chunksBefore(file) - 1; index >= 0; index--) {
-            before += file.count(index);
+            eventCount += file.count(index);
         }
-        return before;
+        return eventCount;
     }
 
     public void add(SealedHistoryFile file) {
@@ -131,13 +132,14 @@ public final class RoomHistoryFiles {
     public void remove(SealedHistoryFile file) {
         updateTotals(file, -1);
         if (file != get(0)) {
-            files.remove(first + fileIndexOf(file.layout.baseOffset()));
+            files.remove(firstIndex + fileIndexOf(file.layout.baseOffset()));
             return;
         }
-        files.set(first++, null);
-        if (first > size()) {
-            files.subList(0, first).clear();
-            first = 0;
+        files.set(firstIndex++, null);
+        // Compacts the list once the removed entries outnumber the live ones.
+        if (firstIndex > size()) {
+            files.subList(0, firstIndex).clear();
+            firstIndex = 0;
         }
     }
 
@@ -172,16 +174,16 @@ public final class RoomHistoryFiles {
         files.sort(Comparator.comparingLong(
                 file -> Objects.requireNonNull(file).layout.baseOffset()));
         long chunks = 0;
-        long next = 0;
+        long nextOffsetMin = 0;
         for (int index = 0; index < size(); index++) {
             SealedHistoryFile file = get(index);
-            if (file.layout.baseOffset() < next) {
+            if (file.layout.baseOffset() < nextOffsetMin) {
                 throw new IllegalStateException("image: history files of a room overlap");
             }
             file.firstChunk = chunks;
             chunks += file.chunkCount;
-            next = file.layout.lastOffset() + 1;
+            nextOffsetMin = file.layout.lastOffset() + 1;
         }
-        return next;
+        return nextOffsetMin;
     }
 }

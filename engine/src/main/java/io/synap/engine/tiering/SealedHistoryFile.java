@@ -35,7 +35,11 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
 
     public static final int EVENTS_MAX = 1 << 15;
     static final int ENTRY_BYTES = 16;
+
+    /** Selects the event index in the low 16 bits of a cause entry. */
     static final long INDEX_MASK = 0xffff;
+
+    /** The value of {@link #removedAt()} if no removed event awaits erasure. */
     public static final long NEVER = Long.MAX_VALUE;
 
     /** The logical size of this object, excluding the outline. */
@@ -69,7 +73,8 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     int count;
     long bytes;
 
-    // The lowest and the highest position of an event with a cause entry among the shard's appends.
+    // The lowest and highest append position of the events that have a cause entry. An append position orders an event
+    // among those of all rooms in the shard.
     long firstAppendPosition;
     long lastAppendPosition;
     /**
@@ -154,15 +159,15 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     }
 
     public long baseOffset(int chunk) {
-        return RawMemory.getLong(entry(chunk));
+        return RawMemory.getLong(directoryEntryAddress(chunk));
     }
 
     int eventsPosition(int chunk) {
-        return layout.eventsAt() + RawMemory.getInt(entry(chunk) + ENTRY_POSITION_OFFSET);
+        return layout.eventsAt() + RawMemory.getInt(directoryEntryAddress(chunk) + ENTRY_POSITION_OFFSET);
     }
 
     int firstIndex(int chunk) {
-        return RawMemory.getUnsignedShort(entry(chunk) + ENTRY_FIRST_INDEX_OFFSET);
+        return RawMemory.getUnsignedShort(directoryEntryAddress(chunk) + ENTRY_FIRST_INDEX_OFFSET);
     }
 
     /** The number of existing events. */
@@ -171,18 +176,18 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     }
 
     public int count(int chunk) {
-        return RawMemory.getUnsignedShort(entry(chunk) + ENTRY_LIVE_COUNT_OFFSET);
+        return RawMemory.getUnsignedShort(directoryEntryAddress(chunk) + ENTRY_LIVE_COUNT_OFFSET);
     }
 
     void putEntry(int chunk, long baseOffset, int position, int firstIndex, int events) {
-        long entry = entry(chunk);
+        long entry = directoryEntryAddress(chunk);
         RawMemory.putLong(entry, baseOffset);
         RawMemory.putInt(entry + ENTRY_POSITION_OFFSET, position);
         RawMemory.putShort(entry + ENTRY_FIRST_INDEX_OFFSET, (short) firstIndex);
         RawMemory.putShort(entry + ENTRY_LIVE_COUNT_OFFSET, (short) events);
     }
 
-    private long entry(int chunk) {
+    private long directoryEntryAddress(int chunk) {
         return LargeValueAllocator.address(outline, chunk * ENTRY_BYTES);
     }
 
@@ -192,24 +197,28 @@ public final class SealedHistoryFile extends CopyOnWriteUnit {
     }
 
     public boolean isRemoved(int index) {
-        return (RawMemory.getLong(removals(index)) >>> index & 1) != 0;
+        // A long shift uses only the low six bits of the index, which select the bit within the word.
+        return (RawMemory.getLong(removalWordAddress(index)) >>> index & 1) != 0;
     }
 
     /** Removes a live event, and its chunk if that becomes empty. */
     public void remove(int chunk, int index, long eventBytes, long now) {
         recordRemoval(now);
-        RawMemory.putLong(removals(index), RawMemory.getLong(removals(index)) | 1L << index);
+        RawMemory.putLong(removalWordAddress(index), RawMemory.getLong(removalWordAddress(index)) | 1L << index);
         count--;
         bytes -= eventBytes;
-        int left = count(chunk) - 1;
-        RawMemory.putShort(entry(chunk) + ENTRY_LIVE_COUNT_OFFSET, (short) left);
-        if (left == 0) {
+        int remainingEvents = count(chunk) - 1;
+        RawMemory.putShort(directoryEntryAddress(chunk) + ENTRY_LIVE_COUNT_OFFSET, (short) remainingEvents);
+        if (remainingEvents == 0) {
             chunkCount--;
-            RawMemory.copy(entry(chunk) + ENTRY_BYTES, entry(chunk), (long) (chunkCount - chunk) * ENTRY_BYTES);
+            RawMemory.copy(
+                    directoryEntryAddress(chunk) + ENTRY_BYTES,
+                    directoryEntryAddress(chunk),
+                    (long) (chunkCount - chunk) * ENTRY_BYTES);
         }
     }
 
-    private long removals(int index) {
+    private long removalWordAddress(int index) {
         return LargeValueAllocator.address(outline, layout.removalsAt() + index / Long.SIZE * Long.BYTES);
     }
 

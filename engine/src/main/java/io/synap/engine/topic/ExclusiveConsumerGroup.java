@@ -55,7 +55,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     /** For each partition the member that lost it and has not released it yet. */
     private final @Nullable ConsumerGroupMember[] holders;
 
-    private final long[] committed;
+    private final long[] committedOffsets;
     private long generation;
     /**
      * Whether a crash may have lost the latest generations. The next assignment then skips ahead, so that their numbers
@@ -83,8 +83,8 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         this.createdMillis = createdMillis;
         this.owners = new ConsumerGroupMember[partitions];
         this.holders = new ConsumerGroupMember[partitions];
-        this.committed = new long[partitions];
-        Arrays.fill(committed, ExclusiveGroupState.NONE);
+        this.committedOffsets = new long[partitions];
+        Arrays.fill(committedOffsets, ExclusiveGroupState.NONE);
     }
 
     static ExclusiveConsumerGroup create(CreateGroup create, long now) {
@@ -116,7 +116,13 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         return generation;
     }
 
-    /** Adds a member; the caller must assign the partitions again. */
+    /**
+     * Adds a member; the caller must assign the partitions again.
+     *
+     * @param timeoutMillis the session timeout; 0 for the group's default
+     * @param number the sequence number of the join, which distinguishes members that use the same id
+     * @param cooperative whether the member keeps revoked partitions until it releases them
+     */
     ConsumerGroupMember add(byte[] id, long timeoutMillis, long number, long now, boolean cooperative) {
         long timeout = timeoutMillis == 0 ? sessionTimeoutMillis : timeoutMillis;
         ConsumerGroupMember member = new ConsumerGroupMember(this, id, timeout, number, now + timeout);
@@ -185,18 +191,24 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         skipPending = false;
         assignedMillis = now;
         List<ConsumerGroupMember> sorted = indexMembers();
-        int[] previous = indexes(owners);
-        int[] after = PartitionAssignor.assign(strategy, sorted.size(), previous);
-        for (int partition = 0; partition < after.length; partition++) {
-            setOwner(partition, after[partition] == PartitionAssignor.NO_OWNER ? null : sorted.get(after[partition]));
+        int[] previous = memberIndexes(owners);
+        int[] assignment = PartitionAssignor.assign(strategy, sorted.size(), previous);
+        for (int partition = 0; partition < assignment.length; partition++) {
+            setOwner(
+                    partition,
+                    assignment[partition] == PartitionAssignor.NO_OWNER ? null : sorted.get(assignment[partition]));
         }
     }
 
+    /**
+     * Assigns a partition. A cooperative previous owner becomes its holder; assigning it back to the holder cancels the
+     * revocation.
+     */
     private void setOwner(int partition, @Nullable ConsumerGroupMember next) {
-        ConsumerGroupMember last = owners[partition];
+        ConsumerGroupMember previousOwner = owners[partition];
         ConsumerGroupMember holder = holders[partition];
-        if (holder == null && last != null && last.cooperative && !last.equals(next)) {
-            holders[partition] = last;
+        if (holder == null && previousOwner != null && previousOwner.cooperative && !previousOwner.equals(next)) {
+            holders[partition] = previousOwner;
         } else if (holder != null && holder.equals(next)) {
             holders[partition] = null;
         }
@@ -204,12 +216,12 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     }
 
     /** The member that may commit offsets of a partition. */
-    private @Nullable ConsumerGroupMember reader(int partition) {
+    private @Nullable ConsumerGroupMember committingMember(int partition) {
         ConsumerGroupMember holder = holders[partition];
         return holder == null ? owners[partition] : holder;
     }
 
-    /** Sets the indexes of the members. */
+    /** Returns the members in id order, and stores each member's position in its {@code index} field. */
     private List<ConsumerGroupMember> indexMembers() {
         List<ConsumerGroupMember> sorted = new ArrayList<>(members.values());
         for (int index = 0; index < sorted.size(); index++) {
@@ -218,7 +230,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         return sorted;
     }
 
-    private static int[] indexes(@Nullable ConsumerGroupMember[] byPartition) {
+    private static int[] memberIndexes(@Nullable ConsumerGroupMember[] byPartition) {
         int[] indexes = new int[byPartition.length];
         for (int partition = 0; partition < indexes.length; partition++) {
             ConsumerGroupMember member = byPartition[partition];
@@ -238,7 +250,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
             return error;
         }
         for (PartitionOffset offset : offsets) {
-            if (!member.equals(reader(offset.partition()))) {
+            if (!member.equals(committingMember(offset.partition()))) {
                 return ErrorCode.PARTITION_NOT_ASSIGNED;
             }
         }
@@ -255,7 +267,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     @Nullable
     ErrorCode offsetsError(List<PartitionOffset> offsets) {
         for (PartitionOffset offset : offsets) {
-            if (offset.partition() < 0 || offset.partition() >= committed.length) {
+            if (offset.partition() < 0 || offset.partition() >= committedOffsets.length) {
                 return ErrorCode.PARTITION_NOT_FOUND;
             }
             if (offset.offset() < 0) {
@@ -266,14 +278,14 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     }
 
     void commit(List<PartitionOffset> offsets) {
-        offsets.forEach(offset -> committed[offset.partition()] = offset.offset());
+        offsets.forEach(offset -> committedOffsets[offset.partition()] = offset.offset());
     }
 
     long usedBytes() {
         return OVERHEAD_BYTES
                 + (long) name.length
                 + sourceName.length()
-                + (long) PARTITION_BYTES * committed.length
+                + (long) PARTITION_BYTES * committedOffsets.length
                 + memberBytes;
     }
 
@@ -281,10 +293,13 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         Map<ConsumerGroupMember, List<Integer>> owned = new HashMap<>();
         Map<ConsumerGroupMember, List<Integer>> revoked = new HashMap<>();
         for (int partition = 0; partition < owners.length; partition++) {
-            ConsumerGroupMember reader = reader(partition);
+            ConsumerGroupMember reader = committingMember(partition);
             if (reader != null) {
-                Map<ConsumerGroupMember, List<Integer>> kind = holders[partition] == null ? owned : revoked;
-                kind.computeIfAbsent(reader, first -> new ArrayList<>()).add(partition);
+                Map<ConsumerGroupMember, List<Integer>> partitionsByMember =
+                        holders[partition] == null ? owned : revoked;
+                partitionsByMember
+                        .computeIfAbsent(reader, first -> new ArrayList<>())
+                        .add(partition);
             }
         }
         List<ExclusiveGroupState.MemberState> states = new ArrayList<>(members.size());
@@ -306,7 +321,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
                 generation,
                 assignedMillis,
                 List.copyOf(states),
-                Arrays.stream(committed).boxed().toList(),
+                Arrays.stream(committedOffsets).boxed().toList(),
                 createdMillis);
     }
 
@@ -339,28 +354,28 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
             digest = KeyHash.mix(digest, member.deadline);
             digest = KeyHash.mix(digest, member.cooperative ? 1 : 0);
         }
-        int[] indexes = indexes(owners);
-        int[] holding = indexes(holders);
+        int[] indexes = memberIndexes(owners);
+        int[] holderIndexes = memberIndexes(holders);
         for (int partition = 0; partition < indexes.length; partition++) {
             digest = KeyHash.mix(digest, indexes[partition]);
-            digest = KeyHash.mix(digest, holding[partition]);
-            digest = KeyHash.mix(digest, committed[partition]);
+            digest = KeyHash.mix(digest, holderIndexes[partition]);
+            digest = KeyHash.mix(digest, committedOffsets[partition]);
         }
         return digest;
     }
 
     @Override
     protected long imageBytes() {
-        long ids = 0;
+        long idBytes = 0;
         for (byte[] id : members.keySet()) {
-            ids += id.length;
+            idBytes += id.length;
         }
         long body = FIXED_BODY_BYTES
                 + (long) sourceName.length()
                 + (long) MEMBER_BODY_BYTES * members.size()
-                + ids
-                + (long) PARTITION_BODY_BYTES * committed.length
-                + (hasCooperativeMember() ? (long) members.size() + (long) Integer.BYTES * committed.length : 0);
+                + idBytes
+                + (long) PARTITION_BODY_BYTES * committedOffsets.length
+                + (hasCooperativeMember() ? (long) members.size() + (long) Integer.BYTES * committedOffsets.length : 0);
         return ShardImageBuffer.itemBytes(0, name.length, body);
     }
 
@@ -369,7 +384,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         ShardImageItemWriter body = target.begin(0, OperationType.TOPIC_GROUP_ITEM, name)
                 .putByte(source.code())
                 .putBytes(sourceName.toArray())
-                .putInt(committed.length)
+                .putInt(committedOffsets.length)
                 .putByte(strategy.code())
                 .putLong(sessionTimeoutMillis)
                 .putLong(createdMillis)
@@ -382,14 +397,14 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
                     .putLong(member.number)
                     .putLong(member.deadline);
         }
-        int[] indexes = indexes(owners);
+        int[] indexes = memberIndexes(owners);
         for (int partition = 0; partition < indexes.length; partition++) {
-            body.putInt(indexes[partition]).putLong(committed[partition]);
+            body.putInt(indexes[partition]).putLong(committedOffsets[partition]);
         }
         body.putByte(skipPending ? 1 : 0);
         if (hasCooperativeMember()) {
             members.values().forEach(member -> body.putByte(member.cooperative ? 1 : 0));
-            for (int holder : indexes(holders)) {
+            for (int holder : memberIndexes(holders)) {
                 body.putInt(holder);
             }
         }
@@ -421,7 +436,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
             int owner = body.getInt();
             check(owner >= PartitionAssignor.NO_OWNER && owner < count, "the owner of a partition is not a member");
             group.owners[partition] = owner == PartitionAssignor.NO_OWNER ? null : sorted.get(owner);
-            group.committed[partition] = body.getLong();
+            group.committedOffsets[partition] = body.getLong();
         }
         // Images of earlier versions end here.
         group.skipPending = body.hasMore() && body.getByte() != 0;

@@ -43,7 +43,9 @@ import org.jspecify.annotations.Nullable;
  * other member has received its partitions.
  */
 public final class ShardTopicStore implements DataTypeStore {
+    /** The registry through which open snapshots copy a topic or group before it changes. */
     private final CopyOnWriteUnitRegistry units;
+
     private final NameTable<TopicMetadata> topics;
     private final NameTable<ExclusiveConsumerGroup> groups;
     /** All members of all groups, ordered by the end of their sessions. */
@@ -54,10 +56,10 @@ public final class ShardTopicStore implements DataTypeStore {
     private final SingleWriterCounter topicCount = new SingleWriterCounter();
     private final ExclusiveGroupCounts groupCounts = new ExclusiveGroupCounts();
 
-    public ShardTopicStore(ShardResources parts) {
-        units = parts.units();
-        topics = new NameTable<>(parts.hashSeed());
-        groups = new NameTable<>(parts.hashSeed());
+    public ShardTopicStore(ShardResources resources) {
+        units = resources.units();
+        topics = new NameTable<>(resources.hashSeed());
+        groups = new NameTable<>(resources.hashSeed());
     }
 
     /** The number of topics. From any thread. */
@@ -169,18 +171,18 @@ public final class ShardTopicStore implements DataTypeStore {
             return;
         }
         ErrorCode error = switch (decoded) {
-            case CreateTopic create -> create(create, name, length, now);
+            case CreateTopic create -> createTopic(create, name, length, now);
             case TopicOperation.DeleteTopic ignored -> deleteTopic(name, length);
-            case CreateGroup create -> create(create, name, length, now);
+            case CreateGroup create -> createGroup(create, name, length, now);
             case TopicOperation.DeleteGroup ignored -> deleteGroup(name, length);
-            case Join join -> onGroup(name, length, outcome, group -> join(group, join, sequence, now));
+            case Join join -> executeOnGroup(name, length, outcome, group -> join(group, join, sequence, now));
             case TopicOperation.Leave leave ->
-                onGroup(name, length, outcome, group -> leave(group, leave.member(), now));
+                executeOnGroup(name, length, outcome, group -> leave(group, leave.member(), now));
             case TopicOperation.Heartbeat heartbeat ->
-                onGroup(name, length, outcome, group -> heartbeat(group, heartbeat.member(), now));
-            case Commit commit -> onGroup(name, length, outcome, group -> commit(group, commit, now));
-            case ResetOffsets reset -> onGroup(name, length, outcome, group -> reset(group, reset, now));
-            case TopicOperation.ResumeSessions ignored -> resume(now);
+                executeOnGroup(name, length, outcome, group -> heartbeat(group, heartbeat.member(), now));
+            case Commit commit -> executeOnGroup(name, length, outcome, group -> commit(group, commit, now));
+            case ResetOffsets reset -> executeOnGroup(name, length, outcome, group -> resetOffsets(group, reset, now));
+            case TopicOperation.ResumeSessions ignored -> renewAllSessions(now);
         };
         if (error == null) {
             outcome.markApplied(0);
@@ -224,29 +226,29 @@ public final class ShardTopicStore implements DataTypeStore {
         ErrorCode execute(ExclusiveConsumerGroup group);
     }
 
-    private @Nullable ErrorCode onGroup(long name, int length, OperationOutcome outcome, GroupAction action) {
+    private @Nullable ErrorCode executeOnGroup(long name, int length, OperationOutcome outcome, GroupAction action) {
         ExclusiveConsumerGroup group = groups.find(name, length);
         if (group == null) {
             return ErrorCode.GROUP_NOT_FOUND;
         }
-        long before = group.usedBytes();
+        long usedBytesBefore = group.usedBytes();
         ErrorCode error = action.execute(group);
         if (error == null) {
-            usedBytes.add(group.usedBytes() - before);
+            usedBytes.add(group.usedBytes() - usedBytesBefore);
             outcome.setNumber(group.generation());
         }
         return error;
     }
 
-    private @Nullable ErrorCode create(CreateTopic create, long name, int length, long now) {
+    private @Nullable ErrorCode createTopic(CreateTopic create, long name, int length, long now) {
         if (topics.find(name, length) != null) {
             return ErrorCode.TOPIC_EXISTS;
         }
-        add(new TopicMetadata(create.topic().toArray(), create.partitions(), now));
+        addTopic(new TopicMetadata(create.topic().toArray(), create.partitions(), now));
         return null;
     }
 
-    private void add(TopicMetadata topic) {
+    private void addTopic(TopicMetadata topic) {
         topics.add(topic);
         partitionCounts.put(Bytes.of(topic.name), topic.partitions);
         units.add(topic);
@@ -268,15 +270,15 @@ public final class ShardTopicStore implements DataTypeStore {
         return null;
     }
 
-    private @Nullable ErrorCode create(CreateGroup create, long name, int length, long now) {
+    private @Nullable ErrorCode createGroup(CreateGroup create, long name, int length, long now) {
         if (groups.find(name, length) != null) {
             return ErrorCode.GROUP_EXISTS;
         }
-        add(ExclusiveConsumerGroup.create(create, now));
+        addGroup(ExclusiveConsumerGroup.create(create, now));
         return null;
     }
 
-    private void add(ExclusiveConsumerGroup group) {
+    private void addGroup(ExclusiveConsumerGroup group) {
         groups.add(group);
         units.add(group);
         sessions.addAll(group.members());
@@ -323,6 +325,7 @@ public final class ShardTopicStore implements DataTypeStore {
         if (join.generation() > 0) {
             return ErrorCode.MEMBER_NOT_FOUND;
         }
+        // A cooperative member keeps a revoked partition until it releases it, as in Kafka's incremental rebalancing.
         boolean cooperative = join.generation() >= 0;
         ConsumerGroupMember added =
                 group.add(join.member().toArray(), join.sessionTimeoutMillis(), sequence, now, cooperative);
@@ -383,20 +386,21 @@ public final class ShardTopicStore implements DataTypeStore {
         return null;
     }
 
-    private @Nullable ErrorCode reset(ExclusiveConsumerGroup group, ResetOffsets reset, long now) {
+    private @Nullable ErrorCode resetOffsets(ExclusiveConsumerGroup group, ResetOffsets reset, long now) {
         ErrorCode error = group.offsetsError(reset.offsets());
         if (error != null) {
             return error;
         }
         units.beforeChange(group);
         group.commit(reset.offsets());
+        // Starting another generation fences commits that are based on the old offsets.
         if (!group.members().isEmpty()) {
             group.assign(now);
         }
         return null;
     }
 
-    private @Nullable ErrorCode resume(long now) {
+    private @Nullable ErrorCode renewAllSessions(long now) {
         for (ConsumerGroupMember member : List.copyOf(sessions)) {
             units.beforeChange(member.group);
             renew(member, now);
@@ -447,11 +451,11 @@ public final class ShardTopicStore implements DataTypeStore {
         switch (EncodedOperation.type(item)) {
             case OperationType.TOPIC_ITEM -> {
                 check(topics.find(EncodedOperation.key(item), name.length) == null, "a topic occurs twice");
-                add(TopicMetadata.read(name, body));
+                addTopic(TopicMetadata.read(name, body));
             }
             case OperationType.TOPIC_GROUP_ITEM -> {
                 check(groups.find(EncodedOperation.key(item), name.length) == null, "a group occurs twice");
-                add(ExclusiveConsumerGroup.read(name, body));
+                addGroup(ExclusiveConsumerGroup.read(name, body));
             }
             default -> check(/* condition= */ false, "it has the unknown type " + EncodedOperation.type(item));
         }

@@ -70,7 +70,8 @@ final class CronExpression {
             "0 0 * * *",
             "@hourly",
             "0 * * * *");
-    private static final Pattern PART = Pattern.compile("(\\*|(\\d{1,2}|[A-Z]{3})(-(\\d{1,2}|[A-Z]{3}))?)(/\\d{1,2})?");
+    private static final Pattern STANDARD_ITEM =
+            Pattern.compile("(\\*|(\\d{1,2}|[A-Z]{3})(-(\\d{1,2}|[A-Z]{3}))?)(/\\d{1,2})?");
     private static final CronParser PARSER = new CronParser(CronDefinitionBuilder.defineCron()
             .withSeconds()
             .withStrictRange()
@@ -110,10 +111,10 @@ final class CronExpression {
     private CronExpression(String[] fields, ZoneId zone) {
         // The fields are: 0 second, 1 minute, 2 hour, 3 day of month, 4 month, 5 day of week.
         String[] plain = fields.clone();
-        DayField ofMonth = DayField.of(fields[3], CronDayRules::ofDayOfMonth);
-        DayField ofWeek = DayField.of(fields[5], CronDayRules::ofDayOfWeek);
-        plain[3] = ofMonth.plainText();
-        plain[5] = ofWeek.plainText();
+        DayField dayOfMonthField = DayField.of(fields[3], CronDayRules::ofDayOfMonth);
+        DayField dayOfWeekField = DayField.of(fields[5], CronDayRules::ofDayOfWeek);
+        plain[3] = dayOfMonthField.plainText();
+        plain[5] = dayOfWeekField.plainText();
         IntStream.range(0, plain.length).forEach(index -> checkItems(index, plain[index]));
         // The parser reads SUN as 7, which is right only at the end of a range.
         plain[5] = plain[5].replaceAll("(?<!-)SUN", "0").replace("0-SUN", "0-0");
@@ -125,16 +126,22 @@ final class CronExpression {
         BitSet monthDays = values(parsed.retrieve(CronFieldName.DAY_OF_MONTH));
         BitSet weekdays = values(parsed.retrieve(CronFieldName.DAY_OF_WEEK));
         weekdays.set(DayOfWeek.SUNDAY.getValue(), weekdays.get(0) || weekdays.get(DayOfWeek.SUNDAY.getValue()));
-        Predicate<LocalDate> day = ofMonth.dates(date -> monthDays.get(date.getDayOfMonth()));
+        Predicate<LocalDate> day = dayOfMonthField.dates(date -> monthDays.get(date.getDayOfMonth()));
         Predicate<LocalDate> weekday =
-                ofWeek.dates(date -> weekdays.get(date.getDayOfWeek().getValue()));
+                dayOfWeekField.dates(date -> weekdays.get(date.getDayOfWeek().getValue()));
         // As in Vixie cron, if both day fields are restricted, a date needs to match only one of them.
-        days = ofMonth.isStar() || ofWeek.isStar() ? day.and(weekday) : day.or(weekday);
+        days = dayOfMonthField.isStar() || dayOfWeekField.isStar() ? day.and(weekday) : day.or(weekday);
         hasFixedTimeOfDay = !fields[1].startsWith("*") && !fields[2].startsWith("*");
         this.zone = zone.getRules();
     }
 
-    /** A day field, split into the items of Vixie cron and those of {@link CronDayRules}. */
+    /**
+     * A day-of-month or day-of-week field.
+     *
+     * @param isStar whether the field starts with a wildcard
+     * @param plain the standard Vixie cron items
+     * @param rules matches the dates of the Quartz-style items with L, W or #, which {@link CronDayRules} parses
+     */
     private record DayField(boolean isStar, List<String> plain, Predicate<LocalDate> rules) {
         static DayField of(String field, Function<String, Optional<Predicate<LocalDate>>> parser) {
             String text = field.equals("?") ? "*" : field;
@@ -162,7 +169,7 @@ final class CronExpression {
     /** Validates the syntax of a field, because cron-utils silently ignores some invalid text. */
     private static void checkItems(int index, String field) {
         for (String item : field.split(",", -1)) {
-            if (!PART.matcher(item).matches()) {
+            if (!STANDARD_ITEM.matcher(item).matches()) {
                 String hint = switch (index) {
                     case 3 -> "; the day of month also takes L, L-3, LW, 15W, or ? alone";
                     case 5 -> "; the day of week also takes FRIL, FRI#3, or ? alone";
@@ -195,33 +202,34 @@ final class CronExpression {
 
     private static BitSet values(CronField field) {
         BitSet values = new BitSet();
-        add(field.getExpression(), 1, field.getConstraints(), values);
+        addMatchingValues(field.getExpression(), 1, field.getConstraints(), values);
         return values;
     }
 
-    private static void add(FieldExpression expression, int step, FieldConstraints range, BitSet to) {
+    private static void addMatchingValues(FieldExpression expression, int step, FieldConstraints range, BitSet to) {
         switch (expression) {
-            case And list -> list.getExpressions().forEach(each -> add(each, 1, range, to));
+            case And list -> list.getExpressions().forEach(each -> addMatchingValues(each, 1, range, to));
             case Every every
             when every.getExpression() instanceof On start ->
-                add(
+                addRange(
                         start.getTime().getValue(),
                         range.getEndRange(),
                         every.getPeriod().getValue(),
                         to);
-            case Every every -> add(every.getExpression(), every.getPeriod().getValue(), range, to);
+            case Every every ->
+                addMatchingValues(every.getExpression(), every.getPeriod().getValue(), range, to);
             case Between between ->
-                add(
+                addRange(
                         (Integer) between.getFrom().getValue(),
                         (Integer) between.getTo().getValue(),
                         step,
                         to);
             case On one -> to.set(one.getTime().getValue());
-            default -> add(range.getStartRange(), range.getEndRange(), step, to);
+            default -> addRange(range.getStartRange(), range.getEndRange(), step, to);
         }
     }
 
-    private static void add(int first, int last, int step, BitSet to) {
+    private static void addRange(int first, int last, int step, BitSet to) {
         if (step < 1 || first > last) {
             throw new IllegalArgumentException("a range must ascend, and a step must be at least 1");
         }
@@ -236,20 +244,25 @@ final class CronExpression {
         while (true) {
             ZoneOffset offset = zone.getOffset(from);
             LocalDateTime local = LocalDateTime.ofInstant(from, offset);
-            ZoneOffsetTransition last = zone.previousTransition(from.plusSeconds(1));
-            if (hasFixedTimeOfDay && last != null && last.getDuration().abs().compareTo(SHIFT_MAX) < 0) {
+            ZoneOffsetTransition previousTransition = zone.previousTransition(from.plusSeconds(1));
+            if (hasFixedTimeOfDay
+                    && previousTransition != null
+                    && previousTransition.getDuration().abs().compareTo(SHIFT_MAX) < 0) {
                 // Resume from the local time just before the clock change. Skipped local times then fire at the change,
                 // and repeated ones do not fire twice.
-                boolean skipped = last.isGap() && last.getInstant().equals(from);
-                local = skipped || local.isBefore(last.getDateTimeBefore()) ? last.getDateTimeBefore() : local;
+                boolean skipped = previousTransition.isGap()
+                        && previousTransition.getInstant().equals(from);
+                local = skipped || local.isBefore(previousTransition.getDateTimeBefore())
+                        ? previousTransition.getDateTimeBefore()
+                        : local;
             }
             Optional<Instant> tick = firstMatch(local, end).map(time -> time.toInstant(offset));
-            ZoneOffsetTransition change = zone.nextTransition(from);
-            if (tick.isEmpty() || change == null || tick.get().isBefore(change.getInstant())) {
+            ZoneOffsetTransition nextTransition = zone.nextTransition(from);
+            if (tick.isEmpty() || nextTransition == null || tick.get().isBefore(nextTransition.getInstant())) {
                 return Math.max(
                         from.toEpochMilli(), tick.map(Instant::toEpochMilli).orElse(NEVER));
             }
-            from = change.getInstant();
+            from = nextTransition.getInstant();
         }
     }
 

@@ -40,7 +40,10 @@ final class JobDispatcher {
     private final JobRunHistory runs;
     private final JobExecutor jobExecutor;
     private final Queues<byte[]> queues;
+
+    /** The heap budget for running jobs: an eighth of the extensions' heap limit. */
     private final long heapBytesMax;
+
     private final AtomicLong heapBytes;
     private final QueuePollBackoff pollBackoff =
             new QueuePollBackoff(() -> Math.floorDiv(System.nanoTime(), 1_000_000));
@@ -108,6 +111,8 @@ final class JobDispatcher {
         List<JobType> jobTypes = renewLeasesAndListTypes();
         for (JobType type : jobTypes) {
             if (pollBackoff.isDue(type.id())) {
+                // Schedule the next poll with backoff. Starting a job calls wake, which makes the type due again at
+                // once.
                 pollBackoff.recordPoll(type.id(), /* hasChanged= */ false, /* isEmpty= */ false);
                 runs.stats(type)
                         .filter(queue -> queue.ready() > 0 && hasCapacity(type, queue))
@@ -115,7 +120,7 @@ final class JobDispatcher {
                                 .receive(
                                         type.queue(),
                                         ReceiveOptions.none().max(1).lease(LEASE))
-                                .forEach(delivery -> begin(new Attempt(type.id(), delivery))));
+                                .forEach(delivery -> startAttempt(new Attempt(type.id(), delivery))));
             }
         }
         return pollBackoff.shortestPauseMillis(
@@ -151,12 +156,13 @@ final class JobDispatcher {
                         && runningBytes.getSum() + nextJobBytes <= heapBytesMax - heapBytes.get() - nextJobBytes);
     }
 
-    private synchronized void begin(Attempt attempt) {
+    private synchronized void startAttempt(Attempt attempt) {
         JobType type = types.get(attempt.type());
         if (type == null) {
             release(attempt.delivery());
             return;
         }
+        // Move the type to the end of the round-robin order.
         types.putLast(type.id(), type);
         long bytes = estimateHeapBytes(attempt.delivery().payload().length);
         heapBytes.addAndGet(bytes);

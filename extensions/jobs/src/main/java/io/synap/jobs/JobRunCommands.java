@@ -35,7 +35,11 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** The commands that enqueue jobs, record workers' progress reports, and list the run history. Thread-safe. */
+/**
+ * The commands that enqueue jobs, record workers' progress reports, and list runs. A job is a queue message, and its
+ * run is its history entry. {@code jobStore.with} passes the store's cached contents to a handler under the store's
+ * lock. Thread-safe.
+ */
 final class JobRunCommands {
     private static final int PAYLOAD_BYTES_MAX = 256 << 10;
     private static final int RESULT_BYTES_MAX = 4 << 10;
@@ -99,6 +103,7 @@ final class JobRunCommands {
         String id = request.has(KEY) ? type.id() + ":" + idempotencyKey(request) : "job-" + UUID.randomUUID();
         CompletionNotifier.Recipient recipient = request.caller().recipient();
         String correlationHeader = TextTruncation.line(request.header("x-correlation-id"));
+        // The cron firing time is 0, because this job is started on request.
         UnpublishedJob.Cause cause = new UnpublishedJob.Cause(
                 schedule,
                 0,
@@ -120,7 +125,7 @@ final class JobRunCommands {
         if (run.is(JobRun.CANCELLED)) {
             // The queue rejected the message. Remove the run, or a retry with the same key would return it instead of
             // publishing.
-            contents.remove(List.of(run));
+            contents.removeRuns(List.of(run));
             throw new SynapException(ErrorCode.QUEUE_FULL, run.state().error());
         }
         return ExtensionReply.of(run.json());
@@ -134,6 +139,7 @@ final class JobRunCommands {
         return request.text(KEY);
     }
 
+    /** Stores a worker's progress, note or result for the job that it has leased, and extends the lease. */
     private ExtensionReply report(JobStore.Contents contents, ExtensionRequest request) {
         JobType type = JobTypeRegistry.findAuthorized(contents, request, Permission.READ);
         if (type.runsInServer()) {
@@ -168,6 +174,7 @@ final class JobRunCommands {
         JobRun.State state = currentRun.state();
         JobRun run = currentRun.with(state.withProgress(
                 percent < 0 ? state.progress() : (int) percent, request.has(NOTE) ? note : state.note()));
+        // Update the queue checkpoint too, so that the next queue poll does not count this delivery again.
         List<JobStore.Item> extraItems = new ArrayList<>(List.of(JobRunTracker.checkpointIncluding(contents, run)));
         if (request.has(RESULT)) {
             extraItems.add(new JobStore.Result(run.id(), result));

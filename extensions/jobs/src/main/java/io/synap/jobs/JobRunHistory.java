@@ -39,6 +39,7 @@ final class JobRunHistory {
     /** The limit on open runs across all job types. Each run takes a few hundred bytes of heap. */
     private static final int OPEN_MAX = 20_000;
 
+    /** The limit on retained finished runs, divided equally among the job types. */
     private static final int ENDED_MAX = 10_000;
 
     /** An upper bound on the storage for one scheduled job, including its message and run. */
@@ -152,11 +153,14 @@ final class JobRunHistory {
                 .orElse(List.of());
         List<JobRun> oldest =
                 longest.stream().limit(Math.min(BATCH_MAX, longest.size() / 2)).toList();
-        contents.remove(oldest);
+        contents.removeRuns(oldest);
         return !oldest.isEmpty();
     }
 
-    /** Publishes jobs and stores items atomically. */
+    /**
+     * Publishes the jobs and stores their runs and {@code extraItems} in one transaction. Then stores each run's
+     * message id, or cancels the run if the queue refused its message.
+     */
     void publish(
             JobStore.Contents contents,
             JobType type,
@@ -164,6 +168,7 @@ final class JobRunHistory {
             List<? extends JobStore.Item> extraItems) {
         List<JobStore.Item> items = new ArrayList<>(extraItems);
         if (contents.find(JobType.class, type.id()).isEmpty()) {
+            // A built-in type is not stored until its first job.
             items.add(type);
         }
         List<Value> responses = contents.commit(items, jobs);
@@ -261,7 +266,9 @@ final class JobRunHistory {
         int from = 0;
         do {
             List<JobRun> batch = runs.subList(from, Math.min(runs.size(), from + BATCH_MAX));
-            List<JobRun> ended = batch.stream()
+            // Select the finished runs whose status or attempt count differs from the stored one, so that each outcome
+            // is notified once.
+            List<JobRun> newlyFinished = batch.stream()
                     .filter(run -> !run.isOpen()
                             && contents.find(JobRun.class, run.id())
                                     .filter(before -> before.is(run.state().status())
@@ -273,7 +280,7 @@ final class JobRunHistory {
             List<JobStore.Item> items = new ArrayList<>(batch);
             items.addAll(from >= runs.size() ? extraItems : List.of());
             contents.record(items);
-            ended.forEach(run -> notifyFinished(type, run));
+            newlyFinished.forEach(run -> notifyFinished(type, run));
         } while (from < runs.size());
         trim(contents, type);
         if (!type.runsInServer()) {
@@ -287,6 +294,7 @@ final class JobRunHistory {
         if (type.runsInServer() && run.is(JobRun.DEAD)) {
             LOG.warn("the job {} of the type {} has failed: {}", run.id(), type.id(), state.error());
         }
+        // The duration is -1 if the start time is unknown.
         counters.recordFinished(
                 run.type(),
                 state.status(),
@@ -308,14 +316,17 @@ final class JobRunHistory {
         notifier.completed(run.recipient(), run.id(), "job", run.is(JobRun.COMPLETED), data);
     }
 
-    /** Dead runs have a bound of their own, so that completed ones do not evict those that can be redriven. */
+    /**
+     * Removes the type's oldest finished runs beyond the limit. Dead-lettered runs are limited separately, so that
+     * completed runs do not evict runs that can be redriven.
+     */
     void trim(JobStore.Contents contents, JobType type) {
         int runsMax = Math.min(
                 settings.historyMax(),
                 ENDED_MAX / Math.max(1, contents.list(JobType.class).size()));
         for (JobStore.Group group : List.of(JobStore.Group.DEAD, JobStore.Group.ENDED)) {
             Collection<JobRun> runs = contents.runs(type.id(), group);
-            contents.remove(
+            contents.removeRuns(
                     runs.stream().limit(Math.max(0, runs.size() - runsMax)).toList());
         }
     }

@@ -34,18 +34,22 @@ final class JobRunTracker {
 
     private final JobCounters counters;
     private final LogProjectStore store;
-    private final JobRunHistory runs;
+    private final JobRunHistory runHistory;
     private final QueuePollBackoff pollBackoff;
     private final BlockingQueues<byte[]> queues;
 
-    JobRunTracker(LogProjectStore store, JobCounters counters, JobRunHistory runs, QueuePollBackoff pollBackoff) {
+    JobRunTracker(LogProjectStore store, JobCounters counters, JobRunHistory runHistory, QueuePollBackoff pollBackoff) {
         this.counters = counters;
         this.pollBackoff = pollBackoff;
         this.store = store;
-        this.runs = runs;
+        this.runHistory = runHistory;
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
+    /**
+     * Returns the queue counters of the previous poll. Its {@code reported} counts the deliveries recorded since that
+     * poll, and {@code exact} means that the counters did not change during that poll.
+     */
     private static JobStore.QueueCheckpoint lastCheckpoint(JobStore.Contents contents, String type) {
         return contents.find(JobStore.QueueCheckpoint.class, type)
                 .orElse(new JobStore.QueueCheckpoint(
@@ -66,6 +70,7 @@ final class JobRunTracker {
                 checkpoint.exact());
     }
 
+    /** Returns how many more attempts the run has than its stored version. */
     private static long unrecordedAttempts(JobStore.Contents contents, JobRun run) {
         return run.state().attempts()
                 - contents.find(JobRun.class, run.id())
@@ -73,37 +78,43 @@ final class JobRunTracker {
                         .orElse(0L);
     }
 
+    /** Reconciles the type's runs if its queue has changed since the checkpoint, and schedules the next poll. */
     void pollQueue(JobStore.Contents contents, JobType type) {
-        QueueStats before = runs.statsOrCreateQueue(type);
-        counters.waiting.put(type.id(), before.depth() - before.inFlight());
+        QueueStats statsBeforeScan = runHistory.statsOrCreateQueue(type);
+        counters.waiting.put(type.id(), statsBeforeScan.depth() - statsBeforeScan.inFlight());
         JobStore.QueueCheckpoint checkpoint = lastCheckpoint(contents, type.id());
+        // Open runs are waiting, running or awaiting a retry. A message id of 0 means that the id is not stored yet.
         Collection<JobRun> open = contents.runs(type.id(), JobStore.Group.OPEN);
-        boolean hasChanged = !before.counts().equals(checkpoint.counts())
-                || before.inFlight() != checkpoint.inFlight()
-                || open.size() > before.depth()
+        boolean hasChanged = !statsBeforeScan.counts().equals(checkpoint.counts())
+                || statsBeforeScan.inFlight() != checkpoint.inFlight()
+                || open.size() > statsBeforeScan.depth()
                 || open.stream().anyMatch(run -> run.state().messageId() == 0);
         if (hasChanged) {
-            reconcile(contents, type, checkpoint, before);
+            reconcile(contents, type, checkpoint, statsBeforeScan);
         }
-        runs.trim(contents, type);
-        pollBackoff.recordPoll(type.id(), hasChanged, before.depth() == 0);
+        runHistory.trim(contents, type);
+        pollBackoff.recordPoll(type.id(), hasChanged, statsBeforeScan.depth() == 0);
     }
 
+    /**
+     * Updates the runs whose messages still exist, infers the outcome of the others, and stores them with the next
+     * checkpoint. A dead run is one whose message was dead-lettered.
+     */
     private void reconcile(
-            JobStore.Contents contents, JobType type, JobStore.QueueCheckpoint checkpoint, QueueStats before) {
+            JobStore.Contents contents, JobType type, JobStore.QueueCheckpoint checkpoint, QueueStats statsBeforeScan) {
         Map<String, JobRun> runsInQueue = new LinkedHashMap<>();
-        long remainingCapacity = runs.remainingRunCapacity(contents, type);
+        long remainingCapacity = runHistory.remainingRunCapacity(contents, type);
         for (Iterator<StoredMessage> all = messages(type).iterator(); all.hasNext(); ) {
             StoredMessage message = all.next();
             if (JobRunHistory.findRun(contents, type, message).isPresent() || remainingCapacity-- > 0) {
-                JobRun run = runs.currentRun(contents, type, message);
+                JobRun run = runHistory.currentRun(contents, type, message);
                 runsInQueue.putIfAbsent(run.id(), run);
             }
         }
         // Also check dead runs if dead letters have left the queue, because a worker can finish a redriven job between
         // two polls.
-        boolean checksDeadRuns =
-                !type.runsInServer() && removedDeadLetters(before.counts()) != removedDeadLetters(checkpoint.counts());
+        boolean checksDeadRuns = !type.runsInServer()
+                && removedDeadLetters(statsBeforeScan.counts()) != removedDeadLetters(checkpoint.counts());
         List<JobRun> missing = Stream.concat(
                         contents.runs(type.id(), JobStore.Group.OPEN).stream(),
                         contents.runs(type.id(), JobStore.Group.DEAD).stream()
@@ -116,16 +127,17 @@ final class JobRunTracker {
             deadLetters(type)
                     .filter(letter ->
                             JobRunHistory.findRun(contents, type, letter).isPresent())
-                    .map(letter -> runs.currentRun(contents, type, letter))
+                    .map(letter -> runHistory.currentRun(contents, type, letter))
                     .forEach(run -> runsInQueue.putIfAbsent(run.id(), run));
         }
         missing.stream()
                 .filter(run -> run.state().messageId() != 0 && !runsInQueue.containsKey(run.id()))
-                .forEach(run -> runs.peek(type, run.state().messageId())
-                        .ifPresent(
-                                found -> runsInQueue.put(run.id(), runs.currentRun(contents, type, found.message()))));
-        QueueStats after = runs.statsOrCreateQueue(type);
-        boolean countersWereStable = after.counts().equals(before.counts());
+                .forEach(run -> runHistory
+                        .peek(type, run.state().messageId())
+                        .ifPresent(found ->
+                                runsInQueue.put(run.id(), runHistory.currentRun(contents, type, found.message()))));
+        QueueStats statsAfterScan = runHistory.statsOrCreateQueue(type);
+        boolean countersWereStable = statsAfterScan.counts().equals(statsBeforeScan.counts());
         List<JobRun> changed = new ArrayList<>();
         long attributedDeliveries = checkpoint.reported();
         for (JobRun run : runsInQueue.values()) {
@@ -139,27 +151,27 @@ final class JobRunTracker {
                 .toList();
         // If exactly one message was acknowledged and vanished, all deliveries not attributed to other messages belong
         // to it.
-        boolean isOnlyAcknowledged = countersWereStable
+        boolean isSingleAck = countersWereStable
                 && checkpoint.exact()
                 && vanishedRuns.size() == 1
-                && after.counts().acked() - checkpoint.counts().acked() == 1;
-        long unobservedDeliveries = isOnlyAcknowledged
-                ? after.counts().delivered() - checkpoint.counts().delivered() - attributedDeliveries
+                && statsAfterScan.counts().acked() - checkpoint.counts().acked() == 1;
+        long unobservedDeliveries = isSingleAck
+                ? statsAfterScan.counts().delivered() - checkpoint.counts().delivered() - attributedDeliveries
                 : 0;
         long vanishedDeadRuns =
                 vanishedRuns.stream().filter(run -> !run.isOpen()).count();
-        long redriven = after.counts().redriven() - checkpoint.counts().redriven();
+        long redriven = statsAfterScan.counts().redriven() - checkpoint.counts().redriven();
         // Dead runs count as redriven only if there were enough redrives for all of them.
         vanishedRuns.forEach(run -> changed.add(
                 run.isOpen() || vanishedDeadRuns <= redriven
-                        ? inferFinalStatus(type, run, checkpoint.counts(), after, unobservedDeliveries)
+                        ? inferFinalStatus(type, run, checkpoint.counts(), statsAfterScan, unobservedDeliveries)
                         : afterDeadLetterVanished(run, redriven > 0)));
-        runs.save(
+        runHistory.save(
                 contents,
                 type,
                 changed,
                 List.of(new JobStore.QueueCheckpoint(
-                        type.id(), before.counts(), before.inFlight(), 0, countersWereStable)));
+                        type.id(), statsBeforeScan.counts(), statsBeforeScan.inFlight(), 0, countersWereStable)));
     }
 
     /** Returns a counter that increases whenever a dead letter leaves the queue. */
@@ -196,6 +208,7 @@ final class JobRunTracker {
         if (type.runsInServer() || counts.acked() <= previousCounts.acked()) {
             return run.with(state.withStatus(JobRun.CANCELLED, "its message was removed from the queue", now));
         }
+        // Messages were also removed, purged or dropped as dead letters, so this one may not have been acknowledged.
         if (counts.removed() > previousCounts.removed()
                 || counts.purged() > previousCounts.purged()
                 || counts.deadLettered() - previousCounts.deadLettered() > queue.deadLetters()) {
@@ -204,6 +217,7 @@ final class JobRunTracker {
                     "its message has left the queue while some were acknowledged and some removed",
                     now));
         }
+        // A job that was not running at the last poll needed at least one more delivery to complete.
         long attempts = state.attempts() + Math.max(unobservedDeliveries, run.is(JobRun.RUNNING) ? 0 : 1);
         return run.with(state.withAttempts(attempts, now).withStatus(JobRun.COMPLETED, state.error(), now));
     }

@@ -37,7 +37,10 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Creates, lists, changes, pauses and deletes schedules. Thread-safe. */
+/**
+ * Creates, lists, changes, pauses and deletes cron schedules. A tick is a firing time. A schedule's position holds the
+ * time up to which its ticks have been published or skipped ({@code afterMs}). Thread-safe.
+ */
 final class JobScheduleCommands {
     private static final int SCHEDULES_MAX = 1000;
     private static final int SCHEDULES_PER_TYPE_MAX = 100;
@@ -47,7 +50,7 @@ final class JobScheduleCommands {
      * A schedule position further in the future than this stems from a wrong clock, and is reset when the schedule is
      * resumed or retimed.
      */
-    private static final Duration AHEAD_MAX = Duration.ofHours(3);
+    private static final Duration POSITION_AHEAD_MAX = Duration.ofHours(3);
 
     private static final List<String> FIELDS_WITHOUT_READ_PERMISSION = List.of("id", "type", "paused");
     private static final ListQuerySchema<JobSchedule> FIELDS = ListQuerySchema.of("id", JobSchedule::id)
@@ -92,7 +95,7 @@ final class JobScheduleCommands {
         handlers.add(JobScheduleDescriptors.PAUSE_SCHEDULE, request -> update(request, _ -> true));
         handlers.add(JobScheduleDescriptors.RESUME_SCHEDULE, request -> update(request, _ -> false));
         handlers.add(JobScheduleDescriptors.RUN_SCHEDULE, request -> jobStore.with(contents -> run(contents, request)));
-        handlers.add(JobScheduleDescriptors.GET_TIMES, this::times);
+        handlers.add(JobScheduleDescriptors.GET_TIMES, this::listNextTicks);
     }
 
     /**
@@ -163,15 +166,17 @@ final class JobScheduleCommands {
                 before.position());
         long now = store.nowMillis();
         var _ = requireFutureTick(requested.cronExpression(), now);
-        long after = before.position().afterMs();
+        long resumeAfterMillis = before.position().afterMs();
         // A resumed or retimed schedule does not catch up on past ticks.
         if (before.paused()
                 || !requested.cron().equals(before.cron())
                 || !requested.timeZone().equals(before.timeZone())) {
             boolean isNotStored = contents.find(JobSchedule.class, before.id()).isEmpty();
-            after = isNotStored || after > now + AHEAD_MAX.toMillis() ? now : Math.max(after, now);
+            resumeAfterMillis = isNotStored || resumeAfterMillis > now + POSITION_AHEAD_MAX.toMillis()
+                    ? now
+                    : Math.max(resumeAfterMillis, now);
         }
-        JobSchedule schedule = requested.resumingAfter(after, paused);
+        JobSchedule schedule = requested.resumingAfter(resumeAfterMillis, paused);
         // Unlike commit, update succeeds when memory is full. Use it unless the schedule grows, so that an operator can
         // still pause it.
         if (scheduler.find(contents, before.id()).isPresent()
@@ -218,7 +223,7 @@ final class JobScheduleCommands {
                 this::json);
     }
 
-    private ExtensionReply times(ExtensionRequest request) {
+    private ExtensionReply listNextTicks(ExtensionRequest request) {
         if (request.has(SCHEDULE) == request.has(CRON) || (request.has(SCHEDULE) && request.has(TIME_ZONE))) {
             throw ExtensionRequest.invalid("a request has either schedule, or cron with an optional time_zone");
         }

@@ -99,6 +99,10 @@ final class JobScheduler {
         return next == CronExpression.NEVER ? next : next - store.nowMillis();
     }
 
+    /**
+     * Publishes the schedule's due ticks and returns the time of the next one, or NEVER if the schedule was skipped or
+     * failed. A later call retries it.
+     */
     private long tryAdvance(String id) {
         try {
             boolean hasProjects =
@@ -127,9 +131,11 @@ final class JobScheduler {
         long capacity = Math.min(JobRunHistory.BATCH_MAX, runs.requireCapacity(contents, type));
         long now = store.nowMillis();
         CronExpression cron = schedule.cronExpression();
-        JobSchedule.Position before = schedule.position();
-        long skippedUntilMillis =
-                cron.startOfLastTicks(schedule.catchUpTicksMax(), before.afterMs(), now - schedule.lateMsMax());
+        JobSchedule.Position previousPosition = schedule.position();
+        // Ticks up to afterMs are already handled. A tick older than lateMsMax is missed, and only the latest
+        // catchUpTicksMax missed ticks are published.
+        long skippedUntilMillis = cron.startOfLastTicks(
+                schedule.catchUpTicksMax(), previousPosition.afterMs(), now - schedule.lateMsMax());
         long[] ticks = cron.ticks(skippedUntilMillis, now).limit(capacity).toArray();
         JsonNode payload = schedule.payloadJson();
         List<UnpublishedJob> jobs = LongStream.of(ticks)
@@ -144,19 +150,19 @@ final class JobScheduler {
                         now,
                         schedule.dueMillis(tick)))
                 .toList();
-        boolean hasMissed = skippedUntilMillis > before.afterMs();
-        long reached = ticks.length == 0 ? skippedUntilMillis : ticks[ticks.length - 1];
+        boolean hasMissed = skippedUntilMillis > previousPosition.afterMs();
+        long handledUntilMillis = ticks.length == 0 ? skippedUntilMillis : ticks[ticks.length - 1];
         JobSchedule.Position position = new JobSchedule.Position(
-                reached,
-                cron.next(reached),
-                ticks.length == 0 ? before.lastTickMs() : reached,
-                hasMissed ? skippedUntilMillis : before.lastMissedMs());
+                handledUntilMillis,
+                cron.next(handledUntilMillis),
+                ticks.length == 0 ? previousPosition.lastTickMs() : handledUntilMillis,
+                hasMissed ? skippedUntilMillis : previousPosition.lastMissedMs());
         runs.publish(contents, type, jobs, List.of(schedule.withPosition(position, /* isPaused= */ false)));
         if (hasMissed) {
             LOG.warn(
                     "the schedule {} has missed its ticks from {} to {}",
                     schedule.id(),
-                    Instant.ofEpochMilli(before.nextMs()),
+                    Instant.ofEpochMilli(previousPosition.nextMs()),
                     Instant.ofEpochMilli(skippedUntilMillis));
         }
         return position.nextMs();

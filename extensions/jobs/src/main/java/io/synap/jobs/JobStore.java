@@ -58,7 +58,7 @@ final class JobStore {
     static final String ROOM = JobStorageNames.ROOM;
 
     /** The maximum number of removal requests in flight. */
-    private static final int REMOVALS_MAX = 100;
+    private static final int REMOVALS_IN_FLIGHT_MAX = 100;
 
     /** A stored item, with the key {@code KIND/ID}. */
     interface Item {
@@ -77,7 +77,10 @@ final class JobStore {
     record QueueCheckpoint(String id, QueueStats.Counts counts, long inFlight, long reported, boolean exact)
             implements Item {}
 
-    /** The categories of a job type's runs. Each category has its own size limit. */
+    /**
+     * The categories of a job type's runs: unfinished, dead-lettered, and otherwise finished. Each category has its own
+     * size limit.
+     */
     enum Group {
         OPEN,
         DEAD,
@@ -96,6 +99,7 @@ final class JobStore {
             QueueCheckpoint.class,
             "seen");
 
+    /** A cached item with the offset of its event. The item is null for a job result or an unknown kind. */
     private record Stored(long offset, @Nullable Item item) {}
 
     private final SynapClient durableClient;
@@ -135,7 +139,7 @@ final class JobStore {
         /** The runs by type and group, ordered by their last change. */
         private final Map<String, Map<String, JobRun>> groups = new HashMap<>();
 
-        /** The epoch of the room, or 0 if the room does not exist. */
+        /** The epoch of the room, which changes when the room is recreated, or 0 if the room does not exist. */
         private long epoch;
 
         private long nextOffset;
@@ -247,13 +251,13 @@ final class JobStore {
 
         /** Removes an item, and waits until the removal is on disk. */
         void remove(Class<? extends Item> kind, String id) {
-            remove(table.durable(), List.of(key(kind, id)));
+            removeKeys(table.durable(), List.of(key(kind, id)));
         }
 
         /** Removes runs with their results, without waiting for the disk. */
-        void remove(List<JobRun> runs) {
+        void removeRuns(List<JobRun> runs) {
             for (Class<?> kind : List.of(Result.class, JobRun.class)) {
-                remove(table, runs.stream().map(run -> key(kind, run.id())).toList());
+                removeKeys(table, runs.stream().map(run -> key(kind, run.id())).toList());
             }
         }
 
@@ -261,37 +265,38 @@ final class JobStore {
          * Pipelines the removals in batches, because in a cluster each response waits for a quorum while all jobs wait
          * for the lock.
          */
-        private void remove(CompactedTable target, List<String> keys) {
+        private void removeKeys(CompactedTable target, List<String> keys) {
             keys.stream()
                     .filter(items::containsKey)
-                    .gather(Gatherers.windowFixed(REMOVALS_MAX))
+                    .gather(Gatherers.windowFixed(REMOVALS_IN_FLIGHT_MAX))
                     .forEach(batch -> {
                         batch.stream()
                                 .map(key -> target.removeAsync(
                                         Objects.requireNonNull(items.get(key)).offset()))
                                 .toList()
                                 .forEach(Caller::await);
-                        batch.forEach(key -> ungroup(items.remove(key)));
+                        batch.forEach(key -> removeFromGroup(items.remove(key)));
                     });
         }
 
         private void put(String key, Stored stored) {
-            ungroup(items.put(key, stored));
+            removeFromGroup(items.put(key, stored));
             if (stored.item() instanceof JobRun run) {
-                groups.computeIfAbsent(group(run), _ -> new LinkedHashMap<>()).put(run.id(), run);
+                groups.computeIfAbsent(groupKey(run), _ -> new LinkedHashMap<>())
+                        .put(run.id(), run);
             }
         }
 
-        private void ungroup(@Nullable Stored stored) {
+        private void removeFromGroup(@Nullable Stored stored) {
             if (stored != null && stored.item() instanceof JobRun run) {
-                groups.computeIfPresent(group(run), (_, runs) -> {
+                groups.computeIfPresent(groupKey(run), (_, runs) -> {
                     runs.remove(run.id());
                     return runs.isEmpty() ? null : runs;
                 });
             }
         }
 
-        private static String group(JobRun run) {
+        private static String groupKey(JobRun run) {
             return run.type() + "/" + (run.isOpen() ? Group.OPEN : run.is(JobRun.DEAD) ? Group.DEAD : Group.ENDED);
         }
 

@@ -131,6 +131,7 @@ final class JobTypeCommands {
                 (int) request.integer(CONCURRENCY, before.concurrency(), 1, CONCURRENCY_MAX),
                 before.createdMs());
         if (isWebhook) {
+            // Decoding the key validates the secret's format.
             var _ = WebhookSignature.key(type.secret());
             webhooks.check(URI.create(type.url()));
         }
@@ -165,7 +166,7 @@ final class JobTypeCommands {
                 ErrorCode.QUEUE_NOT_FOUND,
                 () -> store.client().queues().blocking().delete(type.queue()));
         for (JobStore.Group group : JobStore.Group.values()) {
-            contents.remove(List.copyOf(contents.runs(type.id(), group)));
+            contents.removeRuns(List.copyOf(contents.runs(type.id(), group)));
         }
         contents.remove(JobStore.QueueCheckpoint.class, type.id());
         contents.remove(JobType.class, type.id());

@@ -69,6 +69,7 @@ final class MaintenanceJobs {
         };
     }
 
+    /** Purges expired soft-deleted projects and files, and old finished job runs. Returns the counts. */
     private Object cleanUp(JsonNode payload) {
         long historyMillis = Duration.ofDays(payload.path(DAYS).asInt(DEFAULT_RETENTION_DAYS))
                 .toMillis();
@@ -105,7 +106,7 @@ final class MaintenanceJobs {
             List<JobRun> old = contents.list(JobRun.class).stream()
                     .filter(run -> !run.isOpen() && run.state().endedMs() < now - historyMillis)
                     .toList();
-            contents.remove(old);
+            contents.removeRuns(old);
             return old.size();
         });
         return Map.of("projects", projects, "files", files, "runs", runs);
@@ -122,17 +123,18 @@ final class MaintenanceJobs {
                 && now - deletedMillis > Math.max(gracePeriodMillis, project.retentionMillis());
     }
 
+    /** Returns ingestion statistics, or fails the job with an IOException that lists the problems. */
     private Object checkHealth() throws IOException {
         LogAnalysisCounters counters = store.counters();
         List<String> problems = new ArrayList<>();
         long backlogBytes = 0;
         int laggingProjects = 0;
         List<String> projects = store.metadata().activeProjectIds().toList();
-        Instant oldest = store.clock().instant().minus(BACKLOG_AGE_MAX);
+        Instant lagCutoff = store.clock().instant().minus(BACKLOG_AGE_MAX);
         for (String project : projects) {
             RoomInfo input = new LogProjectRooms(store.client(), project).backlog();
             backlogBytes += input.bytes();
-            laggingProjects += input.oldest().filter(oldest::isAfter).isPresent() ? 1 : 0;
+            laggingProjects += input.oldest().filter(lagCutoff::isAfter).isPresent() ? 1 : 0;
         }
         if (laggingProjects > 0) {
             problems.add("projects whose lines wait for more than " + BACKLOG_AGE_MAX.toMinutes() + " minutes: "

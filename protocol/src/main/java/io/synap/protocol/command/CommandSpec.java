@@ -49,8 +49,8 @@ public final class CommandSpec {
     private List<CommandRoute> routes = List.of();
     private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
     private RetrySafety retry;
-    private String label;
-    private List<Permission> needs;
+    private String metricLabel;
+    private List<Permission> requiredPermissions;
     private PermissionDomain domain;
     private @Nullable RateLimitClass rateLimitClass;
     private boolean frozen;
@@ -61,8 +61,8 @@ public final class CommandSpec {
         this.permission = permission;
         this.summary = summary;
         this.retry = permission == Permission.READ ? RetrySafety.FREELY : RetrySafety.NEVER;
-        this.label = name.substring(name.indexOf('.') + 1);
-        this.needs = List.of(permission);
+        this.metricLabel = name.substring(name.indexOf('.') + 1);
+        this.requiredPermissions = List.of(permission);
         this.domain = family.domain();
     }
 
@@ -95,8 +95,8 @@ public final class CommandSpec {
         copy.routes = routes;
         copy.traits = traits;
         copy.retry = retry;
-        copy.label = label;
-        copy.needs = needs;
+        copy.metricLabel = metricLabel;
+        copy.requiredPermissions = requiredPermissions;
         copy.domain = domain;
         copy.rateLimitClass = rateLimitClass;
         return copy;
@@ -125,7 +125,7 @@ public final class CommandSpec {
 
     /** Uses the arguments, result and metric label of another command. */
     public CommandSpec variantOf(CommandSpec other) {
-        return takes(other.argumentSchema).returns(other.resultSchema).countedAs(other.label);
+        return takes(other.argumentSchema).returns(other.resultSchema).countedAs(other.metricLabel);
     }
 
     /** Adds flags to a command that the Redis protocol does not have. */
@@ -195,7 +195,7 @@ public final class CommandSpec {
 
     /** Requires these permissions instead of {@link #permission}, for example both READ and WRITE. */
     public CommandSpec needs(Permission first, Permission... more) {
-        return edit(spec -> spec.needs = List.copyOf(EnumSet.of(first, more)));
+        return edit(spec -> spec.requiredPermissions = List.copyOf(EnumSet.of(first, more)));
     }
 
     /** Allows the command before the client is authenticated. */
@@ -215,7 +215,7 @@ public final class CommandSpec {
 
     /** Sets the metric label. Commands share labels to keep their cardinality low. */
     public CommandSpec countedAs(String operation) {
-        return edit(spec -> spec.label = operation);
+        return edit(spec -> spec.metricLabel = operation);
     }
 
     /** Returns the stable name, of the form {@code family.verb}. */
@@ -241,14 +241,14 @@ public final class CommandSpec {
         return permission;
     }
 
-    /** The kind of resources that {@link #needs} is about. */
+    /** Returns the kind of resource to which the required permissions apply. */
     public PermissionDomain domain() {
         return domain;
     }
 
     /** The permissions that a client needs on each name in the arguments. */
     public List<Permission> needs() {
-        return needs;
+        return requiredPermissions;
     }
 
     /** Whether every authenticated client may execute it. */
@@ -270,7 +270,7 @@ public final class CommandSpec {
                 : RateLimitClass.GENERAL;
     }
 
-    /** Whether {@code -@dangerous} denies it. */
+    /** Whether the command is in Redis' ACL category {@code @dangerous}. */
     public boolean isDangerous() {
         return has(CommandTrait.DANGEROUS) || (domain == PermissionDomain.ADMIN && permission == Permission.ADMIN);
     }
@@ -401,7 +401,7 @@ public final class CommandSpec {
 
     /** The value of the label {@code operation} in its metrics. */
     public String label() {
-        return label;
+        return metricLabel;
     }
 
     /** Returns the one-sentence description. */

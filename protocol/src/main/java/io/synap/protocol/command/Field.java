@@ -44,7 +44,10 @@ public record Field(String name, JsonType type, String description, boolean requ
         return field(name, JsonType.mapOf(values), description);
     }
 
-    /** The limits of an integer, or of a string's length. The contract test proves that the server enforces them. */
+    /**
+     * Returns a copy that limits an integer's value or a string's length to this inclusive range. The contract test
+     * proves that the server enforces the limits.
+     */
     public Field range(long min, long max) {
         return as(new JsonType.Range(type.kind(), min, max));
     }

@@ -27,9 +27,9 @@ import io.synap.protocol.memory.RawMemory;
  * </pre>
  */
 public final class CollectionOperationWriter {
-    /** Only items that do not exist. */
+    /** An option that writes only items that do not exist, like Redis' NX. */
     public static final int IF_ABSENT = 1;
-    /** Only items that exist. Lists: only if the key exists. */
+    /** An option that writes only items that exist, like Redis' XX. For a list, the key must exist. */
     public static final int IF_PRESENT = 1 << 1;
     /** A score is changed only to a greater one. */
     public static final int IF_GREATER = 1 << 2;
@@ -39,7 +39,7 @@ public final class CollectionOperationWriter {
     public static final int KEEP_DEADLINES = 1 << 4;
     /** {@link #deadline} follows each field's value. */
     public static final int WITH_DEADLINES = 1 << 5;
-    /** See {@link #replace}. */
+    /** Removes the key's previous value first, whatever its type; see {@link #replace}. */
     public static final int REPLACE = 1 << 6;
 
     /** The indexes of the outcome's items. */
@@ -52,12 +52,12 @@ public final class CollectionOperationWriter {
 
     private final OperationWriter out = new OperationWriter(NativeBuffer.uncounted(4 * 1024));
 
-    /** The type in an operation of the type {@link OperationType#COLLECTION}. */
+    /** Returns the collection type of the {@link OperationType#COLLECTION} operation at this native address. */
     public static ValueType type(long operation) {
         return ValueType.ofCode(RawMemory.getByte(EncodedOperation.value(operation) + 1));
     }
 
-    /** The options in an operation of the type {@link OperationType#COLLECTION}. */
+    /** Returns the option bits of the {@link OperationType#COLLECTION} operation at this native address. */
     public static int options(long operation) {
         return RawMemory.getUnsignedByte(EncodedOperation.value(operation) + 2);
     }
@@ -66,8 +66,8 @@ public final class CollectionOperationWriter {
      * Adds or changes items, in their order. A hash takes {@link #member} and {@link #value}, a sorted set {@link #member} and {@link
      * #score}, a set and a list {@link #member}. A list gets them at its end.
      */
-    public CollectionOperationWriter put(ValueType type, long key, int keyLength, int options) {
-        return begin(CollectionVerb.PUT, type, key, keyLength, options, 0, 0);
+    public CollectionOperationWriter put(ValueType type, long keyAddress, int keyLength, int options) {
+        return begin(CollectionVerb.PUT, type, keyAddress, keyLength, options, 0, 0);
     }
 
     /**
@@ -76,57 +76,70 @@ public final class CollectionOperationWriter {
      *
      * @param deadline the key's expiry time; 0 for none
      */
-    public CollectionOperationWriter replace(ValueType type, long key, int keyLength, int options, long deadline) {
-        return begin(CollectionVerb.PUT, type, key, keyLength, options | REPLACE, deadline, 0);
+    public CollectionOperationWriter replace(
+            ValueType type, long keyAddress, int keyLength, int options, long deadline) {
+        return begin(CollectionVerb.PUT, type, keyAddress, keyLength, options | REPLACE, deadline, 0);
     }
 
     /** Adds each {@link #member} at the start of a list, or at its end. The only option is {@link #IF_PRESENT}. */
-    public CollectionOperationWriter push(long key, int keyLength, boolean first, int options) {
+    public CollectionOperationWriter push(long keyAddress, int keyLength, boolean first, int options) {
         return begin(
-                first ? CollectionVerb.PUSH_FIRST : CollectionVerb.PUT, ValueType.LIST, key, keyLength, options, 0, 0);
+                first ? CollectionVerb.PUSH_FIRST : CollectionVerb.PUT,
+                ValueType.LIST,
+                keyAddress,
+                keyLength,
+                options,
+                0,
+                0);
     }
 
     /** Inserts each {@link #member} into a list, so that the first has this rank, from 0 to the size. */
-    public CollectionOperationWriter insert(long key, int keyLength, long rank) {
-        return begin(CollectionVerb.INSERT, ValueType.LIST, key, keyLength, 0, 0, rank);
+    public CollectionOperationWriter insert(long keyAddress, int keyLength, long rank) {
+        return begin(CollectionVerb.INSERT, ValueType.LIST, keyAddress, keyLength, 0, 0, rank);
     }
 
     /** Replaces the item of a list at this rank, if there is one, with the {@link #member}. */
-    public CollectionOperationWriter set(long key, int keyLength, long rank) {
-        return begin(CollectionVerb.SET, ValueType.LIST, key, keyLength, 0, 0, rank);
+    public CollectionOperationWriter set(long keyAddress, int keyLength, long rank) {
+        return begin(CollectionVerb.SET, ValueType.LIST, keyAddress, keyLength, 0, 0, rank);
     }
 
     /** Removes each {@link #member} from a hash, set or sorted set. */
-    public CollectionOperationWriter remove(ValueType type, long key, int keyLength) {
-        return begin(CollectionVerb.REMOVE, type, key, keyLength, 0, 0, 0);
+    public CollectionOperationWriter remove(ValueType type, long keyAddress, int keyLength) {
+        return begin(CollectionVerb.REMOVE, type, keyAddress, keyLength, 0, 0, 0);
     }
 
     /**
      * Removes each {@link #range} from a list or sorted set. A range's ranks refer to the collection after the earlier
      * ranges are removed. The cost does not grow with the length of a range.
      */
-    public CollectionOperationWriter removeRanges(ValueType type, long key, int keyLength) {
-        return begin(CollectionVerb.REMOVE_RANGES, type, key, keyLength, 0, 0, 0);
+    public CollectionOperationWriter removeRanges(ValueType type, long keyAddress, int keyLength) {
+        return begin(CollectionVerb.REMOVE_RANGES, type, keyAddress, keyLength, 0, 0, 0);
     }
 
     /** Gives each {@link #member} of a hash, if it exists, the {@link #deadline} that follows it. */
-    public CollectionOperationWriter expire(long key, int keyLength) {
-        return begin(CollectionVerb.EXPIRE, ValueType.HASH, key, keyLength, 0, 0, 0);
+    public CollectionOperationWriter expire(long keyAddress, int keyLength) {
+        return begin(CollectionVerb.EXPIRE, ValueType.HASH, keyAddress, keyLength, 0, 0, 0);
     }
 
     /**
      * The complete operation that replaces a key with a copy of a collection, with its deadline, in constant time. The source is another
      * key in the same shard and database, and has this type; otherwise nothing changes.
      */
-    public long copy(ValueType type, long key, int keyLength, long source, int sourceLength) {
-        return begin(CollectionVerb.COPY, type, key, keyLength, REPLACE, 0, 0)
+    public long copy(ValueType type, long keyAddress, int keyLength, long source, int sourceLength) {
+        return begin(CollectionVerb.COPY, type, keyAddress, keyLength, REPLACE, 0, 0)
                 .member(source, sourceLength)
                 .end();
     }
 
     private CollectionOperationWriter begin(
-            CollectionVerb verb, ValueType type, long key, int keyLength, int options, long deadline, long rank) {
-        out.begin(OperationType.COLLECTION, flags(deadline, rank), key, keyLength, deadline, rank)
+            CollectionVerb verb,
+            ValueType type,
+            long keyAddress,
+            int keyLength,
+            int options,
+            long deadline,
+            long rank) {
+        out.begin(OperationType.COLLECTION, flags(deadline, rank), keyAddress, keyLength, deadline, rank)
                 .putByte(verb.code())
                 .putByte(type.code())
                 .putByte(options);

@@ -27,6 +27,11 @@ import io.synap.protocol.memory.RawMemory;
  * </pre>
  */
 public final class EncodedOperation {
+    private static final int FLAGS_OFFSET = 2;
+    private static final int KEY_LENGTH_OFFSET = 4;
+    private static final int EVENT_OFFSET = 6;
+    private static final int VALUE_LENGTH_OFFSET = 8;
+    private static final int DATABASE_OFFSET = 1;
     public static final int HEADER_BYTES = 12;
     /** The maximum length of header, deadline, argument and session. */
     public static final int PREFIX_BYTES_MAX = HEADER_BYTES + 16 + IdempotencyHeader.BYTES;
@@ -39,11 +44,11 @@ public final class EncodedOperation {
     private EncodedOperation() {}
 
     public static int event(long operation) {
-        return RawMemory.getUnsignedByte(operation + 6);
+        return RawMemory.getUnsignedByte(operation + EVENT_OFFSET);
     }
 
     public static void setEvent(long operation, int event) {
-        RawMemory.putByte(operation + 6, (byte) event);
+        RawMemory.putByte(operation + EVENT_OFFSET, (byte) event);
     }
 
     /** Returns the lowest feature level (data format version) that a node must support to read the operation. */
@@ -61,19 +66,20 @@ public final class EncodedOperation {
     }
 
     public static int database(long operation) {
-        return RawMemory.getUnsignedByte(operation + 1);
+        return RawMemory.getUnsignedByte(operation + DATABASE_OFFSET);
     }
 
     public static void setValueLength(long operation, int length) {
-        RawMemory.putInt(operation + 8, length);
+        RawMemory.putInt(operation + VALUE_LENGTH_OFFSET, length);
     }
 
     public static void setDatabase(long operation, int database) {
-        RawMemory.putByte(operation + 1, (byte) database);
+        RawMemory.putByte(operation + DATABASE_OFFSET, (byte) database);
     }
 
     /** Sets the flag {@link OperationFlags#OVERSHOOTS}. */
     public static void allowOvershoot(long operation) {
+        // The flags are the upper 16 bits of the first little-endian int.
         RawMemory.putInt(operation, RawMemory.getInt(operation) | OperationFlags.OVERSHOOTS << 16);
     }
 
@@ -82,7 +88,7 @@ public final class EncodedOperation {
     }
 
     public static int flags(long operation) {
-        return RawMemory.getUnsignedShort(operation + 2);
+        return RawMemory.getUnsignedShort(operation + FLAGS_OFFSET);
     }
 
     public static boolean has(long operation, int flag) {
@@ -90,11 +96,11 @@ public final class EncodedOperation {
     }
 
     public static int keyLength(long operation) {
-        return RawMemory.getUnsignedShort(operation + 4);
+        return RawMemory.getUnsignedShort(operation + KEY_LENGTH_OFFSET);
     }
 
     public static int valueLength(long operation) {
-        return RawMemory.getInt(operation + 8);
+        return RawMemory.getInt(operation + VALUE_LENGTH_OFFSET);
     }
 
     /** Milliseconds since 1970, or 0 if the operation has no deadline. */
@@ -117,10 +123,12 @@ public final class EncodedOperation {
                 + ((flags & OperationFlags.IN_SESSION) != 0 ? IdempotencyHeader.BYTES : 0);
     }
 
+    /** Returns the address of the key. */
     public static long key(long operation) {
         return operation + prefixLength(flags(operation));
     }
 
+    /** Returns the address of the value. */
     public static long value(long operation) {
         return key(operation) + keyLength(operation);
     }
@@ -147,8 +155,8 @@ public final class EncodedOperation {
             long target, byte type, int flags, int keyLength, int valueLength, long deadline, long argument) {
         RawMemory.putInt(target, (type & 0xff) | flags << 16);
         // Writing the u16 as an int also zeroes the event and reserved bytes.
-        RawMemory.putInt(target + 4, keyLength);
-        RawMemory.putInt(target + 8, valueLength);
+        RawMemory.putInt(target + KEY_LENGTH_OFFSET, keyLength);
+        RawMemory.putInt(target + VALUE_LENGTH_OFFSET, valueLength);
         long at = target + HEADER_BYTES;
         if ((flags & OperationFlags.HAS_DEADLINE) != 0) {
             RawMemory.putLong(at, deadline);

@@ -71,7 +71,7 @@ public final class OperationCodec {
     /** Writes the canonical form at an address and returns its length in bytes. */
     public static int encode(Operation operation, long target) {
         return switch (operation) {
-            case IdempotentOperation idempotent -> encode(idempotent, target);
+            case IdempotentOperation idempotent -> encodeIdempotent(idempotent, target);
             case StreamOperation stream -> StreamOperationCodec.encode(stream, target);
             case SharedGroupOperation group -> SharedGroupOperationCodec.encode(group, target);
             case KvOperation.Set set -> encodeSet(set, target);
@@ -110,14 +110,16 @@ public final class OperationCodec {
                         0,
                         remove.expectedVersion());
             case ShardControlOperation.Advance advance -> encodeAdvance(advance, target);
+            // This makes the shard's sequence numbers skip ahead after a crash.
             case ShardControlOperation.Skip ignored ->
                 put(target, OperationType.SKIP, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
+            // This caches the reply to an idempotent request.
             case ShardControlOperation.Remember remember ->
                 put(target, OperationType.REMEMBER, HAS_ARGUMENT, Bytes.EMPTY, remember.reply(), 0, remember.command());
-            case ShardControlOperation.SetPlacement place -> encode(place.placement(), target);
+            case ShardControlOperation.SetPlacement place -> encodePlacement(place.placement(), target);
             case ShardControlOperation.MigrationChunk chunk ->
                 put(target, OperationType.MOVE_PIECE, 0, Bytes.EMPTY, chunk.bytes(), 0, 0);
-            case ShardControlOperation.Hold hold -> encode(hold, target);
+            case ShardControlOperation.Hold hold -> encodeHold(hold, target);
             case ShardControlOperation.Load load ->
                 put(target, OperationType.MOVE_LOAD, HAS_ARGUMENT, Bytes.EMPTY, Bytes.EMPTY, 0, load.sequence());
         };
@@ -190,7 +192,7 @@ public final class OperationCodec {
         };
     }
 
-    private static int encode(ShardControlOperation.Hold hold, long target) {
+    private static int encodeHold(ShardControlOperation.Hold hold, long target) {
         ByteBuffer ids = ByteBuffer.allocate(hold.runs().size() * ShardControlOperation.Hold.FILE_ID_BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN);
         hold.runs().forEach(fileId -> ids.putLong(fileId.high()).putLong(fileId.low()));
@@ -208,7 +210,7 @@ public final class OperationCodec {
                 .toList();
     }
 
-    private static int encode(IdempotentOperation idempotent, long target) {
+    private static int encodeIdempotent(IdempotentOperation idempotent, long target) {
         // Encodes at an offset of one header, so that inserting the header moves only the part before the key.
         long inner = target + IdempotencyHeader.BYTES;
         var _ = encode(idempotent.operation(), inner);
@@ -224,7 +226,7 @@ public final class OperationCodec {
         return EncodedOperation.length(target);
     }
 
-    private static int encode(ShardPlacement placement, long target) {
+    private static int encodePlacement(ShardPlacement placement, long target) {
         OperationWriter writer = OperationWriter.forOneOperation().begin(OperationType.MOVE_PLACE, Bytes.EMPTY);
         var _ = writer.putByte(placement.state().code())
                 .putInt(placement.group())
@@ -264,6 +266,7 @@ public final class OperationCodec {
         return put(target, OperationType.DELETE, flags, delete.key(), Bytes.EMPTY, 0, argumentOf(delete.condition()));
     }
 
+    /** Encodes a rate limiter request: its cost is the argument, and the limiter's capacity is the value. */
     private static int encodeTake(KvOperation.Take take, long target) {
         int length = take.key().length();
         long at = EncodedOperation.putPrefix(
@@ -273,6 +276,7 @@ public final class OperationCodec {
         return EncodedOperation.length(target);
     }
 
+    /** Encodes an advance of the shard's clock, with the expired keys, each preceded by a u16 length. */
     private static int encodeAdvance(ShardControlOperation.Advance advance, long target) {
         OperationWriter writer = OperationWriter.forOneOperation();
         writer.begin(
@@ -297,6 +301,10 @@ public final class OperationCodec {
         return List.copyOf(keys);
     }
 
+    /**
+     * Writes an operation with a plain key and value, and returns its length in bytes. The deadline and the argument
+     * are written only if the flags include HAS_DEADLINE and HAS_ARGUMENT; otherwise callers pass 0.
+     */
     private static int put(long target, byte type, int flags, Bytes key, Bytes value, long deadline, long argument) {
         long at = EncodedOperation.putPrefix(target, type, flags, key.length(), value.length(), deadline, argument);
         key.copyTo(at);

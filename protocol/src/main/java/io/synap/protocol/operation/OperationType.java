@@ -32,7 +32,10 @@ public final class OperationType {
      * operation's database.
      */
     public static final byte ADVANCE = 9;
-    /** Skip ahead in all counters of the shard, see {@link EpochSequenceNumbers}. */
+    /**
+     * Skip ahead in all sequence counters of the shard after a crash, so that no number is reused; see
+     * {@link EpochSequenceNumbers}.
+     */
     public static final byte SKIP = 10;
     /** Take from a rate limiter: the cost as argument, the capacity as an i64 value, both in nanoseconds. */
     public static final byte TAKE = 11;

@@ -50,11 +50,11 @@ public final class QueueOperationCodec {
     public static final int HAS_TTL = 1 << 2;
     /** PUBLISH: i32 maximum number of deliveries. */
     public static final int HAS_MAX_DELIVERIES = 1 << 3;
-    /** PUBLISH: bytes deduplication id. */
+    /** PUBLISH: a length-prefixed deduplication id. */
     public static final int HAS_DEDUP_ID = 1 << 4;
-    /** PUBLISH: bytes ordering key. */
+    /** PUBLISH: a length-prefixed ordering key. */
     public static final int HAS_ORDERING_KEY = 1 << 5;
-    /** PUBLISH: bytes of headers. */
+    /** PUBLISH: a length-prefixed block of headers. */
     public static final int HAS_HEADERS = 1 << 6;
     /**
      * PUBLISH: a full queue that drops its oldest messages drops them in the order of their ids, whatever their state,
@@ -163,17 +163,17 @@ public final class QueueOperationCodec {
                                 writer.putByte(setting.code()).putLong(value));
             }
             case QueueOperation.Purge purge -> writer.putByte(purge.scope().code() | CLEARS_DEDUP_IDS);
-            case QueueOperation.Publish publish -> publish.messages().forEach(message -> put(writer, message));
+            case QueueOperation.Publish publish -> publish.messages().forEach(message -> putMessage(writer, message));
             case QueueOperation.Receive receive ->
                 writer.putByte(receive.noAck() ? 1 : 0)
                         .putInt(receive.messagesMax())
                         .putLong(receive.leaseMillis())
                         .putBytes(receive.consumer());
-            case QueueOperation.Ack ack -> put(writer, ack.receipts());
+            case QueueOperation.Ack ack -> putReceipts(writer, ack.receipts());
             case QueueOperation.Nack nack ->
-                put(writer.putLong(nack.delayMillis()).putBytes(nack.error()), nack.receipts());
-            case QueueOperation.Reject reject -> put(writer.putBytes(reject.error()), reject.receipts());
-            case QueueOperation.Extend extend -> put(writer.putLong(extend.leaseMillis()), extend.receipts());
+                putReceipts(writer.putLong(nack.delayMillis()).putBytes(nack.error()), nack.receipts());
+            case QueueOperation.Reject reject -> putReceipts(writer.putBytes(reject.error()), reject.receipts());
+            case QueueOperation.Extend extend -> putReceipts(writer.putLong(extend.leaseMillis()), extend.receipts());
             case QueueOperation.Redrive redrive -> redrive.ids().forEach(id -> writer.putLong(id | WITHOUT_TTL));
             case QueueOperation.BeginRedrive begin ->
                 writer.putByte(begin.reason() | REDRIVES_CONCURRENTLY | REDRIVES_WITHOUT_TTL)
@@ -211,11 +211,11 @@ public final class QueueOperationCodec {
         };
     }
 
-    private static void put(OperationWriter writer, List<Receipt> receipts) {
+    private static void putReceipts(OperationWriter writer, List<Receipt> receipts) {
         receipts.forEach(receipt -> writer.putLong(receipt.id()).putInt(receipt.delivery()));
     }
 
-    private static void put(OperationWriter writer, Message message) {
+    private static void putMessage(OperationWriter writer, Message message) {
         int flags = DROPS_BY_ID
                 | (message.priority() >= 0 ? HAS_PRIORITY : 0)
                 | (message.delayMillis() != 0 ? HAS_DELAY : 0)
@@ -265,38 +265,39 @@ public final class QueueOperationCodec {
         OperationBodyReader body = new OperationBodyReader().of(operation);
         return switch (EncodedOperation.type(operation)) {
             case OperationType.QUEUE_CONFIGURE ->
-                new QueueOperation.Configure(queue, Mode.ofCode(body.getByte()), settings(body));
+                new QueueOperation.Configure(queue, Mode.ofCode(body.getByte()), readSettings(body));
             case OperationType.QUEUE_DELETE -> new QueueOperation.Delete(queue);
             case OperationType.QUEUE_PURGE -> new QueueOperation.Purge(queue, Scope.ofCode(body.getByte()));
-            case OperationType.QUEUE_PUBLISH -> new QueueOperation.Publish(queue, messages(body));
+            case OperationType.QUEUE_PUBLISH -> new QueueOperation.Publish(queue, readMessages(body));
             case OperationType.QUEUE_RECEIVE -> {
                 boolean noAck = body.getByte() != 0;
                 int messagesMax = body.getInt();
                 long lease = body.getLong();
-                yield new QueueOperation.Receive(queue, bytes(body), messagesMax, lease, noAck);
+                yield new QueueOperation.Receive(queue, readBytes(body), messagesMax, lease, noAck);
             }
-            case OperationType.QUEUE_ACK -> new QueueOperation.Ack(queue, receipts(body));
+            case OperationType.QUEUE_ACK -> new QueueOperation.Ack(queue, readReceipts(body));
             case OperationType.QUEUE_NACK ->
-                new QueueOperation.Nack(queue, body.getLong(), bytes(body), receipts(body));
-            case OperationType.QUEUE_REJECT -> new QueueOperation.Reject(queue, bytes(body), receipts(body));
-            case OperationType.QUEUE_EXTEND -> new QueueOperation.Extend(queue, body.getLong(), receipts(body));
-            case OperationType.QUEUE_REDRIVE -> new QueueOperation.Redrive(queue, ids(body));
+                new QueueOperation.Nack(queue, body.getLong(), readBytes(body), readReceipts(body));
+            case OperationType.QUEUE_REJECT -> new QueueOperation.Reject(queue, readBytes(body), readReceipts(body));
+            case OperationType.QUEUE_EXTEND -> new QueueOperation.Extend(queue, body.getLong(), readReceipts(body));
+            case OperationType.QUEUE_REDRIVE -> new QueueOperation.Redrive(queue, readIds(body));
             case OperationType.QUEUE_BEGIN_REDRIVE ->
                 new QueueOperation.BeginRedrive(
                         queue,
                         body.getByte() & ~(REDRIVES_CONCURRENTLY | REDRIVES_WITHOUT_TTL),
-                        bytes(body),
+                        readBytes(body),
                         body.getLong(),
                         body.getLong(),
                         body.getLong(),
                         body.getInt());
             case OperationType.QUEUE_END_REDRIVE -> new QueueOperation.EndRedrive(queue);
-            case OperationType.QUEUE_REMOVE -> new QueueOperation.Remove(queue, (body.getByte() & 1) != 0, ids(body));
+            case OperationType.QUEUE_REMOVE ->
+                new QueueOperation.Remove(queue, (body.getByte() & 1) != 0, readIds(body));
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
         };
     }
 
-    private static Map<QueueSetting, Long> settings(OperationBodyReader body) {
+    private static Map<QueueSetting, Long> readSettings(OperationBodyReader body) {
         Map<QueueSetting, Long> settings = new LinkedHashMap<>();
         while (body.hasMore()) {
             QueueSetting setting = QueueSetting.ofCode(body.getByte());
@@ -329,7 +330,7 @@ public final class QueueOperationCodec {
         return count;
     }
 
-    private static List<Message> messages(OperationBodyReader body) {
+    private static List<Message> readMessages(OperationBodyReader body) {
         List<Message> messages = new ArrayList<>();
         while (body.hasMore()) {
             int flags = body.getByte();
@@ -337,15 +338,16 @@ public final class QueueOperationCodec {
             long delay = (flags & HAS_DELAY) != 0 ? body.getLong() : 0;
             long ttl = (flags & HAS_TTL) != 0 ? body.getLong() : 0;
             int maxDeliveries = (flags & HAS_MAX_DELIVERIES) != 0 ? body.getInt() : 0;
-            Bytes dedupId = (flags & HAS_DEDUP_ID) != 0 ? bytes(body) : Bytes.EMPTY;
-            Bytes orderingKey = (flags & HAS_ORDERING_KEY) != 0 ? bytes(body) : Bytes.EMPTY;
-            List<Header> headers = (flags & HAS_HEADERS) != 0 ? headers(body) : List.of();
-            messages.add(new Message(bytes(body), priority, delay, ttl, maxDeliveries, dedupId, orderingKey, headers));
+            Bytes dedupId = (flags & HAS_DEDUP_ID) != 0 ? readBytes(body) : Bytes.EMPTY;
+            Bytes orderingKey = (flags & HAS_ORDERING_KEY) != 0 ? readBytes(body) : Bytes.EMPTY;
+            List<Header> headers = (flags & HAS_HEADERS) != 0 ? readHeaders(body) : List.of();
+            messages.add(
+                    new Message(readBytes(body), priority, delay, ttl, maxDeliveries, dedupId, orderingKey, headers));
         }
         return messages;
     }
 
-    private static List<Header> headers(OperationBodyReader body) {
+    private static List<Header> readHeaders(OperationBodyReader body) {
         long address = body.bytes();
         OperationBodyReader reader = new OperationBodyReader().of(address, body.bytesLength());
         List<Header> headers = new ArrayList<>();
@@ -355,7 +357,7 @@ public final class QueueOperationCodec {
         return headers;
     }
 
-    private static List<Receipt> receipts(OperationBodyReader body) {
+    private static List<Receipt> readReceipts(OperationBodyReader body) {
         List<Receipt> receipts = new ArrayList<>();
         while (body.hasMore()) {
             receipts.add(new Receipt(body.getLong(), body.getInt()));
@@ -363,7 +365,7 @@ public final class QueueOperationCodec {
         return receipts;
     }
 
-    private static List<Long> ids(OperationBodyReader body) {
+    private static List<Long> readIds(OperationBodyReader body) {
         List<Long> ids = new ArrayList<>();
         while (body.hasMore()) {
             ids.add(body.getLong() & ~WITHOUT_TTL);
@@ -371,7 +373,7 @@ public final class QueueOperationCodec {
         return ids;
     }
 
-    private static Bytes bytes(OperationBodyReader body) {
+    private static Bytes readBytes(OperationBodyReader body) {
         return Bytes.of(body.array());
     }
 

@@ -3,8 +3,9 @@ package io.synap.protocol.operation;
 import java.util.List;
 
 /**
- * A change of a shared consumer group. Its members share the events of a room: each event is delivered to one of them
- * and is pending until it is acknowledged.
+ * A logged change of a shared (Redis-style) consumer group. Its members share the events of a room (a stream): each
+ * event is delivered to one of them and is pending until it is acknowledged. A {@code millis} and {@code number} pair
+ * is the two halves of a stream id.
  */
 public sealed interface SharedGroupOperation extends Operation {
     Bytes room();
@@ -85,10 +86,13 @@ public sealed interface SharedGroupOperation extends Operation {
 
     /** A pending event. */
     sealed interface Target {
-        /** By its id, whichever member has it. */
+        /** A pending event identified by its stream id, whichever member holds it. */
         record Id(long millis, long number) implements Target {}
 
-        /** By its offset and the number of its delivery; the deliveries of a group are numbered, and 0 matches any. */
+        /**
+         * A pending event identified by its offset and delivery number. A group numbers its deliveries, and 0 matches
+         * any.
+         */
         record Delivery(long offset, long delivery) implements Target {}
     }
 

@@ -215,7 +215,8 @@ public final class SharedGroupOperationCodec {
                 }
                 yield new Selection.Offsets(List.copyOf(offsets));
             }
-            case SELECT_MATCHING -> new Selection.Matching(body.getByte(), bytes(body), body.getLong(), body.getLong());
+            case SELECT_MATCHING ->
+                new Selection.Matching(body.getByte(), readBytes(body), body.getLong(), body.getLong());
             default -> throw unknown("selection", kind);
         };
     }
@@ -229,7 +230,7 @@ public final class SharedGroupOperationCodec {
         Bytes room =
                 Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
         OperationBodyReader body = new OperationBodyReader().of(operation);
-        Bytes group = bytes(body);
+        Bytes group = readBytes(body);
         byte type = EncodedOperation.type(operation);
         return switch (type) {
             case OperationType.SHARED_CREATE ->
@@ -247,14 +248,15 @@ public final class SharedGroupOperationCodec {
             case OperationType.SHARED_DELETE -> new SharedGroupOperation.Delete(room, group);
             case OperationType.SHARED_CONFIGURE -> new SharedGroupOperation.Configure(room, group, readConfig(body));
             case OperationType.SHARED_CREATE_CONSUMER ->
-                new SharedGroupOperation.CreateConsumer(room, group, bytes(body), body.getInt());
+                new SharedGroupOperation.CreateConsumer(room, group, readBytes(body), body.getInt());
             case OperationType.SHARED_DELETE_CONSUMER ->
-                new SharedGroupOperation.DeleteConsumer(room, group, bytes(body), body.getByte() != 0, body.getInt());
+                new SharedGroupOperation.DeleteConsumer(
+                        room, group, readBytes(body), body.getByte() != 0, body.getInt());
             case OperationType.SHARED_READ ->
                 new SharedGroupOperation.Read(
                         room,
                         group,
-                        bytes(body),
+                        readBytes(body),
                         body.getInt(),
                         body.getLong(),
                         body.getByte() != 0,
@@ -264,18 +266,18 @@ public final class SharedGroupOperationCodec {
                 new SharedGroupOperation.Reread(
                         room,
                         group,
-                        bytes(body),
+                        readBytes(body),
                         body.getLong(),
                         body.getLong(),
                         body.getInt(),
                         body.getLong(),
                         body.getInt());
             case OperationType.SHARED_CLAIM, OperationType.SHARED_AUTO_CLAIM -> readClaim(type, room, group, body);
-            case OperationType.SHARED_ACK -> new SharedGroupOperation.Ack(room, group, targets(body));
+            case OperationType.SHARED_ACK -> new SharedGroupOperation.Ack(room, group, readTargets(body));
             case OperationType.SHARED_NACK ->
-                new SharedGroupOperation.Nack(room, group, readRetry(body), bytes(body), targets(body));
+                new SharedGroupOperation.Nack(room, group, readRetry(body), readBytes(body), readTargets(body));
             case OperationType.SHARED_EXTEND ->
-                new SharedGroupOperation.Extend(room, group, body.getLong(), targets(body));
+                new SharedGroupOperation.Extend(room, group, body.getLong(), readTargets(body));
             default -> readDeadLetterOperation(type, room, group, body);
         };
     }
@@ -285,7 +287,7 @@ public final class SharedGroupOperationCodec {
             return new SharedGroupOperation.AutoClaim(
                     room,
                     group,
-                    bytes(body),
+                    readBytes(body),
                     body.getLong(),
                     body.getLong(),
                     body.getLong(),
@@ -297,7 +299,7 @@ public final class SharedGroupOperationCodec {
         return new SharedGroupOperation.Claim(
                 room,
                 group,
-                bytes(body),
+                readBytes(body),
                 body.getLong(),
                 body.getLong(),
                 body.getLong(),
@@ -306,7 +308,7 @@ public final class SharedGroupOperationCodec {
                 body.getLong(),
                 body.getLong(),
                 body.getInt(),
-                ids(body));
+                readIds(body));
     }
 
     private static SharedGroupOperation readDeadLetterOperation(
@@ -419,7 +421,7 @@ public final class SharedGroupOperationCodec {
         }
     }
 
-    private static List<Target> targets(OperationBodyReader body) {
+    private static List<Target> readTargets(OperationBodyReader body) {
         List<Target> targets = new ArrayList<>();
         while (body.hasMore()) {
             int kind = body.getByte();
@@ -433,7 +435,7 @@ public final class SharedGroupOperationCodec {
         return List.copyOf(targets);
     }
 
-    private static List<Target.Id> ids(OperationBodyReader body) {
+    private static List<Target.Id> readIds(OperationBodyReader body) {
         List<Target.Id> ids = new ArrayList<>();
         while (body.hasMore()) {
             ids.add(new Target.Id(body.getLong(), body.getLong()));
@@ -466,7 +468,7 @@ public final class SharedGroupOperationCodec {
         return value ? 1 : 0;
     }
 
-    private static Bytes bytes(OperationBodyReader body) {
+    private static Bytes readBytes(OperationBodyReader body) {
         return Bytes.of(body.array());
     }
 

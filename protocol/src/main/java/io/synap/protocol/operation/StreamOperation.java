@@ -58,7 +58,13 @@ public sealed interface StreamOperation extends Operation {
         }
     }
 
-    /** Settings of a room; null keeps a setting, or means no limit in a new room. 0 means no limit. */
+    /**
+     * A room's retention settings. Null keeps a setting, or means no limit in a room that is being created; 0 means no
+     * limit.
+     *
+     * @param compacted whether only the latest event of each key is kept
+     * @param memoryBytes the in-memory size above which older events are sealed into history files on disk
+     */
     record Settings(
             @Nullable Long eventsMax,
             @Nullable Long bytesMax,
@@ -190,11 +196,13 @@ public sealed interface StreamOperation extends Operation {
             implements StreamOperation {}
 
     /**
-     * Seals the oldest in-memory chunks into a history file. It changes nothing if the room has another epoch or is
-     * compacted. The last chunk is never sealed.
+     * Seals the oldest in-memory chunks of events into an immutable history file on disk. It changes nothing if the
+     * room has another epoch (it was recreated) or is compacted. The last chunk is never sealed.
      *
-     * @param firstOffset the required base offset of the first in-memory chunk, which makes the operation idempotent
+     * @param firstOffset the required base offset of the first in-memory chunk, which makes the operation
+     *     idempotent
      * @param lastOffset the highest offset that may be sealed
+     * @param run the id of the history file
      */
     record Seal(Bytes room, long epoch, long firstOffset, long lastOffset, HistoryFileId run)
             implements StreamOperation {}
@@ -204,6 +212,7 @@ public sealed interface StreamOperation extends Operation {
      * refer to the source file.
      *
      * @param firstOffset the offset of an event in the source file that the room or a dead letter refers to
+     * @param run the id of the copy
      */
     record Reseal(Bytes room, long epoch, long firstOffset, HistoryFileId source, HistoryFileId run)
             implements StreamOperation {}

@@ -146,11 +146,11 @@ public final class StreamOperationCodec {
                 writer.putLong(id.number());
             }
             writer.putInt(event.fields().size());
-            writer.putBytes(Bytes.of(fieldBytes(event.fields())));
+            writer.putBytes(Bytes.of(encodeFields(event.fields())));
         }
     }
 
-    private static byte[] fieldBytes(List<Field> fields) {
+    private static byte[] encodeFields(List<Field> fields) {
         long bytesMax = 1;
         for (Field field : fields) {
             bytesMax += StreamEventFieldFormat.FIELD_OVERHEAD_BYTES_MAX
@@ -248,17 +248,17 @@ public final class StreamOperationCodec {
             Bytes name = Bytes.utf8(StreamEventFieldFormat.name(code));
             // Code 0 means that the name is not a well-known one and follows as text.
             if (code == 0) {
-                name = bytes(at);
+                name = readVarintPrefixedBytes(at);
                 at += StreamEventFieldFormat.varintBytes(name.length()) + name.length();
             }
-            Bytes value = bytes(at);
+            Bytes value = readVarintPrefixedBytes(at);
             at += StreamEventFieldFormat.varintBytes(value.length()) + value.length();
             fields.add(new Field(name, value, code == StreamEventFieldFormat.DATA_TEXT));
         }
         return List.copyOf(fields);
     }
 
-    private static Bytes bytes(long address) {
+    private static Bytes readVarintPrefixedBytes(long address) {
         int length = StreamEventFieldFormat.varint(address);
         return Bytes.of(RawMemory.toArray(address + StreamEventFieldFormat.varintBytes(length), length));
     }

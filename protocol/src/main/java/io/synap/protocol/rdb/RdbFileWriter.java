@@ -125,6 +125,7 @@ public final class RdbFileWriter {
         needsValkey |= valueWriter.hasValkeyOnlyStream();
         drain.run();
         flush();
+        // Item counts precede their items but are known only at the end, so patch them into the file.
         for (RdbOutput.Counter counter : valueWriter.output().counters()) {
             write(ByteBuffer.allocate(Integer.BYTES).putInt(0, counter.value), payloadPosition[0] + counter.position);
         }

@@ -39,7 +39,7 @@ final class RdbStreamReader {
 
     private int pendingCount;
     /** The indexes of the pending entries whose consumer has been read. */
-    private final BitSet assigned = new BitSet();
+    private final BitSet hasConsumer = new BitSet();
 
     /** Whether an oversized part was skipped, so that the rest cannot be checked for consistency. */
     private boolean isPartial;
@@ -66,7 +66,7 @@ final class RdbStreamReader {
                         new RdbPackedReader(RdbPackedReader.Format.LISTPACK, node));
             }
         }
-        readCounters();
+        readStreamMetadata();
         for (long remaining = in.readCount(); remaining > 0; remaining--) {
             readGroup();
         }
@@ -100,6 +100,7 @@ final class RdbStreamReader {
             } else if (!tryReadEntries(listpack, 2 * listpack.nextInteger(), fields)) {
                 return;
             }
+            // Skip the event's trailing count of listpack entries.
             var _ = listpack.nextInteger();
             if ((flags & FLAG_DELETED) == 0) {
                 check(id.compareTo(previousId) > 0 && !fields.isEmpty());
@@ -126,7 +127,7 @@ final class RdbStreamReader {
         return true;
     }
 
-    private void readCounters() {
+    private void readStreamMetadata() {
         long length = in.readNumber();
         StreamId last = readId();
         StreamId maxDeletedId = StreamId.ZERO;
@@ -144,11 +145,13 @@ final class RdbStreamReader {
 
     private void readGroup() {
         byte[] group = valueReader.readString();
+        // A group has its last delivered id and its entries-read counter, which is -1 if unknown.
         items.accept(new RdbValueElement.Group(
                 group, readId(), type >= RdbTypes.STREAM_2 ? Math.max(-1, in.readNumber()) : -1));
         readPending();
         for (long consumers = in.readCount(); consumers > 0; consumers--) {
             byte[] consumer = valueReader.readString();
+            // A Reader element is a consumer with its last-seen time.
             items.accept(new RdbValueElement.Reader(group, consumer, in.readLittleEndian(8)));
             // Skip the consumer's active time, which Redis 7.2 added.
             in.skip(type >= RdbTypes.STREAM_3 ? 8 : 0);
@@ -160,7 +163,7 @@ final class RdbStreamReader {
             items.accept(new RdbValueElement.Reader(group, NO_CONSUMER, 0));
             readConsumerPending(group, NO_CONSUMER, unownedCount);
         }
-        check(isPartial || assigned.cardinality() == pendingCount);
+        check(isPartial || hasConsumer.cardinality() == pendingCount);
     }
 
     private void readPending() {
@@ -169,7 +172,7 @@ final class RdbStreamReader {
             reportTooLarge();
         }
         pendingCount = 0;
-        assigned.clear();
+        hasConsumer.clear();
         for (long i = 0; i < count; i++) {
             int offset = pendingCount * PENDING_LONGS;
             if (offset == pending.length) {
@@ -189,8 +192,8 @@ final class RdbStreamReader {
             StreamId id = new StreamId(in.readBigEndian(8), in.readBigEndian(8));
             if (!isPartial) {
                 int index = indexOf(id);
-                check(!assigned.get(index));
-                assigned.set(index);
+                check(!hasConsumer.get(index));
+                hasConsumer.set(index);
                 int offset = index * PENDING_LONGS;
                 items.accept(
                         new RdbValueElement.Pending(group, consumer, id, pending[offset + 2], pending[offset + 3]));

@@ -8,7 +8,11 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Writes one stream as Redis 7.0 does; {@link RdbStreamReader} describes the format. Confined to its owner. */
+/**
+ * Writes one stream in the RDB format of Redis 7.0; {@link RdbStreamReader} describes it. Elements must be added in
+ * this order: the events, the stream's counters, then each consumer group, followed by each of its consumers (a Reader
+ * element) with that consumer's pending entries. Confined to its owner.
+ */
 final class RdbStreamWriter {
     private static final int LISTPACK_INT16 = 0xf1;
     private static final int LISTPACK_INT64 = 0xf4;
@@ -23,7 +27,10 @@ final class RdbStreamWriter {
     private record ConsumerState(RdbValueElement.Reader reader, List<RdbValueElement.Pending> pending) {}
 
     private final RdbOutput out;
+
+    /** A placeholder in the output for the number of nodes, which is patched in later. */
     private final RdbOutput.Counter nodeCount;
+
     private final List<RdbValueElement.Event> nodeEvents = new ArrayList<>();
     private long nodeBytes;
     private long eventCount;

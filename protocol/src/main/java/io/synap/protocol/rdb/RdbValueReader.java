@@ -9,6 +9,11 @@ import java.util.function.Supplier;
 
 /** Reads one value in any of its encodings, and emits its items. Confined to its owner. */
 final class RdbValueReader {
+    /** The length byte of a text score that stands for NaN. */
+    private static final int SCORE_NAN = 253;
+
+    private static final int SCORE_POSITIVE_INFINITY = 254;
+    private static final int SCORE_NEGATIVE_INFINITY = 255;
 
     private static final String MODULE_NAME_ALPHABET =
             "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -135,9 +140,9 @@ final class RdbValueReader {
     private double readTextScore() {
         int length = in.readUnsignedByte();
         return switch (length) {
-            case 253 -> Double.NaN;
-            case 254 -> Double.POSITIVE_INFINITY;
-            case 255 -> Double.NEGATIVE_INFINITY;
+            case SCORE_NAN -> Double.NaN;
+            case SCORE_POSITIVE_INFINITY -> Double.POSITIVE_INFINITY;
+            case SCORE_NEGATIVE_INFINITY -> Double.NEGATIVE_INFINITY;
             default -> parseScore(in.readBytes(length));
         };
     }
@@ -183,6 +188,7 @@ final class RdbValueReader {
         for (long i = 0; i < count; i++) {
             var _ = in.readNumber();
             long kind = in.readNumber();
+            // Kinds 1 and 2 are stored in eight bytes, and the others as strings.
             if (kind == 1 || kind == 2) {
                 in.skip(8);
             } else {

@@ -67,7 +67,7 @@ final class DoubleDigits {
         // power of two, doubles are twice as dense.
         int shift = Long.numberOfLeadingZeros(significand);
         int exponent = Math.max(1, biasedExponent) - EXPONENT_BIAS - shift;
-        long exact = significand << shift;
+        long normalized = significand << shift;
         long upperMargin = 1L << (shift - 1);
         long lowerMargin = significand == HIDDEN_BIT ? upperMargin / 2 : upperMargin;
 
@@ -80,9 +80,9 @@ final class DoubleDigits {
             powerIndex--;
         }
         // Narrow the interval by one unit at each end, to allow for the rounding error of the multiplication.
-        long upper = multiplyHigh(exact + upperMargin, POWER_SIGNIFICANDS[powerIndex]) - 1;
-        long lower = multiplyHigh(exact - lowerMargin, POWER_SIGNIFICANDS[powerIndex]) + 1;
-        long distance = upper - multiplyHigh(exact, POWER_SIGNIFICANDS[powerIndex]);
+        long upper = multiplyHigh(normalized + upperMargin, POWER_SIGNIFICANDS[powerIndex]) - 1;
+        long lower = multiplyHigh(normalized - lowerMargin, POWER_SIGNIFICANDS[powerIndex]) + 1;
+        long distance = upper - multiplyHigh(normalized, POWER_SIGNIFICANDS[powerIndex]);
         return putShortestDigits(
                 target,
                 upper,
@@ -110,8 +110,9 @@ final class DoubleDigits {
      */
     private static long putShortestDigits(long target, long upper, long width, long distance, int point, int exponent) {
         long integerPart = upper >>> point;
-        long one = 1L << point;
-        long fraction = upper & (one - 1);
+        long fixedPointOne = 1L << point;
+        long fraction = upper & (fixedPointOne - 1);
+        // First try to cut within the integer part, starting with the shortest result.
         for (int droppedDigits = RespText.length(integerPart) - 1; droppedDigits >= 0; droppedDigits--) {
             long dropped = ((integerPart % POWERS_OF_TEN[droppedDigits]) << point) + fraction;
             if (Long.compareUnsigned(dropped, width) <= 0) {
@@ -121,19 +122,30 @@ final class DoubleDigits {
             }
         }
         long digits = integerPart;
+        // Otherwise append fraction digits until the remainder is smaller than the interval.
         int places = 0;
         do {
             places++;
             digits = digits * 10 + ((fraction * 10) >>> point);
-            fraction = (fraction * 10) & (one - 1);
+            fraction = (fraction * 10) & (fixedPointOne - 1);
         } while (Long.compareUnsigned(fraction, width * POWERS_OF_TEN[places]) >= 0);
-        digits -= roundingSteps(fraction, one, width * POWERS_OF_TEN[places], distance * POWERS_OF_TEN[places]);
+        digits -=
+                roundingSteps(fraction, fixedPointOne, width * POWERS_OF_TEN[places], distance * POWERS_OF_TEN[places]);
         return putDigits(target, digits, exponent - places);
     }
 
-    /** Returns how much to lower the last digit to come closest to the number without leaving the interval. */
+    /**
+     * Returns how much to lower the last digit to come closest to the number without leaving the interval. All
+     * arguments are unsigned and have the same scale.
+     *
+     * @param dropped the value of the digits cut from the upper bound
+     * @param step the value of one unit of the last digit
+     * @param width the width of the rounding interval
+     * @param distance the distance from the upper bound down to the number
+     */
     private static int roundingSteps(long dropped, long step, long width, long distance) {
         int steps = 0;
+        // Step down while the candidate is above the number, and the next one is both inside the interval and closer.
         for (long remainder = dropped;
                 Long.compareUnsigned(remainder, distance) < 0
                         && Long.compareUnsigned(width - remainder, step) >= 0
@@ -148,19 +160,24 @@ final class DoubleDigits {
     /** Writes {@code digits * 10^exponent}, in scientific notation where Redis uses it. */
     private static long putDigits(long target, long digits, int exponent) {
         int count = RespText.length(digits);
-        int magnitude = count + exponent - 1;
+        int scientificExponent = count + exponent - 1;
+        // As in Redis' fpconv_dtoa, plain notation is for integers with at most seven trailing zeros, and for fractions
+        // with at most six decimal places or a scientific exponent from -3 to 3.
         if (exponent >= 0 && exponent < 8) {
             return putZeros(RespText.putLong(target, digits), exponent);
         }
-        if (exponent < 0 && (exponent > -7 || Math.abs(magnitude) < 4)) {
-            return magnitude >= 0
-                    ? putWithPoint(target, digits, magnitude + 1)
-                    : RespText.putLong(putZeros(RespText.putAscii(target, "0."), -magnitude - 1), digits);
+        if (exponent < 0 && (exponent > -7 || Math.abs(scientificExponent) < 4)) {
+            return scientificExponent >= 0
+                    ? putWithPoint(target, digits, scientificExponent + 1)
+                    : RespText.putLong(putZeros(RespText.putAscii(target, "0."), -scientificExponent - 1), digits);
         }
         long position = count == 1 ? RespText.putLong(target, digits) : putWithPoint(target, digits, 1);
-        return RespText.putLong(RespText.putAscii(position, magnitude < 0 ? "e" : "e+"), magnitude);
+        return RespText.putLong(RespText.putAscii(position, scientificExponent < 0 ? "e" : "e+"), scientificExponent);
     }
 
+    /**
+     * Writes the digits one byte to the right, then moves the integer digits back to make space for the decimal point.
+     */
     private static long putWithPoint(long target, long digits, int integerDigits) {
         long end = RespText.putLong(target + 1, digits);
         for (int i = 0; i < integerDigits; i++) {

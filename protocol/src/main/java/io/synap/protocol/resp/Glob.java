@@ -35,6 +35,8 @@ public final class Glob {
 
     private final byte[] pattern;
     private final boolean matchesAll;
+
+    /** The most Shift-And passes per match, beyond which the pattern is rejected as too complex. */
     private final int passesMax;
 
     /** The position of the last star; -1 if there is none. */
@@ -176,45 +178,47 @@ public final class Glob {
     }
 
     /** Whether a text in native memory matches. */
-    public boolean matches(long text, int length) {
+    public boolean matches(long textAddress, int length) {
         if (matchesAll) {
             return true;
         }
-        int index = 0;
+        int patternIndex = 0;
         int textIndex = 0;
         int starIndex = -1;
         int starTextIndex = 0;
         long backtracked = 0;
         while (textIndex < length) {
-            if (index == lastStar) {
-                return length - textIndex >= suffixLength && matchesSuffix(text + length - suffixLength);
+            if (patternIndex == lastStar) {
+                return length - textIndex >= suffixLength && matchesSuffix(textAddress + length - suffixLength);
             }
-            if (index < pattern.length && pattern[index] == '*') {
-                starIndex = index++;
+            if (patternIndex < pattern.length && pattern[patternIndex] == '*') {
+                starIndex = patternIndex++;
                 starTextIndex = textIndex;
                 continue;
             }
-            int next = index < pattern.length ? matchSymbol(index, RawMemory.getByte(text + textIndex)) : -1;
+            int next = patternIndex < pattern.length
+                    ? matchSymbol(patternIndex, RawMemory.getByte(textAddress + textIndex))
+                    : -1;
             if (next >= 0) {
-                index = next;
+                patternIndex = next;
                 textIndex++;
             } else if (starIndex >= 0) {
                 // After a mismatch, -next is the position after the symbol. Charge the pattern bytes tried since the
                 // star.
                 backtracked += -next - starIndex - 1;
                 if (backtracked > (long) BACKTRACKED_PER_BYTE_MAX * length + BACKTRACK_BASE_BUDGET) {
-                    return matchesBitParallel(starIndex + 1, text + starTextIndex, length - starTextIndex);
+                    return matchesBitParallel(starIndex + 1, textAddress + starTextIndex, length - starTextIndex);
                 }
-                index = starIndex + 1;
+                patternIndex = starIndex + 1;
                 textIndex = ++starTextIndex;
             } else {
                 return false;
             }
         }
-        while (index < pattern.length && pattern[index] == '*') {
-            index++;
+        while (patternIndex < pattern.length && pattern[patternIndex] == '*') {
+            patternIndex++;
         }
-        return index == pattern.length;
+        return patternIndex == pattern.length;
     }
 
     private boolean matchesSuffix(long suffix) {
@@ -229,7 +233,7 @@ public final class Glob {
      * Matches the pattern from position {@code from}, which directly follows a star, with Shift-And. Each pass handles
      * up to 64 symbols, and may start wherever a match of the previous passes ended.
      */
-    private boolean matchesBitParallel(int from, long text, int length) {
+    private boolean matchesBitParallel(int from, long textAddress, int length) {
         // Bit n says that the pattern so far can match the first n bytes.
         long[] matchEnds = new long[length / Long.SIZE + 1];
         Arrays.fill(matchEnds, -1);
@@ -260,14 +264,16 @@ public final class Glob {
                 int bytes = Math.min(Long.SIZE, length - offset);
                 for (int i = 0; i < bytes; i++) {
                     matched |= (state & lastSymbolBit) == 0 ? 0 : 1L << i;
-                    long mask = masks[RawMemory.getByte(text + offset + i) - Byte.MIN_VALUE];
+                    long mask = masks[RawMemory.getByte(textAddress + offset + i) - Byte.MIN_VALUE];
                     // Bit k of the state means that this pass's symbols 0 to k match up to here. Each bit advances if
                     // the next symbol accepts the byte. A bit followed by a star stays set, because the star absorbs
                     // the byte.
                     state = (((state << 1) | ((starts >>> i) & 1)) & mask) | (state & symbolsBeforeStar);
                 }
+                // In the last word, also record a match that ends at the end of the text.
                 matchEnds[word] = bytes < Long.SIZE && (state & lastSymbolBit) != 0 ? matched | (1L << bytes) : matched;
             }
+            // Later passes skip leading words in which no match ends. If none ends anywhere, the text does not match.
             while (matchEnds[firstWord] == 0) {
                 if (++firstWord == matchEnds.length) {
                     return false;
@@ -286,6 +292,7 @@ public final class Glob {
         }
         BitSet members = new BitSet(256);
         int end = pattern[index] == '?' ? index + 1 : readClass(pattern, index, members);
+        // A question mark acts as a negated empty class.
         boolean negated = pattern[index] == '?' || isNegated(pattern, index);
         for (int value = 0; value < masks.length; value++) {
             masks[value] |= members.get(value) == negated ? 0 : bit;

@@ -139,10 +139,12 @@ public final class RespParser {
         return state == State.HELD || (state == State.BULK && argumentsLeft == 1);
     }
 
+    /** Returns the offset after the current argument and its CRLF, from the request's start. */
     private long bulkEnd() {
         return position + (long) bulkLength + CRLF_BYTES;
     }
 
+    /** Parses the line with the argument count. Returns false if the line is incomplete. */
     private boolean parseArgumentCount(long start, long end) {
         long count = parseShortHeader(start, end, '*');
         if (count < 0) {
@@ -161,6 +163,7 @@ public final class RespParser {
         return true;
     }
 
+    /** Parses the line with an argument's length. Returns false if the line is incomplete. */
     private boolean parseBulkLength(long start, long end) {
         long length = parseShortHeader(start, end, '$');
         if (length < 0) {
@@ -200,6 +203,7 @@ public final class RespParser {
         if ((line & 0xff) != prefix || first < 1 || first > 9) {
             return -1;
         }
+        // The byte after the first digit is CR, so the number has one digit.
         if (second == '\r' - '0') {
             position += SHORT_LINE_BYTES_MAX - 1;
             return first;

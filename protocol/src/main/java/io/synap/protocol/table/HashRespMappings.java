@@ -35,7 +35,14 @@ import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
-/** Maps the JSON commands on hashes to Redis commands. Immutable. */
+/**
+ * Maps the JSON commands on hashes to Redis commands. Immutable.
+ *
+ * <p>Each {@code mapping} names the JSON command, the Redis command and its arguments. {@code returns} lists the
+ * response fields, and {@code at} adds an HTTP route, optionally with other response fields. A {@code compatible()}
+ * route belongs to the hivellm/synap-compatible API. A result with an empty name is the whole response, and
+ * {@code from(n)} reads element n of the Redis reply.
+ */
 final class HashRespMappings {
     private static final FieldSchema HASH_ENTRY = type(
             "HashEntry",
@@ -49,15 +56,16 @@ final class HashRespMappings {
     private static final Argument GT = RespArgumentType.FLAG.named("gt", "Only if the expiry becomes later.");
     private static final Argument LT = RespArgumentType.FLAG.named("lt", "Only if the expiry becomes earlier.");
 
-    private static final Result CREATED = RespReplyConversion.FLAG.named("created", "Whether it did not exist before.");
+    private static final Result CREATED =
+            RespReplyConversion.FLAG.named("created", "Whether the field did not exist before.");
     private static final Result BARE_LIST =
             RespReplyConversion.VALUES.named("", "One element for each field; null for one that is absent.");
     private static final Result DATA =
             RespReplyConversion.PAIRS.named("data", arrayOf(HASH_ENTRY), "The fields with their values.");
-    private static final Result RESULTS = RespReplyConversion.VALUES.named(
+    private static final Result EXPIRE_RESULTS = RespReplyConversion.VALUES.named(
             "results",
             arrayOf(INTEGER),
-            "For each field: 1 if it was done, 0 if a condition has prevented it, 2 if it was removed, -2 if it is"
+            "For each field: 1 if its TTL was set, 0 if the condition was not met, 2 if it was removed, -2 if it is"
                     + " absent.");
     private static final Result FIELD_TTLS = RespReplyConversion.VALUES.named(
             "results", arrayOf(INTEGER), "For each field its TTL: -1 if it has none, -2 if it is absent.");
@@ -70,7 +78,8 @@ final class HashRespMappings {
             RespArgumentType.INTEGER.named("ttl_ms", "The TTL of the fields, in milliseconds.");
     private static final Argument EXPIRE_AT =
             RespArgumentType.INTEGER.named("expire_at", "The time of expiry, in seconds since 1970.");
-    private static final Argument EXPIRE_AT_MS = RespArgumentType.INTEGER.named("expire_at_ms", "The time of expiry.");
+    private static final Argument EXPIRE_AT_MS =
+            RespArgumentType.INTEGER.named("expire_at_ms", "The time of expiry, in milliseconds since 1970.");
     private static final List<Part> EXPIRY_OPTIONS = List.of(NX, XX, GT, LT, word("FIELDS"), lengthOf(FIELDS), FIELDS);
 
     static final List<RespCommandMapping> ALL = List.of(
@@ -109,17 +118,17 @@ final class HashRespMappings {
                     .returns(VALUES_RESULT, GETALL_COUNT)
                     .at(get("/hash/{key}/vals").compatible(), BARE_LIST),
             mapping("hash.exists", "HEXISTS", KEY, FIELD)
-                    .returns(RespReplyConversion.FLAG.named("exists", "Whether it exists."))
+                    .returns(RespReplyConversion.FLAG.named("exists", "Whether the field exists."))
                     .at(get("/hash/{key}/{field}/exists").compatible()),
             mapping("hash.len", "HLEN", KEY)
                     .returns(LENGTH)
                     .at(get("/hash/{key}/len").compatible()),
             mapping("hash.del", "HDEL", KEY, ifGiven(FIELD), ifGiven(FIELDS))
-                    .returns(RespReplyConversion.INTEGER.named("deleted", "How many were removed."), echo(KEY))
+                    .returns(RespReplyConversion.INTEGER.named("deleted", "The number of fields removed."), echo(KEY))
                     .at(delete("/api/v1/hashes/{key}/fields/{field}"))
                     .at(delete("/hash/{key}/del").compatible().body(CommandRoute.Body.JSON)),
             mapping("hash.incrby", "HINCRBY", KEY, FIELD, INTEGER_INCREMENT.orElse("1"))
-                    .returns(RespReplyConversion.SUM.named("value", "The sum."))
+                    .returns(RespReplyConversion.SUM.named("value", "The value after the increment."))
                     .at(post("/api/v1/hashes/{key}/fields/{field}/incr"))
                     .at(post("/hash/{key}/incrby").compatible()),
             mapping("hash.incrbyfloat", "HINCRBYFLOAT", KEY, FIELD, INCREMENT)
@@ -132,22 +141,22 @@ final class HashRespMappings {
                     .and(SCAN_OPTIONS)
                     .returns(DATA.from(1), METADATA.from(0))
                     .at(get("/api/v1/hashes/{key}/fields")),
-            mapping("hash.expire", "HEXPIRE", KEY, TTL).and(EXPIRY_OPTIONS).returns(RESULTS),
+            mapping("hash.expire", "HEXPIRE", KEY, TTL).and(EXPIRY_OPTIONS).returns(EXPIRE_RESULTS),
             mapping("hash.pexpire", "HPEXPIRE", KEY, TTL_MS)
                     .and(EXPIRY_OPTIONS)
-                    .returns(RESULTS)
+                    .returns(EXPIRE_RESULTS)
                     .at(post("/api/v1/hashes/{key}/expire")),
             mapping("hash.expireat", "HEXPIREAT", KEY, EXPIRE_AT)
                     .and(EXPIRY_OPTIONS)
-                    .returns(RESULTS),
+                    .returns(EXPIRE_RESULTS),
             mapping("hash.pexpireat", "HPEXPIREAT", KEY, EXPIRE_AT_MS)
                     .and(EXPIRY_OPTIONS)
-                    .returns(RESULTS),
+                    .returns(EXPIRE_RESULTS),
             mapping("hash.persist", "HPERSIST", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)
                     .returns(RespReplyConversion.VALUES.named(
                             "results",
                             arrayOf(INTEGER),
-                            "For each field: 1 if it was done, -1 if it had no TTL, -2 if it is absent.")),
+                            "For each field: 1 if its TTL was removed, -1 if it had no TTL, -2 if it is absent.")),
             mapping("hash.ttl", "HTTL", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)
                     .returns(FIELD_TTLS),
             mapping("hash.pttl", "HPTTL", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)

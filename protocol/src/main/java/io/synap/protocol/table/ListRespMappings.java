@@ -27,19 +27,25 @@ import io.synap.protocol.table.RespCommandMapping.Argument;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
-/** Maps the JSON commands on lists to Redis commands. Immutable. */
+/**
+ * Maps the JSON commands on lists to Redis commands. Immutable.
+ *
+ * <p>Each {@code mapping} names the JSON command, the Redis command and its arguments. {@code returns} lists the
+ * response fields, where {@code from(n)} reads element n of the Redis reply. {@code at} adds an HTTP route; a
+ * {@code compatible()} route belongs to the hivellm/synap-compatible API.
+ */
 final class ListRespMappings {
     private static final Argument VALUES = RespArgumentType.VALUES.named("values", "The values.");
     private static final Argument INDEX =
             RespArgumentType.INTEGER.named("index", "The position; a negative number counts from the end.");
-    private static final Argument FROM =
-            RespArgumentType.choice("from", "The end of the source; left if it is absent.", "left", "right");
-    private static final Argument TO =
-            RespArgumentType.choice("to", "The end of the destination; right if it is absent.", "left", "right");
+    private static final Argument FROM = RespArgumentType.choice(
+            "from", "The end of the source list to pop from; left by default.", "left", "right");
+    private static final Argument TO = RespArgumentType.choice(
+            "to", "The end of the destination list to push to; right by default.", "left", "right");
     private static final Argument REMOVAL_COUNT = RespArgumentType.INTEGER.named(
             "count", "How many to remove: from the start if positive, from the end if negative, all if 0.");
     private static final Argument SIDE =
-            RespArgumentType.choice("position", "The side of the pivot.", "before", "after");
+            RespArgumentType.choice("position", "Whether to insert before or after the pivot.", "before", "after");
     private static final Argument PIVOT =
             RespArgumentType.VALUE.named("pivot", "The element beside which the value is inserted.");
     private static final Argument RANK =

@@ -48,6 +48,7 @@ public record RespCommandMapping(
      */
     public record Argument(Field field, RespArgumentType type, List<String> names, String defaultValue)
             implements Part {
+        /** Makes the field optional, with this default value. */
         Argument orElse(String value) {
             return new Argument(field.optional(), type, names, value);
         }
@@ -73,7 +74,11 @@ public record RespCommandMapping(
             return field.choices();
         }
 
-        /** Returns the schema of the field, including its alias and companion fields. */
+        /**
+         * Returns the schema of the field, including its alias and the fields that can accompany it
+         * ({@code value_base64}, {@code scores}). The alias of a keyword argument is a boolean that selects the first
+         * keyword.
+         */
         private FieldSchemaPart schemaPart() {
             FieldSchemaPart schema = required() ? field : field.optional();
             if (names.size() > 1) {
@@ -102,6 +107,7 @@ public record RespCommandMapping(
      */
     public record Result(Field field, RespReplyConversion conversion, int element) {
 
+        /** Returns this result, read from one element of an array reply. */
         Result from(int index) {
             return new Result(field, conversion, index);
         }
@@ -125,6 +131,7 @@ public record RespCommandMapping(
             };
         }
 
+        /** Returns the schema of this field and of an optional second field whose name has the suffix appended. */
         private FieldSchema withSibling(String suffix, JsonType type, String description) {
             return FieldSchema.of(
                     field, Field.field(name() + suffix, type, description).optional());
@@ -148,6 +155,7 @@ public record RespCommandMapping(
         return new Length(list.name());
     }
 
+    /** Returns a {@link Group} of these parts, and makes their fields optional. */
     static Part ifGiven(Part... parts) {
         return new Group(Stream.of(parts)
                 .map(part -> part instanceof Argument argument ? argument.orElse(argument.defaultValue()) : part)
@@ -192,7 +200,7 @@ public record RespCommandMapping(
         RespCommandMapping routeMapping = responseFields.length == 0 ? this : returns(responseFields);
         CommandRoute described = responseFields.length == 0 ? route : route.returns(routeMapping.response());
         if (route.body() == CommandRoute.Body.NONE) {
-            // A query string cannot carry arrays.
+            // Without a body, the request fields become query parameters, except for arrays and path parameters.
             described = described.query(request()
                     .without(field -> field.type() instanceof JsonType.ArrayOf
                             || route.template().contains("{" + field.name() + "}")));
@@ -211,18 +219,19 @@ public record RespCommandMapping(
         return names.getFirst();
     }
 
-    /** The name of its first command in the Redis protocol. */
+    /** Returns the name of the first Redis command that this mapping executes. */
     public String redisName() {
         return ((Word) steps.getFirst().getFirst()).text();
     }
 
-    /** The fields of its payload, in the order of the arguments. */
+    /** Returns the request fields, in the order of the Redis arguments. */
     public List<Argument> fields() {
         Map<String, Argument> fields = new LinkedHashMap<>();
-        steps.forEach(step -> collect(step, fields));
+        steps.forEach(step -> collectArguments(step, fields));
         return List.copyOf(fields.values());
     }
 
+    /** Returns the schema of the JSON request. A blocking command also accepts {@code wait_ms}. */
     public FieldSchema request() {
         FieldSchema schema =
                 FieldSchema.of(fields().stream().map(Argument::schemaPart).toArray(FieldSchemaPart[]::new));
@@ -235,14 +244,14 @@ public record RespCommandMapping(
         return FieldSchema.of(results.stream().map(Result::schemaPart).toArray(FieldSchemaPart[]::new));
     }
 
-    private static void collect(List<Part> parts, Map<String, Argument> fields) {
+    private static void collectArguments(List<Part> parts, Map<String, Argument> fields) {
         for (Part part : parts) {
             if (part instanceof Argument field) {
                 fields.putIfAbsent(field.name(), field);
             } else if (part instanceof Modifier(Argument field)) {
                 fields.putIfAbsent(field.name(), field);
             } else if (part instanceof Group group) {
-                collect(group.parts(), fields);
+                collectArguments(group.parts(), fields);
             }
         }
     }

@@ -40,7 +40,13 @@ import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
-/** Maps the JSON commands on sorted sets to Redis commands. Immutable. */
+/**
+ * Maps the JSON commands on sorted sets to Redis commands. Immutable.
+ *
+ * <p>Each {@code mapping} names the JSON command, the Redis command and its arguments. {@code returns} lists the
+ * response fields, where {@code from(n)} reads element n of the Redis reply. {@code at} adds an HTTP route; a
+ * {@code compatible()} route belongs to the hivellm/synap-compatible API.
+ */
 final class SortedSetRespMappings {
     private static final FieldSchema SCORED_MEMBER = type(
             "ScoredMember",
@@ -53,7 +59,7 @@ final class SortedSetRespMappings {
     private static final Argument MAX = RespArgumentType.NUMBER
             .named("max", "The highest score, such as 5, \"(5\" to exclude it, or \"inf\".")
             .orElse("inf");
-    private static final Argument OFFSET = RespArgumentType.INTEGER.named("offset", "How many to skip.");
+    private static final Argument OFFSET = RespArgumentType.INTEGER.named("offset", "The number of members to skip.");
     private static final Argument WEIGHTS =
             RespArgumentType.NUMBERS.named("weights", "A factor for the scores of each key.");
     private static final Argument AGGREGATE = RespArgumentType.choice(
@@ -76,7 +82,7 @@ final class SortedSetRespMappings {
             RespArgumentType.VALUE.named("max", "The last member, in the same form; \"+\" is the end.");
     private static final Result DATA =
             RespReplyConversion.SCORED.named("data", arrayOf(SCORED_MEMBER), "The members with their scores.");
-    private static final Part PAGE = ifGiven(word("LIMIT"), OFFSET.orElse("0"), COUNT.orElse("-1"));
+    private static final Part LIMIT_CLAUSE = ifGiven(word("LIMIT"), OFFSET.orElse("0"), COUNT.orElse("-1"));
     private static final List<Part> WEIGHTED_KEYS =
             List.of(lengthOf(KEYS), KEYS, option("WEIGHTS", WEIGHTS), option("AGGREGATE", AGGREGATE));
 
@@ -129,13 +135,13 @@ final class SortedSetRespMappings {
             mapping("sortedset.zrevrange", "ZREVRANGE", KEY, START.orElse("0"), STOP.orElse("-1"), word("WITHSCORES"))
                     .returns(ZRANGE_MEMBERS, echo(KEY))
                     .at(get("/sortedset/{key}/zrevrange").compatible()),
-            mapping("sortedset.zrangebyscore", "ZRANGEBYSCORE", KEY, MIN, MAX, word("WITHSCORES"), PAGE)
+            mapping("sortedset.zrangebyscore", "ZRANGEBYSCORE", KEY, MIN, MAX, word("WITHSCORES"), LIMIT_CLAUSE)
                     .returns(ZRANGE_MEMBERS, echo(KEY))
                     .at(get("/api/v1/sorted-sets/{key}/members").listing("members"))
                     .at(get("/sortedset/{key}/zrangebyscore").compatible()),
-            mapping("sortedset.zrevrangebyscore", "ZREVRANGEBYSCORE", KEY, MAX, MIN, word("WITHSCORES"), PAGE)
+            mapping("sortedset.zrevrangebyscore", "ZREVRANGEBYSCORE", KEY, MAX, MIN, word("WITHSCORES"), LIMIT_CLAUSE)
                     .returns(ZRANGE_MEMBERS, echo(KEY)),
-            mapping("sortedset.zrangebylex", "ZRANGEBYLEX", KEY, LEX_MIN.orElse("-"), LEX_MAX.orElse("+"), PAGE)
+            mapping("sortedset.zrangebylex", "ZRANGEBYLEX", KEY, LEX_MIN.orElse("-"), LEX_MAX.orElse("+"), LIMIT_CLAUSE)
                     .returns(MEMBERS_RESULT, echo(KEY)),
             mapping("sortedset.zrandmember", "ZRANDMEMBER", KEY, COUNT.orElse("1"), word("WITHSCORES"))
                     .returns(ZRANGE_MEMBERS, echo(KEY)),

@@ -48,10 +48,12 @@ import java.util.stream.Collectors;
  * thread.
  */
 final class BackupCopyJob {
+    /** A file operation that can block on the disk. */
     private interface Step {
         void run() throws IOException;
     }
 
+    /** Runs a step, directly or with a timeout. The file is only named in the timeout's message. */
     private interface StepRunner {
         void run(Path file, Step step) throws IOException;
     }
@@ -88,7 +90,12 @@ final class BackupCopyJob {
         this.targetHistory = new HistoryFolder(files, target);
     }
 
-    /** Reads the source, which is not in use, and fails if it is damaged. */
+    /**
+     * Checks the source, which must not be in use, and fails if it is damaged. The copy inherits the source's gaps and
+     * its applied-only flag.
+     *
+     * @return the snapshot and log range that hold the source's data
+     */
     RepairPlan examineSource() throws IOException {
         IntegrityReport report = doctor(files).examineUnlocked(source);
         report.gaps().forEach(this::markIncomplete);
@@ -136,17 +143,17 @@ final class BackupCopyJob {
     void copy(StorageManifest manifest, List<Long> segments, WalPosition end) throws IOException {
         resetTarget();
         for (SnapshotInfo snapshot : manifest.snapshots()) {
-            copy(snapshot.fileName(), Long.MAX_VALUE);
+            copyFile(snapshot.fileName(), Long.MAX_VALUE);
         }
         for (long number : segments) {
             if (number <= end.segment()) {
                 String name = WalSegmentNames.path(source, number).getFileName().toString();
-                copy(name, number == end.segment() ? end.offset() : Long.MAX_VALUE);
+                copyFile(name, number == end.segment() ? end.offset() : Long.MAX_VALUE);
             }
         }
         for (String name : EXTRA_FILES) {
             if (files.exists(source.resolve(name))) {
-                copy(name, Long.MAX_VALUE);
+                copyFile(name, Long.MAX_VALUE);
                 extraFiles.add(name);
             }
         }
@@ -240,7 +247,10 @@ final class BackupCopyJob {
         warn("the copy lacks sealed events: " + problem);
     }
 
-    /** Counts the segments after this one, which the caller has added to the copy. */
+    /**
+     * Adds to the reported file and byte counts the log segments after {@code segment}, which the caller wrote into the
+     * target itself.
+     */
     void countSegmentsAfter(long segment) throws IOException {
         List<LiveWalSegment> added = WalFiles.readSegmentStarts(files, target).stream()
                 .filter(candidate -> candidate.number() > segment)
@@ -256,6 +266,7 @@ final class BackupCopyJob {
         IntegrityReport report = doctor(files).examineUnfinished(target);
         RepairPlan content = requireUndamaged(target, report);
         report.gaps().forEach(this::markIncomplete);
+        // Only a backup gets an inventory, against which a later check detects lost files.
         if (manifest.isCopy()) {
             BackupInventoryFile.write(files, target, content.keptSequences(), extraFiles, gaps, isAppliedOnly);
         }
@@ -325,7 +336,7 @@ final class BackupCopyJob {
                 || name.startsWith(ManifestFile.NAME);
     }
 
-    private void copy(String name, long bytesMax) throws IOException {
+    private void copyFile(String name, long bytesMax) throws IOException {
         bytes += FileCopy.copy(files, source.resolve(name), target.resolve(name), bytesMax);
         fileCount++;
     }

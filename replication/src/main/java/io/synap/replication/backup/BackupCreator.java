@@ -33,8 +33,9 @@ import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 
 /**
- * Copies a data directory to another folder: the newest snapshot, the log after it, and their history files. Operations on several shards are
- * included completely or not at all. Thread-safe, no state. The copy is read again to verify it.
+ * Copies a data directory to another folder: the newest snapshot, the write-ahead log after it, and their history files
+ * (old stream events tiered to disk). Operations on several shards are included completely or not at all. The copy is
+ * read again to verify it. Thread-safe, no state.
  */
 public final class BackupCreator {
     /**
@@ -92,6 +93,10 @@ public final class BackupCreator {
         }
     }
 
+    /**
+     * Copies the newest snapshot and the fsynced log of a running server. The returned manifest lists only that
+     * snapshot, and is flagged as a backup.
+     */
     private static Copied copyRunning(NodePersistence persistence, BackupCopyJob job) throws IOException {
         StorageManifest manifest = persistence.manifest().manifest();
         SnapshotInfo newest = manifest.snapshots().getFirst();
@@ -138,6 +143,7 @@ public final class BackupCreator {
                 }
                 return job.finish(manifest);
             }
+            // This first pass only counts the unapplied Raft entries and detects damage.
             RaftLogTail.Summary tail = RaftLogTail.read(files, directory, plan.keptSequences(), _ -> {});
             if (tail.operations() > 0) {
                 manifest = appendTail(directory, files, target, manifest, plan);
@@ -155,10 +161,10 @@ public final class BackupCreator {
      * Marks the copy as incomplete if the source is a replica that has not caught up after a full sync. Until then its
      * shards are at different points in time.
      */
-    static void checkFullSync(FileStore files, Path directory, ShardSequenceVector copied, BackupCopyJob job)
+    static void checkFullSync(FileStore files, Path directory, ShardSequenceVector copiedSequences, BackupCopyJob job)
             throws IOException {
         try {
-            if (!ReplicaOfState.load(files, directory, "").completeAt().isWithin(copied)) {
+            if (!ReplicaOfState.load(files, directory, "").completeAt().isWithin(copiedSequences)) {
                 job.markIncomplete("the source is a replica that had not completed its full sync");
             }
         } catch (CorruptDataException e) {

@@ -24,7 +24,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/** Checks and repairs the data directory of a stopped server. Thread-safe: it locks the directory while it works. */
+/**
+ * Checks and repairs the data directory of a stopped server. Thread-safe: it locks the directory while it works.
+ *
+ * <p>A {@link RepairPlan} keeps at most one snapshot (its base) and a range of log segments; a negative first segment
+ * means that no log is kept. A repair quarantines the other files and starts another replication history, which
+ * resembles a Redis replication ID. History files are unrelated to that: they hold old stream events tiered to disk.
+ */
 public final class DataDirectoryDoctor {
     private final FileStore files;
     private final Clock clock;
@@ -108,6 +114,7 @@ public final class DataDirectoryDoctor {
                 manifest.withSnapshots(plan.base().stream().toList())
                         .withSegmentAtLeast(logKept ? plan.end().segment() : nextSegment)
                         .branched(id, plan.keptSequences(), ReplicationHistory.Cause.REPAIR, clock.millis()));
+        // The watermark records how far the log was durable, which the repaired log may no longer reach.
         WalWatermark.delete(files, directory);
         if (!logKept) {
             // No log is kept, so create an empty one. The manifest is written first, because it must list the log's
@@ -126,6 +133,10 @@ public final class DataDirectoryDoctor {
         }
     }
 
+    /**
+     * Moves the snapshots and segments that the plan drops into a quarantine folder, and truncates the last kept
+     * segment after saving a copy there.
+     */
     private void quarantine(Path directory, RepairPlan plan) throws IOException {
         Path quarantineFolder = newQuarantineFolder(directory);
         new HistoryFolder(files, directory).linkInto(quarantineFolder);

@@ -56,7 +56,8 @@ final class IntegrityChecker {
         examineLog(segmentNumbers);
         RepairPlan plan = plan(segmentNumbers);
         if (isBackup()) {
-            BackupInventoryFile.gaps(files, directory, plan.keptSequences()).forEach(gap -> add(Severity.PARTIAL, gap));
+            BackupInventoryFile.gaps(files, directory, plan.keptSequences())
+                    .forEach(gap -> addFinding(Severity.PARTIAL, gap));
         }
         return new IntegrityReport(List.copyOf(findings), plan);
     }
@@ -70,26 +71,26 @@ final class IntegrityChecker {
         return manifest;
     }
 
-    private void add(Severity severity, String text) {
+    private void addFinding(Severity severity, String text) {
         findings.add(new IntegrityFinding(severity, text));
     }
 
     private void examineManifest() throws IOException {
         if (!ManifestFile.exists(files, directory)) {
-            add(Severity.DAMAGE, "%s contains no %s".formatted(directory, ManifestFile.NAME));
+            addFinding(Severity.DAMAGE, "%s contains no %s".formatted(directory, ManifestFile.NAME));
             return;
         }
         try {
             StorageManifest parsed = ManifestFile.read(files, directory);
             manifest = Optional.of(parsed);
-            add(
+            addFinding(
                     Severity.NOTE,
                     "the manifest is valid: history %s, %s"
                             .formatted(
                                     parsed.history().id(),
                                     Plural.of(parsed.snapshots().size(), "snapshot")));
         } catch (CorruptDataException e) {
-            add(Severity.DAMAGE, e.describe());
+            addFinding(Severity.DAMAGE, e.describe());
         }
     }
 
@@ -102,7 +103,7 @@ final class IntegrityChecker {
             if (present.contains(name)) {
                 examineSnapshot(directory.resolve(name));
             } else {
-                add(Severity.DAMAGE, directory.resolve(name) + " is missing");
+                addFinding(Severity.DAMAGE, directory.resolve(name) + " is missing");
             }
         }
     }
@@ -115,11 +116,11 @@ final class IntegrityChecker {
             boolean listed =
                     manifest.map(stored -> stored.snapshots().contains(info)).orElse(true);
             if (!listed) {
-                add(Severity.DAMAGE, path + " is not the snapshot that the manifest lists");
+                addFinding(Severity.DAMAGE, path + " is not the snapshot that the manifest lists");
                 return;
             }
             validSnapshots.add(info);
-            add(
+            addFinding(
                     Severity.NOTE,
                     "%s is valid: %s, taken %s"
                             .formatted(
@@ -127,7 +128,7 @@ final class IntegrityChecker {
                                     Plural.of(info.sequences().total(), "operation"),
                                     Instant.ofEpochMilli(info.takenMillis())));
         } catch (CorruptDataException e) {
-            add(Severity.DAMAGE, e.describe());
+            addFinding(Severity.DAMAGE, e.describe());
         }
     }
 
@@ -135,24 +136,24 @@ final class IntegrityChecker {
         WalScanResult scan = scan(segmentNumbers);
         highestSequences = highestSequences.max(scan.sequences());
         switch (scan.endState()) {
-            case WalEndState.Empty ignored -> add(Severity.NOTE, "the log is empty");
+            case WalEndState.Empty ignored -> addFinding(Severity.NOTE, "the log is empty");
             case WalEndState.Closed ignored ->
-                add(Severity.NOTE, "the log is valid, %s, and was closed".formatted(describeSize(scan)));
+                addFinding(Severity.NOTE, "the log is valid, %s, and was closed".formatted(describeSize(scan)));
             case WalEndState.Unclosed ignored ->
-                add(Severity.NOTE, "the log is valid, %s; it was not closed".formatted(describeSize(scan)));
+                addFinding(Severity.NOTE, "the log is valid, %s; it was not closed".formatted(describeSize(scan)));
             // A backup always ends with a complete record, so this cannot be an interrupted write.
             case WalEndState.Torn torn
             when isBackup() ->
-                add(
+                addFinding(
                         Severity.PARTIAL,
                         "the end of the log is lost: " + torn.damage().describe());
             case WalEndState.Torn torn ->
-                add(
+                addFinding(
                         Severity.WARNING,
                         "%s; %s; this part was not durable yet, and the next start removes it"
                                 .formatted(torn.damage().describe(), recordAndDescribeExtent(torn.damage())));
             case WalEndState.Broken broken ->
-                add(
+                addFinding(
                         Severity.DAMAGE,
                         "%s; %s; this part was already durable"
                                 .formatted(
@@ -162,7 +163,7 @@ final class IntegrityChecker {
         Optional<ReplicationHistoryId> unknownHistory =
                 manifest.flatMap(stored -> stored.findUnknownHistory(scan.histories()));
         if (unknownHistory.isPresent()) {
-            add(
+            addFinding(
                     Severity.DAMAGE,
                     "the log contains history " + unknownHistory.get() + ", which the manifest does not list");
             // A repair creates a new manifest from the log.
@@ -174,7 +175,7 @@ final class IntegrityChecker {
     private void examineLogRange(List<Long> segmentNumbers, WalScanResult scan) throws IOException {
         long requiredSegment = manifest.map(StorageManifest::segmentAtLeast).orElse(0L);
         if (scan.end().segment() < requiredSegment && !(scan.endState() instanceof WalEndState.Broken)) {
-            add(
+            addFinding(
                     Severity.DAMAGE,
                     WalSegmentNames.path(directory, requiredSegment) + ", which was in use, is missing or empty");
         }
@@ -189,9 +190,9 @@ final class IntegrityChecker {
         }
         for (ShardSequenceVector base : bases) {
             if (requiredSegment > 0 && WalFiles.firstNeeded(starts, base) < 0) {
-                add(Severity.DAMAGE, "the log starts after the end of the snapshots");
+                addFinding(Severity.DAMAGE, "the log starts after the end of the snapshots");
             } else if (!base.isWithin(scan.sequences()) && !(scan.endState() instanceof WalEndState.Broken)) {
-                add(Severity.DAMAGE, "the log ends before the end of a snapshot");
+                addFinding(Severity.DAMAGE, "the log ends before the end of a snapshot");
             }
         }
     }
@@ -203,6 +204,9 @@ final class IntegrityChecker {
                         Plural.of(scan.segments().size(), "segment"));
     }
 
+    /**
+     * Describes the data that follows a corruption, and raises {@link #highestSequences} to the sequences found there.
+     */
     private String recordAndDescribeExtent(WalCorruption corruption) {
         highestSequences = highestSequences.max(corruption.highestSequences());
         String bytes = "%d bytes follow".formatted(corruption.bytesAfter());
@@ -236,6 +240,10 @@ final class IntegrityChecker {
                         plan -> LongStream.of(plan.keptSequences().toArray()).sum()));
     }
 
+    /**
+     * Plans a replay from this base. If the log does not continue the base, the plan keeps only the base, and its first
+     * segment is -1.
+     */
     private RepairPlan planFrom(Optional<SnapshotInfo> base, List<LiveWalSegment> starts, List<Long> segmentNumbers)
             throws IOException {
         ShardSequenceVector from = base.map(SnapshotInfo::sequences).orElse(ShardSequenceVector.ZERO);

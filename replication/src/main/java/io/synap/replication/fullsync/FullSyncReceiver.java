@@ -40,11 +40,11 @@ public final class FullSyncReceiver implements Closeable {
      * The marker file that exists once everything was received. It contains the name of the folder that the old data is
      * moved to.
      */
-    private static final String COMPLETE = "COMPLETE";
+    private static final String COMPLETE_MARKER = "COMPLETE";
     /**
      * The marker file that exists while the received files are moved into place, after the old files were moved away.
      */
-    private static final String MOVING = "MOVING";
+    private static final String MOVING_MARKER = "MOVING";
 
     /** The folder that keeps the previous data until the replica has caught up. */
     private static final String REPLACED = "replaced";
@@ -94,12 +94,13 @@ public final class FullSyncReceiver implements Closeable {
     /**
      * Verifies the received snapshot, and marks the full sync as ready to install at the next start.
      *
-     * @param source the manifest of the sending server
-     * @param lostOperations the number of local operations that the received copy lacks; if there are any, the old data
-     *     is kept in a folder {@code damaged-…}
+     * @param primaryManifest the manifest of the sending server
+     * @param hashSeed the primary's seed for key hashing, which the replica adopts
+     * @param lostOperations the number of local operations that the received copy lacks; if there are any, the old
+     *     data is kept in a folder {@code damaged-…}
      */
     public void complete(
-            StorageManifest source,
+            StorageManifest primaryManifest,
             long hashSeed,
             PersistedClock time,
             ReplicaOfState replicaState,
@@ -114,18 +115,18 @@ public final class FullSyncReceiver implements Closeable {
                         files,
                         folder,
                         WalOptions.empty(),
-                        source.history().id(),
+                        primaryManifest.history().id(),
                         1,
                         List.of(),
                         snapshot.sequences(),
                         clock,
                         random)
                 .close();
-        ManifestFile.write(files, folder, new StorageManifest(source.histories(), List.of(snapshot), 1));
+        ManifestFile.write(files, folder, new StorageManifest(primaryManifest.histories(), List.of(snapshot), 1));
         time.write(files, folder);
         HashSeed.write(files, folder, hashSeed);
         replicaState.write(files, folder);
-        ChecksummedTextFile.write(files, folder, COMPLETE, oldDataFolder(lostOperations, clock) + "\n");
+        ChecksummedTextFile.write(files, folder, COMPLETE_MARKER, oldDataFolder(lostOperations, clock) + "\n");
         complete = true;
     }
 
@@ -156,7 +157,7 @@ public final class FullSyncReceiver implements Closeable {
         files.createDirectories(folder);
         deleteAll(files, folder);
         replicaState.write(files, folder);
-        ChecksummedTextFile.write(files, folder, COMPLETE, DAMAGED + clock.millis() + "\n");
+        ChecksummedTextFile.write(files, folder, COMPLETE_MARKER, DAMAGED + clock.millis() + "\n");
     }
 
     private void verify() throws IOException {
@@ -182,7 +183,7 @@ public final class FullSyncReceiver implements Closeable {
     /** Whether the next start replaces the data of the directory. */
     public static boolean isComplete(FileStore files, Path directory) throws IOException {
         Path folder = directory.resolve(FOLDER);
-        return files.exists(folder.resolve(COMPLETE)) || files.exists(folder.resolve(MOVING));
+        return files.exists(folder.resolve(COMPLETE_MARKER)) || files.exists(folder.resolve(MOVING_MARKER));
     }
 
     /**
@@ -191,9 +192,10 @@ public final class FullSyncReceiver implements Closeable {
      */
     public static void install(FileStore files, Path directory) throws IOException {
         Path folder = directory.resolve(FOLDER);
-        if (files.exists(folder.resolve(COMPLETE))) {
-            Path oldDataFolder = directory.resolve(
-                    ChecksummedTextFile.read(files, folder.resolve(COMPLETE)).strip());
+        if (files.exists(folder.resolve(COMPLETE_MARKER))) {
+            // Phase 1: move the old data out of the directory.
+            Path oldDataFolder = directory.resolve(ChecksummedTextFile.read(files, folder.resolve(COMPLETE_MARKER))
+                    .strip());
             files.createDirectories(oldDataFolder);
             if (directory.relativize(oldDataFolder).toString().startsWith(DAMAGED)) {
                 new HistoryFolder(files, directory).linkInto(oldDataFolder);
@@ -205,17 +207,18 @@ public final class FullSyncReceiver implements Closeable {
             }
             files.syncDirectory(oldDataFolder);
             files.syncDirectory(directory);
-            files.rename(folder.resolve(COMPLETE), folder.resolve(MOVING));
+            files.rename(folder.resolve(COMPLETE_MARKER), folder.resolve(MOVING_MARKER));
             files.syncDirectory(folder);
         }
-        if (files.exists(folder.resolve(MOVING))) {
+        if (files.exists(folder.resolve(MOVING_MARKER))) {
+            // Phase 2: move the received files into the directory.
             for (String name : files.list(folder)) {
-                if (!name.equals(MOVING)) {
+                if (!name.equals(MOVING_MARKER)) {
                     files.rename(folder.resolve(name), directory.resolve(name));
                 }
             }
             files.syncDirectory(directory);
-            files.delete(folder.resolve(MOVING));
+            files.delete(folder.resolve(MOVING_MARKER));
             files.syncDirectory(folder);
         }
     }

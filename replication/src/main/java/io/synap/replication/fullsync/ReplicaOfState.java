@@ -34,9 +34,10 @@ public record ReplicaOfState(
 
     /** Returns the effective state at startup, from the stored file and the configured primary. */
     public static ReplicaOfState load(FileStore files, Path directory, String configured) throws IOException {
-        ReplicaOfState stored = stored(files, directory);
+        ReplicaOfState stored = readStored(files, directory);
         if (stored == null) {
-            // A replica that has lost this file and still has its replaced data had not caught up after a full sync.
+            // The data from before a full sync is deleted once the replica has caught up. If it still exists, the
+            // current data is not consistent yet.
             boolean isIncomplete =
                     files.exists(directory.resolve(MARKER)) && FullSyncReceiver.hasReplacedData(files, directory);
             return new ReplicaOfState(
@@ -52,13 +53,13 @@ public record ReplicaOfState(
 
     /** Whether the directory followed another server until its last stop. */
     public static boolean wasReplica(FileStore files, Path directory) throws IOException {
-        ReplicaOfState stored = stored(files, directory);
+        ReplicaOfState stored = readStored(files, directory);
         return stored != null && !stored.isPrimary();
     }
 
     /** Fails if a standalone replica has lost its state, and would start as a second primary. */
     public static void ensureNotLost(FileStore files, Path directory) throws IOException {
-        if (files.exists(directory.resolve(MARKER)) && stored(files, directory) == null) {
+        if (files.exists(directory.resolve(MARKER)) && readStored(files, directory) == null) {
             throw new IOException(
                     directory.resolve(NAME) + " is missing, and this server was a replica at its last start. Nothing"
                             + " was changed. Set replication.follow to the address of its primary. To"
@@ -76,7 +77,7 @@ public record ReplicaOfState(
         }
     }
 
-    private static @Nullable ReplicaOfState stored(FileStore files, Path directory) throws IOException {
+    private static @Nullable ReplicaOfState readStored(FileStore files, Path directory) throws IOException {
         // While a full sync is being installed, the file can be in either folder.
         Path incoming = directory.resolve(FullSyncReceiver.FOLDER).resolve(NAME);
         Path path = FullSyncReceiver.isComplete(files, directory) && files.exists(incoming)
@@ -92,16 +93,16 @@ public record ReplicaOfState(
                 throw new IllegalArgumentException("unknown format: " + lines[0]);
             }
             return new ReplicaOfState(
-                    value(lines[1]),
-                    value(lines[2]),
-                    Boolean.parseBoolean(value(lines[3])),
-                    ShardSequenceVector.parse(value(lines[4])));
+                    parseValue(lines[1]),
+                    parseValue(lines[2]),
+                    Boolean.parseBoolean(parseValue(lines[3])),
+                    ShardSequenceVector.parse(parseValue(lines[4])));
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
             throw new CorruptDataException(path, 0, "the file is invalid: " + e.getMessage());
         }
     }
 
-    private static String value(String line) {
+    private static String parseValue(String line) {
         String value = line.substring(line.indexOf(' ') + 1);
         return value.equals(NONE) ? "" : value;
     }

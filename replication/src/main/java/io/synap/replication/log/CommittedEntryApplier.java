@@ -38,14 +38,19 @@ public final class CommittedEntryApplier implements Closeable {
 
     private Consumer<ShardDigest> digestListener = digest -> {};
     /**
-     * The sequences after the last accepted entry. If they were not stored, this is null until the entries have caught
-     * up with the state.
+     * Each shard's sequence number after the last accepted entry. If it was not stored before a restart, it is null
+     * until the first record is applied, and entries are accepted without the sequence check.
      */
     private volatile @Nullable ShardSequenceVector lastEntrySequences;
 
+    /** The execution term of the last entry. */
     private volatile long term;
+
     private volatile long lastEntryNumber;
+
+    /** An immutable copy of {@link #loggedSequences} for other threads. */
     private volatile ShardSequenceVector sequences;
+
     private volatile long time;
 
     /**
@@ -59,7 +64,10 @@ public final class CommittedEntryApplier implements Closeable {
         this.lastEntrySequences = sequences;
     }
 
-    /** See {@link ReplicatedLog#continueAfter}. */
+    /**
+     * Restores the execution term, serial number and shard sequences of the last entry applied before a restart. Call
+     * this before the first {@link #accept}.
+     */
     public void continueAfter(long executionTerm, long lastNumber, @Nullable ShardSequenceVector lastSequences) {
         term = executionTerm;
         lastEntryNumber = lastNumber;
@@ -127,9 +135,10 @@ public final class CommittedEntryApplier implements Closeable {
     }
 
     /**
-     * Applies the complete records that the state does not have yet.
+     * Passes the complete records that the local log does not have yet to the sink.
      *
-     * @param comparesDigests whether to compare the state with the leader's digests
+     * @param comparesDigests whether to pass the leader's digests (checksums of a shard's state) to the digest
+     *     listener, which detects divergence
      */
     public void apply(boolean comparesDigests, RecordSink sink) throws IOException {
         Consumer<ShardDigest> listener = comparesDigests ? this::compareDigest : digest -> time = digest.time();
@@ -173,11 +182,12 @@ public final class CommittedEntryApplier implements Closeable {
         return sequences;
     }
 
-    /** See {@link ReplicatedLog#time}. */
+    /** Returns the leader's timestamp of the last applied operation or digest; 0 if there was none since the start. */
     public long time() {
         return time;
     }
 
+    /** Returns whether no partly received record is buffered. */
     boolean isBetweenRecords() {
         return reassembler.isEmpty();
     }

@@ -36,12 +36,17 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     public static final long STALLED_SECONDS = 5;
 
     private static final long SHORT_PARK_NANOS = 1_000_000;
-    private static final long DEFER_NANOS = 10_000_000;
+    private static final long DEFERRED_WRITE_NANOS = 10_000_000;
 
     /** The number of idle polls after which the writer parks until it is woken. */
     private static final int SHORT_PARKS_MAX = 64;
 
+    /**
+     * The longest time that the writer parks, and the time after the last read at which the log no longer counts as
+     * tailed.
+     */
     private static final long IDLE_NANOS = 1_000_000_000;
+
     private static final long SYNC_POLL_NANOS = 100_000;
 
     // These references never change. The ring is package-private for tests that stop an append half-way.
@@ -55,7 +60,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     private final Thread syncerThread;
     private final WalFailureLatch failure = new WalFailureLatch();
     private final FsyncWatermark fsyncWatermark;
-    private final WalReadableWatermark readable;
+    private final WalReadableWatermark readableWatermark;
     private final WalRetentionHolds holds = new WalRetentionHolds(Long.MAX_VALUE);
 
     // Written by any thread.
@@ -63,7 +68,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     private volatile boolean rollRequested;
     private volatile boolean closing;
     private volatile boolean defersWrites;
-    /** When a feed or a replica last read the log. */
+    /** The time at which a change feed or a replica last called {@link #readableEnd}. */
     private volatile long lastTailedNanos = System.nanoTime() - IDLE_NANOS;
     // Owned by the writer.
     /** The position that must be written before the next requested sync; the maximum value if none was requested. */
@@ -74,7 +79,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         this.chain = chain;
         this.appendBuffer = new WalAppendBuffer(options, failure);
         this.ring = appendBuffer.ring;
-        this.readable = new WalReadableWatermark(chain, options.fsync() == FsyncPolicy.ALWAYS);
+        this.readableWatermark = new WalReadableWatermark(chain, options.fsync() == FsyncPolicy.ALWAYS);
         this.fsyncWatermark = new FsyncWatermark(ring, chain, failure);
         this.writer = new WalWriter(appendBuffer, chain, clock, sequences);
         this.syncer = new WalSyncer(
@@ -188,6 +193,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return 0;
     }
 
+    /** Returns null, because only the replicated log of a cluster member reports committed sequences. */
     @Override
     public @Nullable ShardSequenceVector sequences() {
         return null;
@@ -219,6 +225,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return ring.consumed();
     }
 
+    /** Returns the log position after the last record appended, including records that are still being copied. */
     public long appended() {
         return ring.claimed();
     }
@@ -282,12 +289,13 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     }
 
     /**
-     * The position up to which readers may read the stored log: the end of the written part, or under
-     * {@link FsyncPolicy#ALWAYS} of the synced part, because clients must not see data that a power cut can remove.
+     * Returns the position up to which readers may read the stored log: the end of the written part, or under
+     * {@link FsyncPolicy#ALWAYS} of the synced part, because clients must not see data that a power cut can remove. The
+     * call also marks the log as tailed, which suspends {@link #deferWrites} for a second.
      */
     public WalPosition readableEnd() {
         lastTailedNanos = System.nanoTime();
-        return readable.end();
+        return readableWatermark.end();
     }
 
     /**
@@ -296,7 +304,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
      * @throws WalTrimmedException if the log no longer contains all of them
      */
     public WalTailer follow(ShardSequenceVector sequences) throws WalTrimmedException {
-        return readable.follow(sequences);
+        return readableWatermark.follow(sequences);
     }
 
     /** Returns the oldest sequences after which the log still contains every operation. */
@@ -309,12 +317,12 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
      * another thread. After adding it, the caller must read what already exists.
      */
     public void onReadable(Runnable action) {
-        readable.add(action);
+        readableWatermark.add(action);
     }
 
     /** Removes an action of {@link #onReadable}. */
     public void removeOnReadable(Runnable action) {
-        readable.remove(action);
+        readableWatermark.remove(action);
     }
 
     /** The numbers of the segments that contain all operations after these sequences, ascending. */
@@ -322,7 +330,10 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return chain.segmentsFrom(sequences);
     }
 
-    /** Deletes the segments that contain only operations up to these sequences, except those that are held. */
+    /**
+     * Deletes the segments that contain only operations up to these sequences, except those retained for replicas.
+     * Returns the number of deleted segments.
+     */
     public int trim(ShardSequenceVector sequences) throws IOException {
         return chain.trim(
                 sequences, holds.firstNeededSegment(segment -> chain.bytesAfter(new WalPosition(segment, 0))));
@@ -348,7 +359,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
                 waitForWork(idleIterations);
             }
             if (!failure.isSet()) {
-                finish();
+                drainAndWriteEndRecord();
             }
         } catch (Throwable e) {
             fail(e);
@@ -364,7 +375,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         }
         ring.limitToDiskSpace(chain.updateCapacity());
         syncIfDue();
-        readable.notifyReaders();
+        readableWatermark.notifyReaders();
         appendBuffer.wakeCapacityWaiters();
         return wrote;
     }
@@ -384,7 +395,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
                 recordSyncedPositionIfIdle();
             }
             if (syncer.takeRequest() && syncInBackground()) {
-                readable.notifyReaders();
+                readableWatermark.notifyReaders();
             }
         } catch (Throwable e) {
             fail(e);
@@ -409,11 +420,16 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
             syncTarget = Long.MAX_VALUE;
         }
         // Under the OS policy, also sync after a segment roll, because full segments are closed only after an fsync.
-        if (isTargetWritten || (options.fsync() == FsyncPolicy.OS && chain.hasRetired())) {
+        if (isTargetWritten || (options.fsync() == FsyncPolicy.OS && chain.hasUnsyncedFullSegments())) {
             syncer.request();
         }
     }
 
+    /**
+     * Pauses the writer between batches.
+     *
+     * @param idleIterations the number of consecutive iterations that wrote nothing
+     */
     private void waitForWork(int idleIterations) throws IOException {
         if (options.fsync() == FsyncPolicy.ALWAYS) {
             if (idleIterations > 0) {
@@ -427,7 +443,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
                 && ring.isHalfEmpty()
                 && System.nanoTime() - lastTailedNanos > IDLE_NANOS) {
             // The Raft log already has these records and no reader tails this log, so collect a larger batch.
-            LockSupport.parkNanos(DEFER_NANOS);
+            LockSupport.parkNanos(DEFERRED_WRITE_NANOS);
         } else if ((defersWrites || idleIterations > SHORT_PARKS_MAX) && ring.claimed() == ring.consumed()) {
             park();
         } else if (ring.isHalfEmpty()) {
@@ -448,7 +464,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         }
     }
 
-    private void finish() throws IOException {
+    private void drainAndWriteEndRecord() throws IOException {
         syncer.stop();
         Threads.join(syncerThread);
         while (writer.drain()) {
@@ -462,6 +478,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     // --- Syncing ---
 
+    /** Runs one fsync for the syncer. Returns false if the log has failed. */
     private boolean syncInBackground() {
         try {
             fsyncWatermark.sync();

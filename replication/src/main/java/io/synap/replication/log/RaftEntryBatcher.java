@@ -38,7 +38,7 @@ final class RaftEntryBatcher {
         long position = start;
         long end = ring.publishable();
         while (position < end && filled < entryBuffer.length) {
-            long lengthWord = ring.published(position);
+            long lengthWord = ring.lengthWordAt(position);
             if (lengthWord == 0) {
                 break;
             }

@@ -50,7 +50,12 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         void replay(WalRecordBuilder record) throws IOException;
     }
 
-    /** An entry that was proposed, and the log position after its last complete record. */
+    /**
+     * An entry that was proposed and is not committed yet.
+     *
+     * @param end the log position after its last complete record
+     * @param nanos the {@link System#nanoTime} of the proposal
+     */
     private record Proposal(long number, long end, long nanos) {}
 
     static final int ENTRY_BYTES_MAX = 1 << 20;
@@ -65,11 +70,16 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     private final OperationLog localLog;
     private final long leaseNanosMax;
     private volatile long leaseNanos;
+
+    /** Set permanently when this leader steps down, with the reason. */
     private final WalFailureLatch failure = new WalFailureLatch();
+
+    /** Delays a proposal briefly to collect a larger batch, like Kafka's {@code linger.ms}. */
     private final RaftProposalPacer pacer = new RaftProposalPacer();
+
     private final WalAppendBuffer appendBuffer;
     private final CommittedEntryApplier applier;
-    private final List<FsyncListener> listeners = new CopyOnWriteArrayList<>();
+    private final List<FsyncListener> commitListeners = new CopyOnWriteArrayList<>();
     private final ArrayDeque<Proposal> inFlight = new ArrayDeque<>(); // guarded by itself
 
     private volatile long leaderTerm = NOT_LEADING;
@@ -81,7 +91,13 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     private @Nullable RaftEntryBatcher batcher;
     private long lastProposedNumber;
 
+    /**
+     * The log position before which everything is committed. A log position counts the bytes that were added to the
+     * append buffer.
+     */
     private volatile long commitPosition;
+
+    /** The {@link System#nanoTime} until which this leader serves reads without confirming its leadership. */
     private volatile long leaseEndNanos;
     /** The last log position that was appended as a read barrier. */
     private volatile long lastReadBarrier;
@@ -152,8 +168,8 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     /**
-     * Appends a digest with which the followers verify their state. Like an operation, it must be appended under the
-     * shard's lock.
+     * Appends a digest (a checksum of a shard's state), with which the followers detect divergence. Like an operation,
+     * it must be appended under the shard's lock.
      */
     public void append(ShardDigest digest) {
         appendBuffer.append(digest);
@@ -234,14 +250,14 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
             if (delay > 0) {
                 LockSupport.parkNanos(delay);
             } else if (waitingBytes == 0 || !step()) {
-                idle();
+                parkProposer();
             }
         }
     }
 
     /**
-     * Proposes the next entry; returns false if there is none, or too many are in flight. A leader's thread repeats
-     * this, unless its own log is {@link WalOptions#stepped}.
+     * Proposes the next entry; returns false if there is none, or too many are in flight. The proposer thread calls
+     * this in a loop. With {@link WalOptions#stepped} there is no such thread, and a deterministic test calls it.
      */
     public boolean step() {
         Proposer currentProposer = proposer;
@@ -284,7 +300,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         }
     }
 
-    private void idle() {
+    private void parkProposer() {
         if (appendBuffer.waitingBytes() > 0 && isPipelineFull()) {
             LockSupport.parkNanos(IDLE_NANOS);
         } else {
@@ -298,7 +314,8 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
      * Applies a committed entry. All members receive the same entries in the same order.
      *
      * @param commitTerm the term in which the entry was committed
-     * @return whether it was applied; a leader that has stepped down applies nothing, and must reload its state
+     * @return true if the entry was applied, or is ignored by all members; false if this leader has stepped down,
+     *     and must reload its state
      * @throws IOException if the local log has failed
      */
     public boolean applyCommitted(long commitTerm, byte[] entry, Replayer replayer) throws IOException {
@@ -326,6 +343,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         return true;
     }
 
+    /** Handles the commit of the oldest proposal: extends the read lease, and advances the commit position. */
     private void completeProposal(long number) {
         Proposal committed;
         synchronized (inFlight) {
@@ -347,7 +365,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     private void notifyCommitted() {
-        for (FsyncListener listener : listeners) {
+        for (FsyncListener listener : commitListeners) {
             listener.synced(commitPosition);
         }
     }
@@ -458,6 +476,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         endBatch();
     }
 
+    /** Returns the log position that must be committed before a read is answered; 0 if the read need not wait. */
     @Override
     public long readBarrier() {
         long position = transferBarrier;
@@ -491,7 +510,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
 
     @Override
     public void onSynced(FsyncListener listener) {
-        listeners.add(listener);
+        commitListeners.add(listener);
     }
 
     /** Stops proposing. {@link #applyCommitted} must not be called any more. */

@@ -21,8 +21,9 @@ public record ShardDigest(int shard, long sequence, ShardDigestRange range, long
     /** Writes everything after the length word. */
     void writeTo(long record) {
         RawMemory.putInt(
-                record + WalRecordFormat.TYPE_AND_COUNT, WalRecordFormat.typeAndCount(WalRecordFormat.CHECK, 0));
-        RawMemory.putLong(record + WalRecordFormat.TIME, time);
+                record + WalRecordFormat.TYPE_AND_COUNT_OFFSET,
+                WalRecordFormat.typeAndCount(WalRecordFormat.DIGEST, 0));
+        RawMemory.putLong(record + WalRecordFormat.TIME_OFFSET, time);
         long at = record + FIELDS_OFFSET;
         for (long field : new long[] {shard, sequence, range.seed(), range.bits(), range.round(), digest}) {
             RawMemory.putLong(at, field);

@@ -53,14 +53,20 @@ final class WalAppendBuffer {
         return ring.publishable() - ring.consumed() + externalBytes.get();
     }
 
-    /** See {@link WriteAheadLog#hasCapacity}. */
+    /**
+     * Returns whether a record of this size can be appended without waiting. A size above half the inline limit also
+     * needs external memory to be below its limit.
+     */
     boolean hasCapacity(long bytes) {
         return ring.hasCapacity()
                 && (bytes <= options.inlineBytesMax() / 2 || externalBytes.get() < options.externalBytesMax())
                 && !failure.isSet();
     }
 
-    /** See {@link WriteAheadLog#whenCapacity}. */
+    /**
+     * Runs the callback once, when the buffer is half empty or the log has failed. It may run at once, on the calling
+     * thread.
+     */
     void whenCapacity(Runnable callback) {
         capacityWaiters.add(callback);
         wakeConsumer();
@@ -82,7 +88,7 @@ final class WalAppendBuffer {
         }
     }
 
-    /** Returns the log position after the record. */
+    /** Appends a record with one operation, and returns the log position after it. */
     long append(int shard, long sequence, long time, long operation, int length) {
         long bytes = WalRecordFormat.singleBytes(length);
         if (bytes > options.inlineBytesMax()) {
@@ -96,7 +102,7 @@ final class WalAppendBuffer {
         return position + bytes;
     }
 
-    /** Returns the log position after the record. */
+    /** Appends a record whose operations are atomic, and returns the log position after it. */
     long append(WalRecordBuilder builder) {
         long bytes = builder.validatedBytes();
         if (bytes > options.inlineBytesMax()) {
@@ -117,13 +123,15 @@ final class WalAppendBuffer {
         ring.publish(position, ShardDigest.BYTES);
     }
 
+    /** Writes a record with one operation, except for its leading length word, which publishes it to the consumer. */
     private static void putSingle(long record, int shard, long sequence, long time, long operation, int length) {
-        RawMemory.putLong(record + WalRecordFormat.TIME, time);
+        RawMemory.putLong(record + WalRecordFormat.TIME_OFFSET, time);
         RawMemory.putInt(
-                record + WalRecordFormat.TYPE_AND_COUNT, WalRecordFormat.typeAndCount(WalRecordFormat.OPERATIONS, 1));
+                record + WalRecordFormat.TYPE_AND_COUNT_OFFSET,
+                WalRecordFormat.typeAndCount(WalRecordFormat.OPERATIONS, 1));
         long part = record + WalRecordFormat.HEADER_BYTES;
         RawMemory.putLong(part, WalRecordFormat.part(shard, sequence));
-        RawMemory.copy(operation, part + WalRecordFormat.PART_BYTES, length);
+        RawMemory.copy(operation, part + WalRecordFormat.PART_HEADER_BYTES, length);
     }
 
     /**
@@ -199,7 +207,7 @@ final class WalAppendBuffer {
     boolean park(long nanosMax, BooleanSupplier shouldStayAwake) {
         parked = true;
         VarHandle.fullFence();
-        if (ring.published(ring.consumed()) == 0 && !shouldStayAwake.getAsBoolean()) {
+        if (ring.lengthWordAt(ring.consumed()) == 0 && !shouldStayAwake.getAsBoolean()) {
             LockSupport.parkNanos(nanosMax);
         }
         boolean idle = parked;

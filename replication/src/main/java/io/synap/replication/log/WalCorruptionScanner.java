@@ -91,7 +91,7 @@ final class WalCorruptionScanner {
                 return;
             }
             highestSequences[shard] = Math.max(highestSequences[shard], WalRecordFormat.sequence(shardAndSequence));
-            at += WalRecordFormat.PART_BYTES;
+            at += WalRecordFormat.PART_HEADER_BYTES;
             if (i > 1) {
                 at += EncodedOperation.length(at);
             }

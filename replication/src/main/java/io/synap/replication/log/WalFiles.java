@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Operations on the segment files of a log: finding the segments to replay, truncating the log, and opening it for
- * appends. Thread-safe, no state.
+ * Operations on the segment files of the write-ahead log: finding the segments to replay, truncating the log, and
+ * opening it for appends. "Sequences" are the last operation number of each shard. Thread-safe, no state.
  */
 public final class WalFiles {
     private WalFiles() {}
@@ -72,7 +72,7 @@ public final class WalFiles {
         return bytes;
     }
 
-    /** The history of a segment. */
+    /** Returns the replication history (comparable to a Redis replication ID) in which a segment was written. */
     public static ReplicationHistoryId historyOf(FileStore files, Path directory, long number) throws IOException {
         try (WalSegmentReader reader = new WalSegmentReader(files, directory, number)) {
             return reader.header().history();
@@ -187,7 +187,7 @@ public final class WalFiles {
             Path directory,
             WalOptions options,
             ReplicationHistoryId history,
-            long number,
+            long segmentNumber,
             List<LiveWalSegment> older,
             ShardSequenceVector sequences,
             Clock clock,
@@ -203,7 +203,7 @@ public final class WalFiles {
                 options.stepped()
                         ? Runnable::run
                         : task -> Thread.ofPlatform().name("synap-log-prepare").start(task));
-        PreparedWalSegment first = preallocator.prepareNow(number);
+        PreparedWalSegment first = preallocator.prepareNow(segmentNumber);
         WalSegmentChain chain = new WalSegmentChain(files, directory, preallocator, first, options, older);
         try {
             OperationLog log = new OperationLog(options, chain, sequences.toArray(), clock);

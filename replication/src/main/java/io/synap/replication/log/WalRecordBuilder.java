@@ -37,7 +37,7 @@ public final class WalRecordBuilder {
         RawMemory.putLong(entry + OPERATION_OFFSET, operation);
         RawMemory.putInt(entry + LENGTH_OFFSET, length);
         count++;
-        bytes += WalRecordFormat.PART_BYTES + length;
+        bytes += WalRecordFormat.PART_HEADER_BYTES + length;
         return this;
     }
 
@@ -82,14 +82,14 @@ public final class WalRecordBuilder {
 
     /** Writes everything after the length word. */
     void writeTo(long record) {
-        RawMemory.putLong(record + WalRecordFormat.TIME, time);
+        RawMemory.putLong(record + WalRecordFormat.TIME_OFFSET, time);
         RawMemory.putInt(
-                record + WalRecordFormat.TYPE_AND_COUNT,
+                record + WalRecordFormat.TYPE_AND_COUNT_OFFSET,
                 WalRecordFormat.typeAndCount(WalRecordFormat.OPERATIONS, count));
         long cursor = record + WalRecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
             RawMemory.putLong(cursor, RawMemory.getLong(entryAddress(i)));
-            cursor += WalRecordFormat.PART_BYTES;
+            cursor += WalRecordFormat.PART_HEADER_BYTES;
             int length = RawMemory.getInt(entryAddress(i) + LENGTH_OFFSET);
             RawMemory.copy(operation(i), cursor, length);
             cursor += length;

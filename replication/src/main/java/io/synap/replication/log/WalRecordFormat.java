@@ -34,20 +34,22 @@ final class WalRecordFormat {
     /** The last record of a log that was closed. */
     static final byte CLOSE = 4;
     /** A record with a {@link ShardDigest}. It is only sent between the members of a cluster. */
-    static final byte CHECK = 5;
+    static final byte DIGEST = 5;
 
-    static final int TIME = 8;
-    static final int TYPE_AND_COUNT = 16;
+    static final int TIME_OFFSET = 8;
+    static final int TYPE_AND_COUNT_OFFSET = 16;
     static final int HEADER_BYTES = 20;
-    static final int PART_BYTES = 8;
+    static final int PART_HEADER_BYTES = 8;
     static final int PARTS_MAX = 0xff_ffff;
     static final int MARK_BYTES = 40;
     /** The size of a start or close record, which has the sequence of each shard. */
-    static final int VECTOR_BYTES = MARK_BYTES + 8 * HashSlots.SHARDS;
+    static final int START_OR_CLOSE_BYTES = MARK_BYTES + 8 * HashSlots.SHARDS;
     /** The size of the largest record, which a reader must be able to hold in memory. */
     static final int RECORD_BYTES_MAX = 1 << 30;
 
+    /** The offset of the synced position's segment number in a control record; its file offset follows. */
     private static final int SYNCED_SEGMENT = 24;
+
     private static final int SYNCED_OFFSET = 32;
     private static final long SEQUENCE_MASK = (1L << 48) - 1;
 
@@ -55,7 +57,7 @@ final class WalRecordFormat {
 
     /** The size of a record with one operation. */
     static long singleBytes(int operationLength) {
-        return align(HEADER_BYTES + PART_BYTES + (long) operationLength);
+        return align(HEADER_BYTES + PART_HEADER_BYTES + (long) operationLength);
     }
 
     static long align(long bytes) {
@@ -67,15 +69,15 @@ final class WalRecordFormat {
     }
 
     static byte type(long record) {
-        return RawMemory.getByte(record + TYPE_AND_COUNT);
+        return RawMemory.getByte(record + TYPE_AND_COUNT_OFFSET);
     }
 
     static int partCount(long record) {
-        return RawMemory.getInt(record + TYPE_AND_COUNT) >>> 8;
+        return RawMemory.getInt(record + TYPE_AND_COUNT_OFFSET) >>> 8;
     }
 
     static long time(long record) {
-        return RawMemory.getLong(record + TIME);
+        return RawMemory.getLong(record + TIME_OFFSET);
     }
 
     /** Packs a shard and a sequence into the header of one part of a record. */
@@ -91,12 +93,15 @@ final class WalRecordFormat {
         return part >>> 16 & SEQUENCE_MASK;
     }
 
-    /** Writes a mark, start or close record without its checksum. */
+    /**
+     * Writes a mark, start or close record without its checksum, at the native address {@code record}. Returns its
+     * length.
+     */
     static int putControl(long record, byte type, long time, WalPosition synced, long[] sequences) {
-        int length = type == MARK ? MARK_BYTES : VECTOR_BYTES;
+        int length = type == MARK ? MARK_BYTES : START_OR_CLOSE_BYTES;
         RawMemory.putLong(record, length);
-        RawMemory.putLong(record + TIME, time);
-        RawMemory.putLong(record + TYPE_AND_COUNT, typeAndCount(type, 0));
+        RawMemory.putLong(record + TIME_OFFSET, time);
+        RawMemory.putLong(record + TYPE_AND_COUNT_OFFSET, typeAndCount(type, 0));
         RawMemory.putLong(record + SYNCED_SEGMENT, synced.segment());
         RawMemory.putLong(record + SYNCED_OFFSET, synced.offset());
         if (type != MARK) {

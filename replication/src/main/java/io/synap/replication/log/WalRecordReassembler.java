@@ -10,10 +10,14 @@ import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Reassembles records that arrive from another server in chunks of any size. Confined to one thread. */
+/**
+ * Reassembles write-ahead log records (see {@link WalRecordFormat}) that arrive from another server in chunks of any
+ * size. Confined to one thread.
+ */
 public final class WalRecordReassembler implements Closeable {
     private static final int INITIAL_BUFFER_BYTES = 64 << 10;
 
+    /** A buffer that has grown beyond this size is replaced once it is empty. */
     private static final int RETAINED_BYTES_MAX = 16 << 20;
 
     private FileIoBuffer buffer = new FileIoBuffer(INITIAL_BUFFER_BYTES);
@@ -85,7 +89,7 @@ public final class WalRecordReassembler implements Closeable {
             }
             readOffset += length;
             if (digestListener != null
-                    && WalRecordFormat.type(recordAddress) == WalRecordFormat.CHECK
+                    && WalRecordFormat.type(recordAddress) == WalRecordFormat.DIGEST
                     && length == ShardDigest.BYTES) {
                 digestListener.accept(ShardDigest.read(recordAddress));
             } else if (readNewOperations(recordAddress, length, target, appliedSequence)) {
@@ -101,6 +105,7 @@ public final class WalRecordReassembler implements Closeable {
     boolean allMatch(WalRecordBuilder target, Predicate<WalRecordBuilder> test) throws IOException {
         long startOffset = readOffset;
         boolean allMatched = true;
+        // An applied sequence of -1 means that no operation is skipped.
         while (allMatched && next(target, shard -> -1, digest -> {})) {
             allMatched = test.test(target);
         }
@@ -108,6 +113,7 @@ public final class WalRecordReassembler implements Closeable {
         return allMatched;
     }
 
+    /** Fills the builder with the record's unapplied operations, and returns whether there are any. */
     private static boolean readNewOperations(
             long recordAddress, long length, WalRecordBuilder target, IntToLongFunction appliedSequence)
             throws IOException {
@@ -120,7 +126,7 @@ public final class WalRecordReassembler implements Closeable {
         long cursor = recordAddress + WalRecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
             long shardAndSequence = RawMemory.getLong(cursor);
-            long operation = cursor + WalRecordFormat.PART_BYTES;
+            long operation = cursor + WalRecordFormat.PART_HEADER_BYTES;
             int bytes = EncodedOperation.length(operation);
             if (WalRecordFormat.sequence(shardAndSequence)
                     > appliedSequence.applyAsLong(WalRecordFormat.shard(shardAndSequence))) {

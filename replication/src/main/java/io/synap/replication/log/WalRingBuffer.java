@@ -33,11 +33,17 @@ final class WalRingBuffer {
 
     // The native address of the ring.
     private final long base;
+
+    /**
+     * The size of the ring, a power of two. Positions grow without bound, and are mapped into the ring modulo this
+     * size.
+     */
     private final long capacity;
 
     /** The headroom for one maximum-size record per appender, in bytes. */
-    private final long reserve;
+    private final long headroomBytes;
 
+    /** The allocated size: the capacity, plus space for one record that runs past the end of the ring. */
     private final long bytes;
 
     /** Keeps the native memory reachable, so that it is not freed. */
@@ -48,6 +54,8 @@ final class WalRingBuffer {
     private final PaddedCounter claimed = new PaddedCounter();
     // Written by the writer.
     private final PaddedCounter consumed = new PaddedCounter();
+
+    /** The bytes that still fit on the disk; Long.MAX_VALUE for no limit. */
     private long diskSpaceBytes = Long.MAX_VALUE;
 
     /** The most bytes that may be claimed but unwritten while {@link #hasCapacity} still returns true. */
@@ -66,14 +74,14 @@ final class WalRingBuffer {
         this.memory = allocated;
         this.base = allocated.address();
         this.capacity = capacity;
-        this.reserve = (long) recordBytesMax * appendersMax;
-        this.claimable = capacity - reserve;
+        this.headroomBytes = (long) recordBytesMax * appendersMax;
+        this.claimable = capacity - headroomBytes;
     }
 
     /** Limits the claimed but unwritten bytes to the space that is left on disk. */
     void limitToDiskSpace(long freeBytes) {
         diskSpaceBytes = freeBytes;
-        long limited = Math.max(0, Math.min(capacity, freeBytes) - reserve);
+        long limited = Math.max(0, Math.min(capacity, freeBytes) - headroomBytes);
         if (limited != claimable) {
             claimable = limited;
         }
@@ -116,12 +124,16 @@ final class WalRingBuffer {
         return position & capacity - 1;
     }
 
+    /**
+     * Makes a record visible to the writer. The length word is the record's first eight bytes, with its length in the
+     * lower half.
+     */
     void publish(long position, long lengthWord) {
         RawMemory.putLongRelease(address(position), lengthWord);
     }
 
     /** The length word at a position, 0 if nothing is published there yet. */
-    long published(long position) {
+    long lengthWordAt(long position) {
         return RawMemory.getLongAcquire(address(position));
     }
 
@@ -150,7 +162,7 @@ final class WalRingBuffer {
     }
 
     /** Whether the ring wraps around between the two positions, so that their records are not adjacent in memory. */
-    boolean beginsLap(long from, long position) {
+    boolean wrapsBetween(long from, long position) {
         return (position & -capacity) != (from & -capacity);
     }
 

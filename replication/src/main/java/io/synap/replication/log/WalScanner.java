@@ -43,10 +43,16 @@ public final class WalScanner {
 
     private final List<LiveWalSegment> segments = new ArrayList<>();
     private final Set<ReplicationHistoryId> histories = new LinkedHashSet<>();
+
+    /** The last sequence number read for each shard. */
     private long[] sequences = new long[HashSlots.SHARDS];
+
     private WalPosition syncedPosition = WalPosition.START;
+
+    /** The position after the last valid record. */
     private WalPosition end = WalPosition.START;
-    private boolean closed;
+
+    private boolean sawCloseRecord;
     private long operations;
 
     public WalScanner(FileStore files, Path directory, WalRecordVisitor visitor) {
@@ -87,7 +93,7 @@ public final class WalScanner {
         if (segments.isEmpty()) {
             return new WalEndState.Empty();
         }
-        return closed ? new WalEndState.Closed() : new WalEndState.Unclosed();
+        return sawCloseRecord ? new WalEndState.Closed() : new WalEndState.Unclosed();
     }
 
     /** Returns the end state of a log that ends before a position that was synced. */
@@ -153,7 +159,10 @@ public final class WalScanner {
         return corruptionScanner.classifyAsBroken(reader.path(), position, problem);
     }
 
-    /** Checks the first record of a segment: it must continue the previous segment. */
+    /**
+     * Checks that the first record of a segment continues the previous segment. Returns the end state if it does not,
+     * otherwise null.
+     */
     private @Nullable WalEndState readStartRecord(WalSegmentReader reader, List<Long> laterSegments)
             throws IOException {
         long record = reader.record();
@@ -167,7 +176,7 @@ public final class WalScanner {
         }
         advanceSyncedPosition(synced);
         sequences = start;
-        closed = false;
+        sawCloseRecord = false;
         segments.add(new LiveWalSegment(reader.header().number(), ShardSequenceVector.of(start)));
         return null;
     }
@@ -184,6 +193,7 @@ public final class WalScanner {
         corruptionScanner.scanSegments(laterSegments);
         String problem = "operations between this segment and the next one are missing";
         Path file = WalSegmentNames.path(directory, end.segment());
+        // A crash can explain sequences that jump forward, but not sequences that go back.
         return ShardSequenceVector.of(sequences).isWithin(ShardSequenceVector.of(start))
                 ? corruptionScanner.classify(file, end, problem)
                 : corruptionScanner.classifyAsBroken(file, end, "the next segment does not follow");
@@ -194,7 +204,7 @@ public final class WalScanner {
      */
     private @Nullable WalEndState readRecord(WalSegmentReader reader, List<Long> laterSegments) throws IOException {
         long record = reader.record();
-        if (closed) {
+        if (sawCloseRecord) {
             return brokenEndState(reader, laterSegments, "a record follows the end of the log");
         }
         String problem = switch (WalRecordFormat.type(record)) {
@@ -206,15 +216,17 @@ public final class WalScanner {
         return problem == null ? null : brokenEndState(reader, laterSegments, problem);
     }
 
+    /** Reads a mark, a control record with the synced position. Always returns null, which means no problem. */
     private @Nullable String readMark(long record) {
         advanceSyncedPosition(WalRecordFormat.synced(record));
         return null;
     }
 
+    /** Reads the record of a clean shutdown. Returns a description of the problem, or null. */
     private @Nullable String readClose(long record) {
         advanceSyncedPosition(WalRecordFormat.synced(record));
-        closed = Arrays.equals(WalRecordFormat.sequences(record), sequences);
-        return closed ? null : "the end of the log has different sequences";
+        sawCloseRecord = Arrays.equals(WalRecordFormat.sequences(record), sequences);
+        return sawCloseRecord ? null : "the end of the log has different sequences";
     }
 
     private void advanceSyncedPosition(WalPosition synced) {
@@ -236,7 +248,7 @@ public final class WalScanner {
             long shardAndSequence = RawMemory.getLong(cursor);
             int shard = WalRecordFormat.shard(shardAndSequence);
             long sequence = WalRecordFormat.sequence(shardAndSequence);
-            long operation = cursor + WalRecordFormat.PART_BYTES;
+            long operation = cursor + WalRecordFormat.PART_HEADER_BYTES;
             if (sequence != EncodedOperation.sequenceAfter(sequences[shard], operation)) {
                 return "shard %d goes from sequence %d to %d".formatted(shard, sequences[shard], sequence);
             }
@@ -257,7 +269,7 @@ public final class WalScanner {
         long cursor = record + WalRecordFormat.HEADER_BYTES;
         long end = record + length;
         for (int i = 0; i < count; i++) {
-            long operation = cursor + WalRecordFormat.PART_BYTES;
+            long operation = cursor + WalRecordFormat.PART_HEADER_BYTES;
             if (end - operation < EncodedOperation.HEADER_BYTES || EncodedOperation.valueLength(operation) < 0) {
                 return false;
             }

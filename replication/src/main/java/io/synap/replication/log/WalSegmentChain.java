@@ -38,11 +38,11 @@ import org.slf4j.LoggerFactory;
 final class WalSegmentChain implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(WalSegmentChain.class);
     /** Reserved in every segment for the last mark and the end record. */
-    private static final int END_BYTES = WalRecordFormat.MARK_BYTES + WalRecordFormat.VECTOR_BYTES;
+    private static final int END_BYTES = WalRecordFormat.MARK_BYTES + WalRecordFormat.START_OR_CLOSE_BYTES;
 
     private static final long RETRY_NANOS = 100_000_000;
 
-    /** When the disk is full, removals are accepted at least until one eighth of the segment is left. */
+    /** When the disk is full, delete operations are accepted at least until one eighth of the segment is left. */
     private static final int RESERVE_DIVISOR = 8;
 
     // Immutable.
@@ -51,16 +51,22 @@ final class WalSegmentChain implements Closeable {
     private final WalOptions options;
 
     private final Object directoryIdentity;
+
+    /** A separate file with the last fsynced position, by which recovery detects a truncated log. */
     private final WalWatermark watermark;
+
     private final DiskStallTimer writeTimer;
     private final DiskStallTimer syncTimer;
 
     // Owned by the writer.
-    private final FileIoBuffer controlRecordBuffer = new FileIoBuffer(WalRecordFormat.VECTOR_BYTES);
+    private final FileIoBuffer controlRecordBuffer = new FileIoBuffer(WalRecordFormat.START_OR_CLOSE_BYTES);
     private final NextWalSegment next;
     private PreparedWalSegment current;
     private long offset;
+
+    /** The offset after the current segment's start record. */
     private long firstRecordEnd;
+
     private WalPosition lastMarkedPosition;
 
     // Written by the writer.
@@ -77,7 +83,10 @@ final class WalSegmentChain implements Closeable {
 
     private FileHandle currentFile;
     private WalPosition written;
+
+    /** The checksum salt of the segment that contains {@link #written}. */
     private int writtenSalt;
+
     private WalPosition syncedPosition;
 
     /** Starts the chain with its first segment, whose file is already durable. */
@@ -114,7 +123,7 @@ final class WalSegmentChain implements Closeable {
     }
 
     /** Writes the start record, which contains the sequences at the start of the current segment. */
-    void start(long time, long[] sequences) throws IOException {
+    void writeStartRecord(long time, long[] sequences) throws IOException {
         synchronized (this) {
             liveSegments.add(new LiveWalSegment(current.header().number(), ShardSequenceVector.of(sequences)));
         }
@@ -132,9 +141,13 @@ final class WalSegmentChain implements Closeable {
         return offset;
     }
 
-    /** Whether this many bytes fit into the current segment; a single record always does, whatever its size. */
-    boolean fits(long pending, long length) {
-        return offset + pending + length <= current.bytes() - END_BYTES || (offset == firstRecordEnd && pending == 0);
+    /**
+     * Returns whether a record fits into the current segment after {@code batchedBytes} that are not written yet. The
+     * first record after the start record always fits, whatever its size.
+     */
+    boolean fits(long batchedBytes, long length) {
+        return offset + batchedBytes + length <= current.bytes() - END_BYTES
+                || (offset == firstRecordEnd && batchedBytes == 0);
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // Only the writer updates it.
@@ -184,7 +197,8 @@ final class WalSegmentChain implements Closeable {
         boolean isDiskFull = next.lacksSpace();
         long remainingBytes = current.bytes() - offset;
         LogCapacity newCapacity = LogCapacity.ENOUGH;
-        // Writes in flight may need this margin. Removals are small, so they may use most of a small segment.
+        // Keep this margin for writes that were already admitted. In a small segment it is reduced, so that deletes,
+        // whose records are small, remain possible.
         long margin = 2 * options.reserveBytes();
         if (isDiskFull && remainingBytes <= Math.min(margin, current.bytes() / RESERVE_DIVISOR)) {
             newCapacity = LogCapacity.NONE;
@@ -203,7 +217,7 @@ final class WalSegmentChain implements Closeable {
                 : Long.MAX_VALUE;
     }
 
-    /** The available disk space. */
+    /** Returns which writes the remaining disk space allows: all, only deletes, or none. */
     LogCapacity capacity() {
         return capacity;
     }
@@ -224,7 +238,8 @@ final class WalSegmentChain implements Closeable {
     }
 
     /**
-     * Whether {@link #roll} would succeed without waiting for disk space while the current segment still has capacity.
+     * Returns whether {@link #roll} would succeed without waiting for disk space. Blocks until the pending attempt to
+     * preallocate the next segment has ended.
      */
     boolean canRollEarly() {
         return capacity == LogCapacity.ENOUGH && next.awaitAttempt();
@@ -236,17 +251,17 @@ final class WalSegmentChain implements Closeable {
         synchronized (this) {
             retiredFiles.add(currentFile);
             endOffsets.put(current.header().number(), offset);
-            // The position is not advanced until the start is written, because a segment without a start is not in use.
+            // The written position advances only with the start record, because a segment without it counts as unused.
             currentFile = nextSegment.file();
         }
         current = nextSegment;
         offset = WalSegmentHeader.BYTES;
         next.prepare(nextSegment.header().number() + 1);
-        start(time, sequences);
+        writeStartRecord(time, sequences);
     }
 
     /** Writes a mark record with the synced position, if that has advanced since the last mark. */
-    void mark(long time) throws IOException {
+    void writeMark(long time) throws IOException {
         WalPosition synced = syncedPosition();
         // A segment that an oversized record has already extended may grow further.
         boolean fits = offset + END_BYTES <= current.bytes() || offset > current.bytes();
@@ -258,7 +273,7 @@ final class WalSegmentChain implements Closeable {
     }
 
     /** Writes the end record. */
-    void end(long time, long[] sequences) throws IOException {
+    void writeEndRecord(long time, long[] sequences) throws IOException {
         if (written().isAfter(syncedPosition())) {
             // The end record states that everything before it is durable, and a mark may have followed the last sync.
             sync();
@@ -342,7 +357,7 @@ final class WalSegmentChain implements Closeable {
         return bytes;
     }
 
-    synchronized boolean hasRetired() {
+    synchronized boolean hasUnsyncedFullSegments() {
         return !retiredFiles.isEmpty();
     }
 
@@ -375,7 +390,10 @@ final class WalSegmentChain implements Closeable {
         return liveSegments.getFirst().start();
     }
 
-    /** The last segment in use that starts at or before these sequences; none if later operations were deleted. */
+    /**
+     * Returns the last segment that starts at or before these sequences; null if the log no longer reaches back that
+     * far.
+     */
     synchronized @Nullable LiveWalSegment segmentAt(ShardSequenceVector sequences) {
         LiveWalSegment found = null;
         for (LiveWalSegment segment : liveSegments) {

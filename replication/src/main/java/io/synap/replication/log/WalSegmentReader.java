@@ -35,7 +35,10 @@ final class WalSegmentReader implements Closeable {
 
     private final Path path;
     private final FileHandle file;
+
+    /** The end of the readable part of the file. */
     private long size;
+
     private final WalSegmentHeader header;
     /** Grows to the size of the file, up to {@link #WINDOW_BYTES}. */
     private final FileIoBuffer window = new FileIoBuffer(WalSegmentHeader.BYTES);
@@ -43,6 +46,8 @@ final class WalSegmentReader implements Closeable {
     private long windowStart;
     private long windowBytes;
     private long offset = WalSegmentHeader.BYTES;
+
+    /** The length of the current record; 0 if there is none. */
     private long length;
 
     WalSegmentReader(FileStore files, Path directory, long number) throws IOException {
@@ -107,12 +112,12 @@ final class WalSegmentReader implements Closeable {
 
     /** Resynchronizes after damage: tries each later aligned offset until it finds a record with a valid checksum. */
     Outcome search() throws IOException {
-        long budget = SEARCH_BYTES_MAX;
+        long checksumBudgetBytes = SEARCH_BYTES_MAX;
         length = 0;
         for (long scanOffset = offset + 8; scanOffset + WalRecordFormat.MARK_BYTES <= size; scanOffset += 8) {
             long declaredLength = Integer.toUnsignedLong(RawMemory.getInt(load(scanOffset, 8)));
-            boolean small = declaredLength <= WalRecordFormat.VECTOR_BYTES;
-            if (declaredLength == 0 || (!small && budget < declaredLength)) {
+            boolean isControlRecordSize = declaredLength <= WalRecordFormat.START_OR_CLOSE_BYTES;
+            if (declaredLength == 0 || (!isControlRecordSize && checksumBudgetBytes < declaredLength)) {
                 continue;
             }
             offset = scanOffset;
@@ -121,12 +126,15 @@ final class WalSegmentReader implements Closeable {
                 return Outcome.RECORD;
             }
             // Charge only plausible lengths. The others were rejected without computing a checksum.
-            budget -= declaredLength % 8 == 0 && declaredLength <= size - scanOffset ? declaredLength : 0;
+            checksumBudgetBytes -= declaredLength % 8 == 0 && declaredLength <= size - scanOffset ? declaredLength : 0;
         }
         offset = size;
         return Outcome.END;
     }
 
+    /**
+     * Returns whether a record of this length, with a known type and a valid checksum, starts at the current offset.
+     */
     private boolean isRecord(long declaredLength) throws IOException {
         if (declaredLength < WalRecordFormat.HEADER_BYTES
                 || declaredLength % 8 != 0
@@ -138,7 +146,7 @@ final class WalSegmentReader implements Closeable {
         boolean plausible = switch (type) {
             case WalRecordFormat.OPERATIONS -> true;
             case WalRecordFormat.MARK -> declaredLength == WalRecordFormat.MARK_BYTES;
-            case WalRecordFormat.START, WalRecordFormat.CLOSE -> declaredLength == WalRecordFormat.VECTOR_BYTES;
+            case WalRecordFormat.START, WalRecordFormat.CLOSE -> declaredLength == WalRecordFormat.START_OR_CLOSE_BYTES;
             default -> false;
         };
         if (!plausible) {
@@ -189,7 +197,10 @@ final class WalSegmentReader implements Closeable {
         return end;
     }
 
-    /** The address of a range of the file, which must lie within it. */
+    /**
+     * Reads a range of the file into the window if necessary, and returns its native address. The range must lie within
+     * the file.
+     */
     private long load(long from, long bytes) throws IOException {
         if (from < windowStart || from + bytes > windowStart + windowBytes) {
             window.grow(Math.max(bytes, Math.min(WINDOW_BYTES, size - from)), 0);

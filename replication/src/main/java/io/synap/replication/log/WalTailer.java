@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WalTailer implements Closeable {
     private final WalSegmentChain chain;
+
+    /** Maps sequences to log positions, so that a tailer can start inside a segment. Tailers add to it as they read. */
     private final SparseWalIndex sparseIndex;
     /** Operations up to these sequences are skipped. */
     private final long[] startSequences;
@@ -49,7 +51,10 @@ public final class WalTailer implements Closeable {
     private long time;
     private int currentPartCount;
     private int partIndex = -1;
+
+    /** The packed shard and sequence of each operation in the current record. */
     private long[] partHeaders = new long[8];
+
     private long[] operationAddresses = new long[8];
 
     /** Starts at a position after which all operations that follow the sequences are found. */
@@ -139,12 +144,15 @@ public final class WalTailer implements Closeable {
         }
         boolean isNew = sequence > startSequences[shard];
         if (isNew) {
+            // A sequence number has an epoch in its upper bits, so a jump to another epoch must not count as that many
+            // operations.
             operations += EpochSequenceNumbers.count(sequence - readSequences[shard]);
         }
         readSequences[shard] = sequence;
         return isNew;
     }
 
+    /** Advances to the next record with operations, across segments. Returns false on reaching {@code end}. */
     private boolean readRecord(WalPosition end) throws IOException {
         currentPartCount = 0;
         partIndex = -1;
@@ -154,7 +162,7 @@ public final class WalTailer implements Closeable {
                 if (segment > end.segment()) {
                     return false;
                 }
-                current = open();
+                current = openSegment();
             }
             limitReader(current, end);
             switch (current.next()) {
@@ -187,7 +195,7 @@ public final class WalTailer implements Closeable {
         }
     }
 
-    private WalSegmentReader open() throws IOException {
+    private WalSegmentReader openSegment() throws IOException {
         WalSegmentReader opened;
         try {
             opened = chain.read(segment);
@@ -245,7 +253,7 @@ public final class WalTailer implements Closeable {
         long cursor = record + WalRecordFormat.HEADER_BYTES;
         for (int i = 0; i < partCount; i++) {
             partHeaders[i] = RawMemory.getLong(cursor);
-            operationAddresses[i] = cursor + WalRecordFormat.PART_BYTES;
+            operationAddresses[i] = cursor + WalRecordFormat.PART_HEADER_BYTES;
             cursor = operationAddresses[i] + EncodedOperation.length(operationAddresses[i]);
         }
         time = WalRecordFormat.time(record);
@@ -309,7 +317,10 @@ public final class WalTailer implements Closeable {
         return Objects.requireNonNull(reader).length();
     }
 
-    /** Returns an upper bound of the bytes from the start of the current record to this position. */
+    /**
+     * Returns an upper bound of the bytes from the start of the current record to this position. If the position is not
+     * in the open segment, the result is Long.MAX_VALUE / 2.
+     */
     public long bytesLeft(WalPosition end) {
         WalSegmentReader current = reader;
         return current == null || segment != end.segment() ? Long.MAX_VALUE / 2 : end.offset() - current.offset();

@@ -24,8 +24,11 @@ final class WalWriter {
     private final WalSegmentChain chain;
     private final Clock clock;
     private final Crc32cChecksum checksum;
+
+    /** The last sequence number of each shard. Every segment starts with a copy of them. */
     private final long[] sequences;
 
+    /** The ring position of the first record that is not written to the file yet. */
     private long batchStart;
 
     WalWriter(WalAppendBuffer appendBuffer, WalSegmentChain chain, Clock clock, long[] sequences) {
@@ -38,7 +41,7 @@ final class WalWriter {
     }
 
     void start() throws IOException {
-        chain.start(clock.millis(), sequences);
+        chain.writeStartRecord(clock.millis(), sequences);
     }
 
     /**
@@ -49,16 +52,16 @@ final class WalWriter {
         long position = ring.consumed();
         long end = ring.publishable();
         batchStart = position;
-        if (position == end || ring.published(position) == 0) {
+        if (position == end || ring.lengthWordAt(position) == 0) {
             return false;
         }
-        chain.mark(clock.millis());
+        chain.writeMark(clock.millis());
         while (position < end) {
-            long lengthWord = ring.published(position);
+            long lengthWord = ring.lengthWordAt(position);
             if (lengthWord == 0) {
                 break;
             }
-            if (position - batchStart >= BATCH_BYTES_MAX || ring.beginsLap(batchStart, position)) {
+            if (position - batchStart >= BATCH_BYTES_MAX || ring.wrapsBetween(batchStart, position)) {
                 flush(position);
             }
             if ((lengthWord & WalRingBuffer.STUB) == WalRingBuffer.STUB) {
@@ -92,6 +95,7 @@ final class WalWriter {
         chain.roll(clock.millis(), sequences);
     }
 
+    /** Writes the batch that ends at this ring position, and frees its ring memory. */
     private void flush(long position) throws IOException {
         if (position > batchStart) {
             chain.write(ring.address(batchStart), position - batchStart);
@@ -124,7 +128,7 @@ final class WalWriter {
             long shardAndSequence = RawMemory.getLong(cursor);
             int shard = WalRecordFormat.shard(shardAndSequence);
             long sequence = WalRecordFormat.sequence(shardAndSequence);
-            long operation = cursor + WalRecordFormat.PART_BYTES;
+            long operation = cursor + WalRecordFormat.PART_HEADER_BYTES;
             if (shard >= HashSlots.SHARDS || sequence != EncodedOperation.sequenceAfter(sequences[shard], operation)) {
                 throw new IllegalStateException(
                         "shard %d: sequence %d does not follow the last one appended".formatted(shard, sequence));
@@ -138,7 +142,7 @@ final class WalWriter {
 
     /** Writes a mark record with the synced position. Called when there is nothing else to write. */
     void markIdle() throws IOException {
-        chain.mark(clock.millis());
+        chain.writeMark(clock.millis());
     }
 
     /** Closes the log; everything must be written and synced before. */
@@ -146,6 +150,6 @@ final class WalWriter {
         if (ring.consumed() != ring.claimed()) {
             throw new IllegalStateException("the log was closed while another thread appended to it");
         }
-        chain.end(clock.millis(), sequences);
+        chain.writeEndRecord(clock.millis(), sequences);
     }
 }

@@ -38,7 +38,7 @@ final class ClusterJoiner implements AutoCloseable {
     /** Adds a Raft group to the local Ratis server. */
     @FunctionalInterface
     interface GroupAction {
-        void apply(RaftGroup group) throws IOException;
+        void apply(RaftGroup groupClient) throws IOException;
     }
 
     /**
@@ -54,13 +54,22 @@ final class ClusterJoiner implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterJoiner.class);
 
-    private final RaftGroupClient group;
+    private final RaftGroupClient groupClient;
+
+    /** Prevents the bootstrap of a second cluster by checking the nodes in the discovery directory. */
     private final BootstrapGuard bootstrapGuard;
+
     private final ClusterMember self;
     private final MemberStateMachine membership;
     private final MemberCapabilities capabilities;
     private final RoleListener roleListener;
+
+    /**
+     * Decides whether there is a vacancy: a voter position that this server may fill, possibly by replacing a failed
+     * voter.
+     */
     private final VoterPromotion promotion;
+
     private final MembershipMonitor monitor;
     private final GroupActions actions;
     private final long startNanos = System.nanoTime();
@@ -73,7 +82,7 @@ final class ClusterJoiner implements AutoCloseable {
     private String lastWarning = "";
 
     ClusterJoiner(
-            RaftGroupClient group,
+            RaftGroupClient groupClient,
             ClusterMember self,
             MemberStateMachine membership,
             MemberCapabilities capabilities,
@@ -81,8 +90,8 @@ final class ClusterJoiner implements AutoCloseable {
             RoleListener roleListener,
             MembershipMonitor monitor,
             GroupActions actions) {
-        this.group = group;
-        this.bootstrapGuard = group.bootstrapGuard();
+        this.groupClient = groupClient;
+        this.bootstrapGuard = groupClient.bootstrapGuard();
         this.self = self;
         this.membership = membership;
         this.capabilities = capabilities;
@@ -98,13 +107,13 @@ final class ClusterJoiner implements AutoCloseable {
      *
      * @throws IOException if a member belongs to a cluster, or does not respond in time
      */
-    static void ensureNoClusterExists(RaftGroupClient group, String self) throws IOException {
+    static void ensureNoClusterExists(RaftGroupClient groupClient, String self) throws IOException {
         long startNanos = System.nanoTime();
-        for (ClusterMember other : group.otherMembers(self)) {
+        for (ClusterMember other : groupClient.otherMembers(self)) {
             RaftGroupClient.BootstrapStage stage = null;
             while (stage == null) {
                 try {
-                    stage = group.discover(other);
+                    stage = groupClient.discover(other);
                 } catch (RaftGroupClient.MemberListMismatchException e) {
                     throw e;
                 } catch (IOException e) {
@@ -149,13 +158,13 @@ final class ClusterJoiner implements AutoCloseable {
     private boolean poll() throws IOException {
         pollDelayMillis = POLL_MILLIS;
         List<ClusterMember> unreachable = new ArrayList<>();
-        boolean isBootstrapMember = group.bootstrapMember().equals(self.name());
+        boolean isBootstrapMember = groupClient.bootstrapMember().equals(self.name());
         // A spare is a standby replica that can replace a failed voter. It never initiates the bootstrap.
         boolean bootstrapping = isBootstrapMember && !promotion.spare();
-        for (ClusterMember other : group.otherMembers(self.name())) {
+        for (ClusterMember other : groupClient.otherMembers(self.name())) {
             RaftGroupClient.BootstrapStage stage;
             try {
-                stage = group.discover(other);
+                stage = groupClient.discover(other);
             } catch (RaftGroupClient.MemberListMismatchException e) {
                 warnOnce("the cluster cannot be bootstrapped: " + e.getMessage());
                 return false;
@@ -174,8 +183,8 @@ final class ClusterJoiner implements AutoCloseable {
         // bootstrapping.
         boolean awaitsDirectory = isBootstrapMember
                 && System.nanoTime() - startNanos < GRACE_NANOS
-                && !bootstrapGuard.directoryContainsAll(group.members());
-        String discoveredMember = membership.state() == State.EMPTY ? bootstrapGuard.findCluster(group) : null;
+                && !bootstrapGuard.directoryContainsAll(groupClient.members());
+        String discoveredMember = membership.state() == State.EMPTY ? bootstrapGuard.findCluster(groupClient) : null;
         if (discoveredMember != null) {
             return join(discoveredMember);
         }
@@ -193,7 +202,7 @@ final class ClusterJoiner implements AutoCloseable {
             warnOnce("a spare cannot bootstrap a cluster; start the others with a list that does not name it"
                     + " (cluster.nodes)");
         }
-        List<ClusterMember> initialVoters = group.initialVoters();
+        List<ClusterMember> initialVoters = groupClient.initialVoters();
         if (!bootstrapping || awaitsDirectory || !initialVoters.contains(self)) {
             return false;
         }
@@ -202,63 +211,65 @@ final class ClusterJoiner implements AutoCloseable {
     }
 
     private void bootstrap(List<ClusterMember> initialVoters) throws IOException {
-        RaftGroup initialGroup = group.withMembers(initialVoters);
+        RaftGroup initialGroup = groupClient.withMembers(initialVoters);
         LOG.info("bootstrapping the cluster {}", initialGroup);
         if (promotion.spare()) {
             LOG.warn("this server votes, because the others have it in cluster.nodes; to let it stand by, remove it"
                     + " ('./synap cluster remove') and start it with an empty folder");
         }
-        warnIfEven(initialVoters.size());
+        warnIfEvenMemberCount(initialVoters.size());
         actions.bootstrap().apply(initialGroup);
     }
 
     /** Takes the next step of joining an existing cluster. Returns whether this server has become a voter. */
-    private boolean join(String member) throws IOException {
+    private boolean join(String contactedMember) throws IOException {
         ClusterStatus status;
         try {
-            status = group.status();
+            status = groupClient.status();
         } catch (IOException e) {
             LOG.debug("the cluster does not answer", e);
-            warnIfStillLeaderless(member);
+            warnIfStillLeaderless(contactedMember);
             return false;
         }
         if (status.leader().isEmpty()) {
-            warnIfStillLeaderless(member);
+            warnIfStillLeaderless(contactedMember);
             return false;
         }
-        ClusterStatus.MemberProgress ownProgress = status.member(self.name()).orElse(null);
-        if (ownProgress != null
+        ClusterStatus.MemberProgress ownListing = status.member(self.name()).orElse(null);
+        // The cluster lists this server. The join is complete once this server has applied that configuration too.
+        if (ownListing != null
                 && membership.hasRaftGroup()
-                && ownProgress.member().equals(self)) {
+                && ownListing.member().equals(self)) {
             if (!monitor.isVoter()) {
                 return false;
             }
             int memberCount = status.members().size();
             LOG.info("this server is a member of the cluster, which has {}", Plural.of(memberCount, "member"));
-            warnIfEven(memberCount);
+            warnIfEvenMemberCount(memberCount);
             return true;
         }
-        if (ownProgress == null || !ownProgress.reachable()) {
+        if (ownListing == null || !ownListing.reachable()) {
             nameConflictNanos = 0;
         } else {
             // Either the leader heard from this server just before it restarted, or another server has the same name.
             nameConflictNanos = nameConflictNanos == 0 ? System.nanoTime() : nameConflictNanos;
             if (System.nanoTime() - nameConflictNanos > GRACE_NANOS) {
-                throw ownProgress.member().nameConflictException();
+                throw ownListing.member().nameConflictException();
             }
             return false;
         }
         ensureCompatible(status.leader());
         try {
-            if (ownProgress != null) {
+            if (ownListing != null) {
                 LOG.info("this server has lost its data, so it does not vote before a full sync");
+                // Record durably that this server was a voter, so that it is promoted again after the full sync.
                 membership.markReturning();
-                group.changeMembers(status.votersExcept(self.name()), status);
+                groupClient.changeMembers(status.votersExcept(self.name()), status);
                 return false;
             }
-            Optional<VoterPromotion.Vacancy> vacancy = membership.needsFullSync(group.id())
+            Optional<VoterPromotion.Vacancy> vacancy = membership.needsFullSync(groupClient.id())
                     ? Optional.empty()
-                    : promotion.vacancy(group, self.name(), status);
+                    : promotion.vacancy(groupClient, self.name(), status);
             if (vacancy.isPresent()) {
                 requestPromotion(vacancy.get(), status);
             } else {
@@ -280,16 +291,18 @@ final class ClusterJoiner implements AutoCloseable {
      */
     private void requestPromotion(VoterPromotion.Vacancy vacancy, ClusterStatus status) throws IOException {
         if (!membership.hasRaftGroup()) {
-            membership.startCatchUp(() -> actions.join().apply(group.withMembers(List.of())));
+            // Add the Raft group without peers. The leader replicates the configuration to this server.
+            membership.startCatchUp(() -> actions.join().apply(groupClient.withMembers(List.of())));
         }
         if (!vacancy.replaced().isEmpty()) {
             LOG.warn("{} has not answered the leader for too long, so this server replaces it", vacancy.replaced());
             monitor.announceReplacement(vacancy.replaced(), status.leader());
         }
-        group.changeMembers(
+        groupClient.changeMembers(
                 Stream.concat(vacancy.remaining().stream(), Stream.of(self)).toList(), status);
         if (!vacancy.replaced().isEmpty()) {
-            // Announce again, because the replaced member may have returned and acknowledged an entry meanwhile.
+            // Announce again. If the replaced member acknowledged an entry meanwhile, that has invalidated the first
+            // announcement.
             monitor.announceReplacement(vacancy.replaced(), status.leader());
         }
     }
@@ -311,7 +324,7 @@ final class ClusterJoiner implements AutoCloseable {
         }
     }
 
-    private static void warnIfEven(int memberCount) {
+    private static void warnIfEvenMemberCount(int memberCount) {
         if (memberCount % 2 == 0) {
             LOG.warn("{} members survive no more failures than one member less; add or remove one", memberCount);
         }
@@ -320,7 +333,7 @@ final class ClusterJoiner implements AutoCloseable {
     private void ensureCompatible(String leader) throws IOException {
         MemberCapabilities leaderCapabilities;
         try {
-            leaderCapabilities = group.fetchStatus(leader).capabilities();
+            leaderCapabilities = groupClient.fetchStatus(leader).capabilities();
         } catch (IOException e) {
             LOG.debug("{} does not answer", leader, e);
             return;

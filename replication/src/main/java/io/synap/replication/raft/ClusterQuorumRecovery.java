@@ -48,6 +48,9 @@ public final class ClusterQuorumRecovery implements Closeable {
      */
     public record Plan(List<ClusterMember> members, RaftLogTail.Summary tail, Instant newest, long missingEntries) {}
 
+    /**
+     * The first line of the marker file of a recovery in progress. The second line is the id of the recovered cluster.
+     */
     private static final String HEADER = "synap-recovering 1\n";
 
     /** The name prefix of the folder that keeps the former Raft log. */
@@ -77,6 +80,7 @@ public final class ClusterQuorumRecovery implements Closeable {
         this.machine = machine;
         this.clock = clock;
         this.random = random;
+        // A folder is fenced once its cluster is known to have been recovered from another member.
         FormerMemberFence.ensureNotFenced(files, directory);
         RaftGroupId id = RaftNode.clusterIdOf(files, directory);
         Path marker = directory.resolve(FormerMemberFence.RECOVERING);
@@ -91,6 +95,8 @@ public final class ClusterQuorumRecovery implements Closeable {
             newClusterId = FormerMemberFence.nextClusterId(id, random);
         }
         formerClusterId = newClusterId.equals(id) ? null : id;
+        // Disable automatic snapshots, and open the folder as a replica, so that opening it starts no replication
+        // history.
         PersistenceOptions options = new PersistenceOptions(
                 RaftLogTail.LOG_OPTIONS,
                 new SnapshotOptions(
@@ -112,6 +118,7 @@ public final class ClusterQuorumRecovery implements Closeable {
                 RaftLogTail.read(files, directory, persistence.recovery().sequences(), _ -> {});
         long time =
                 IntStream.range(0, HashSlots.SHARDS).mapToLong(machine::time).reduce(tail.timeMillis(), Math::max);
+        // Convert from the state machine's clock to wall-clock time.
         Instant newest = Instant.ofEpochMilli(
                 time + PersistedClock.read(files, directory).wallAheadMillis());
         if (formerClusterId == null) {
@@ -131,6 +138,7 @@ public final class ClusterQuorumRecovery implements Closeable {
                 ensureNotRunningAsMember(group, member, formerClusterId);
             }
         }
+        // The stored match indexes give the highest Raft index that this member knew to be committed.
         MatchIndexes matchIndexes = new MatchIndexes();
         matchIndexes.read(files, RaftNode.folder(directory, formerClusterId));
         return new Plan(members, tail, newest, Math.max(0, matchIndexes.highest() - tail.index()));
@@ -188,6 +196,7 @@ public final class ClusterQuorumRecovery implements Closeable {
             files.rename(raftDirectory, directory.resolve(FORMER_LOG_PREFIX + formerClusterId.getUuid()));
             files.syncDirectory(directory);
         }
+        // This special applied index makes the next start bootstrap a cluster from the folder's data.
         AppliedIndex.BOOTSTRAP.write(files, directory);
         FileUtils.deleteFully(raftDirectory);
         try (RaftStorage storage = RaftStorage.newBuilder()

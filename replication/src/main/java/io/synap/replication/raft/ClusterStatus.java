@@ -16,7 +16,7 @@ import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.GroupInfoReply;
 
 /**
- * A cluster at one moment. Immutable.
+ * The leader, term and member progress of a Raft cluster at one moment. Immutable.
  *
  * @param leader the name of the leader; empty if none is known
  * @param term the highest known Raft term
@@ -136,6 +136,7 @@ public record ClusterStatus(String leader, long term, List<MemberProgress> membe
                 .filter(commitInfo -> ClusterMember.name(commitInfo.getServer()).equals(name))
                 .mapToLong(CommitInfoProto::getCommitIndex)
                 .findFirst();
+        // Prefer the applied index from the member's own reply. If it did not reply, use its last known commit index.
         long progressIndex = appliedIndex.orElse(memberCommitIndex.orElse(-1));
         return new MemberProgress(
                 new ClusterMember(name, peer.getAddress()),

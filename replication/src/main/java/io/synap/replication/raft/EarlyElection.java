@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
 final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     private record Response(LeaderSuspicion suspicion, long requestedNanos) {}
 
-    static final MemberRequest REQUEST =
+    static final MemberRequest SUSPICION_REQUEST =
             MemberRequest.newBuilder().setSuspicion(Empty.getDefaultInstance()).build();
 
     private static final Logger LOG = LoggerFactory.getLogger(EarlyElection.class);
@@ -63,14 +63,20 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private static final int CONNECT_MILLIS_MAX = 500;
-    private static final Comparator<LeaderSuspicion> BY_LOG =
+    private static final Comparator<LeaderSuspicion> BY_LAST_LOG_ENTRY =
             Comparator.comparingLong(LeaderSuspicion::getLastTerm).thenComparingLong(LeaderSuspicion::getLastIndex);
 
     private final RaftGroupClient group;
+
+    /** Intercepts this member's Raft RPCs, and calls the listener methods of this class. */
     private final RaftTermGuard termGuard;
+
     private final LongSupplier clock;
     private final LeaderFailureDetector detector;
+
+    /** Tracks how long the previous leader may still serve reads from its lease. */
     private final FormerLeaderLease lease;
+
     private final Map<String, Response> responses = new ConcurrentHashMap<>();
 
     /** The members with a call in flight; each has at most one. */
@@ -87,11 +93,18 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     // Confined to the thread.
     private long lastPollTerm;
     private long lastPollNanos;
-    private long attemptedTerm;
-    private boolean suspecting;
-    private long suspectedNanos;
 
-    /** @param clock measures the silence and the lease, in nanoseconds */
+    /** The last term in which an early election was attempted or failed with an error. */
+    private long attemptedTerm;
+
+    private boolean suspecting;
+    private long suspectingSinceNanos;
+
+    /**
+     * Creates the election trigger.
+     *
+     * @param clock the time source for the leader's silence and its lease, in nanoseconds
+     */
     EarlyElection(RaftGroupClient group, RaftTermGuard termGuard, LongSupplier clock) {
         this.group = group;
         this.termGuard = termGuard;
@@ -157,6 +170,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         lease.onTransfer(term);
     }
 
+    /** Called when the leader's AppendEntries stream closes. Wakes the thread to check the leader at once. */
     void onStreamClosed() {
         detector.onStreamClosed();
         LockSupport.unpark(thread);
@@ -170,7 +184,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
                 .map(info -> info.getLeaderId());
     }
 
-    /** This member's response to {@link #REQUEST}. */
+    /** Returns this member's response to a suspicion poll. */
     LeaderSuspicion suspicion() {
         RaftServer.Division member = division;
         if (member == null) {
@@ -189,6 +203,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
 
     private void run() {
         while (thread != null) {
+            // A tick updates the failure detector, and returns the delay until the next tick.
             LockSupport.parkNanos(detector.tick(leader().isPresent()));
             RaftServer.Division member = division;
             Optional<RaftPeerId> leader = leader();
@@ -210,7 +225,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     private void check(RaftServer.Division member, RaftPeerId leader) throws IOException {
         long term = member.getInfo().getCurrentTerm();
         if (!suspecting) {
-            suspectedNanos = System.nanoTime();
+            suspectingSinceNanos = System.nanoTime();
         }
         suspecting = detector.suspectsLeader();
         // One poll at the start of each term opens the connections and loads the classes that a failover needs.
@@ -247,14 +262,15 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         }
     }
 
+    /** Requests an election if this member is the best candidate. Returns whether it did, even if Ratis refused. */
     private boolean tryStartElection(RaftServer.Division member, RaftPeerId leader, List<ClusterMember> voters)
             throws IOException {
         Map<String, LeaderSuspicion> others = new HashMap<>();
         responses.forEach((name, response) -> others.put(name, response.suspicion()));
         others.keySet().retainAll(voters.stream().map(ClusterMember::name).toList());
         // Responses are expected from all voters except two: this member and the leader.
-        boolean awaitsStragglers =
-                others.size() < voters.size() - 2 && System.nanoTime() - suspectedNanos < STRAGGLER_WAIT_NANOS_MAX;
+        boolean awaitsStragglers = others.size() < voters.size() - 2
+                && System.nanoTime() - suspectingSinceNanos < STRAGGLER_WAIT_NANOS_MAX;
         LeaderSuspicion ownSuspicion = suspicion();
         if (awaitsStragglers
                 || declinesCandidacy.getAsBoolean()
@@ -288,7 +304,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         int suspectingCount = 1;
         for (Map.Entry<String, LeaderSuspicion> entry : others.entrySet()) {
             LeaderSuspicion other = entry.getValue();
-            int order = BY_LOG.compare(other, ownSuspicion);
+            int order = BY_LAST_LOG_ENTRY.compare(other, ownSuspicion);
             if (other.getTerm() > ownSuspicion.getTerm()
                     || order > 0
                     || (order == 0 && entry.getKey().compareTo(self) < 0)) {
@@ -316,6 +332,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     }
 
     private void probe(ClusterMember leader) throws IOException {
+        // This count lets the detector ignore the probe if an append arrives meanwhile.
         long appends = detector.appendCount();
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(leader.host(), leader.port()), CONNECT_MILLIS_MAX);
@@ -330,7 +347,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
             connectForVotes(member, other.id());
         }
         long requestedNanos = System.nanoTime();
-        LeaderSuspicion suspicion = group.call(other.name(), REQUEST).getSuspicion();
+        LeaderSuspicion suspicion = group.call(other.name(), SUSPICION_REQUEST).getSuspicion();
         Response previous = responses.put(other.name(), new Response(suspicion, requestedNanos));
         if (suspicion.getSuspects()
                 && (previous == null || !previous.suspicion().getSuspects())) {

@@ -19,6 +19,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 /**
  * The text encoding of membership RPCs, for a rolling upgrade from a version without protobuf. Stateless. Do not add
  * RPCs or fields to it.
+ *
+ * <p>A request starts with a fixed prefix that selects the RPC: a leadership transfer, a follower's report that its
+ * state has diverged, the heartbeats of spares (non-voting standby servers), or an exchange of match indexes. Any other
+ * text requests the member's status. The leader suspicion RPC has no text form.
  */
 final class LegacyRpcCodec {
     private static final String TRANSFER = "hand over ";
@@ -163,6 +167,10 @@ final class LegacyRpcCodec {
                 /* isBelowDiskReserve= */ false);
     }
 
+    /**
+     * Encodes a line with the version, the highest supported feature level and the active level, followed by one line
+     * for each limit.
+     */
     private static String printCapabilities(MemberCapabilities member) {
         StringBuilder lines =
                 new StringBuilder("%s %d %d\n".formatted(member.version(), member.levelMax(), member.level()));

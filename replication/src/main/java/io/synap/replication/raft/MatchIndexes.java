@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 final class MatchIndexes {
     private static final Logger LOG = LoggerFactory.getLogger(MatchIndexes.class);
-    private static final String NAME = "CONFIRMED";
+    private static final String FILE_NAME = "CONFIRMED";
     private static final String HEADER = "synap-confirmed 1\n";
     private static final String CONFIRMED = "confirmed ";
     private static final String REPLACED = "replaced ";
@@ -47,16 +47,16 @@ final class MatchIndexes {
     /** Merges the indexes that {@link #write} has stored. */
     void read(FileStore files, Path folder) throws IOException {
         try {
-            if (files.exists(folder.resolve(NAME))) {
-                merge(ChecksummedTextFile.read(files, folder.resolve(NAME)));
+            if (files.exists(folder.resolve(FILE_NAME))) {
+                merge(ChecksummedTextFile.read(files, folder.resolve(FILE_NAME)));
             }
         } catch (CorruptDataException e) {
-            LOG.warn("{} is damaged, and is written again: {}", folder.resolve(NAME), e.getMessage());
+            LOG.warn("{} is damaged, and is written again: {}", folder.resolve(FILE_NAME), e.getMessage());
         }
     }
 
     void write(FileStore files, Path folder) throws IOException {
-        ChecksummedTextFile.write(files, folder, NAME, HEADER + print());
+        ChecksummedTextFile.write(files, folder, FILE_NAME, HEADER + print());
     }
 
     /** Exchanges indexes with another member, so that both have the merged result. */
@@ -139,14 +139,14 @@ final class MatchIndexes {
         advance(REMOVED + member, highest());
     }
 
-    /** The last entry that is known to be committed. */
+    /** Returns the highest recorded index, which is known to be committed; 0 if there is none. */
     synchronized long highest() {
         return indexes.values().stream().reduce(0L, Math::max);
     }
 
     /**
-     * Whether a spare has started to replace a member, and that member has neither acknowledged anything nor was
-     * removed later.
+     * Returns whether a spare has started to replace the member. A later acknowledgement by the member, or its removal
+     * by an administrator, cancels that.
      */
     synchronized boolean isReplaced(String member) {
         long replaced = indexes.getOrDefault(REPLACED + member, Long.MIN_VALUE);

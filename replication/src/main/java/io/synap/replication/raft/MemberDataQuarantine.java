@@ -105,6 +105,7 @@ public final class MemberDataQuarantine {
                     .toList());
             Path quarantine = directory.resolve(FullSyncReceiver.DAMAGED + clock.millis());
             files.createDirectories(quarantine);
+            // Hard-link the history files (stream events tiered to disk), so that the quarantined data stays complete.
             new HistoryFolder(files, directory).linkInto(quarantine);
             for (String name : names) {
                 if (files.exists(directory.resolve(name))) {

@@ -125,20 +125,22 @@ final class MemberStateMachine {
      * retried.
      */
     void startCatchUp(GroupJoin join) throws IOException {
-        require(State.SYNCED, State.REJECTED);
+        requireState(State.SYNCED, State.REJECTED);
         ChecksummedTextFile.write(files, directory, JOINING, "synap-joining 1\n");
         join.run();
         state.compareAndSet(State.SYNCED, State.CATCHING_UP);
     }
 
+    /** Makes a server that has bootstrapped or joined the cluster a voter, and deletes its marker files. */
     void promote() throws IOException {
-        require(State.EMPTY, State.CATCHING_UP, State.REJECTED);
+        requireState(State.EMPTY, State.CATCHING_UP, State.REJECTED);
         deleteMarkers(files, directory);
         becomeVoter();
     }
 
+    /** Makes a restarted voter active again. */
     void resume() {
-        require(State.RECOVERING, State.REJECTED);
+        requireState(State.RECOVERING, State.REJECTED);
         becomeVoter();
     }
 
@@ -204,7 +206,7 @@ final class MemberStateMachine {
         return List.of(states).contains(state());
     }
 
-    private void require(State... legal) {
+    private void requireState(State... legal) {
         if (!isIn(legal)) {
             throw new IllegalStateException(
                     "this member is " + state() + ", and the transition needs one of " + List.of(legal));

@@ -49,7 +49,10 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     private final RaftGroupClient group;
     private final RaftServer server;
     private final String self;
+
+    /** Used here only for access to the data directory and its file store. */
     private final VoterPromotion promotion;
+
     private final RoleListener roleListener;
     private final MemberStateMachine membership;
     private final MatchIndexes matchIndexes = new MatchIndexes();
@@ -63,7 +66,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     private final Map<RaftPeerId, CompletableFuture<Boolean>> exchanges = new ConcurrentHashMap<>();
 
     /** The last log index at the start; empty if the folder belonged to no cluster. */
-    private volatile OptionalLong startIndex = OptionalLong.empty();
+    private volatile OptionalLong lastIndexAtStartup = OptionalLong.empty();
 
     /** The members of another cluster that were last logged. Confined to the monitor thread. */
     private List<String> foreignMembers = List.of();
@@ -93,23 +96,24 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      * @throws IOException if the cluster was recovered without this member
      */
     void ensureNotRolledBack(long lastLogIndex) throws IOException {
-        matchIndexes.read(promotion.files(), folder());
+        matchIndexes.read(promotion.files(), raftFolder());
         // Run both rounds of RPCs in parallel, because each waits for unreachable members.
         CompletableFuture<Map<String, RaftGroupId>> ids =
                 CompletableFuture.supplyAsync(() -> group.clusterIds(self), Thread::startVirtualThread);
-        startIndex = OptionalLong.of(lastLogIndex);
+        lastIndexAtStartup = OptionalLong.of(lastLogIndex);
         group.callOthers(self, other -> {
             matchIndexes.exchange(group, other.name());
             rollbackCheckedWith.add(other.id());
         });
         fenceIfSuperseded(ids.join());
-        // The first start after a quorum recovery has no stored Raft configuration.
+        // Only the first start after a quorum recovery has no stored Raft configuration. Check then that no other
+        // member was recovered too, which would be a split brain.
         if (RaftNode.storedMembers(promotion.directory(), group.raftGroup().getGroupId())
                 .isEmpty()) {
             FormerMemberFence.ensureOnlyRecovery(group.raftGroup().getGroupId(), ids.join());
         }
         // Persist the indexes, so that the next start detects the rollback even if no member responds.
-        matchIndexes.write(promotion.files(), folder());
+        matchIndexes.write(promotion.files(), raftFolder());
         if (matchIndexes.matchIndex(self) > lastLogIndex) {
             throw new MemberDataQuarantine.RolledBackException(lastLogIndex, matchIndexes.matchIndex(self));
         }
@@ -137,7 +141,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
      * follows it. A member that was added meanwhile is skipped, because its address only arrives with its entries.
      */
     private void ensureRollbackCheckedWith(RaftPeerId sender) throws IOException {
-        if (startIndex.isEmpty()
+        if (lastIndexAtStartup.isEmpty()
                 || rollbackCheckedWith.contains(sender)
                 || group.raftGroup().getPeer(sender) == null) {
             return;
@@ -148,7 +152,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         }
         long acknowledgedIndex = matchIndexes.matchIndex(self);
         long lastLogIndex = Math.max(
-                startIndex.getAsLong(),
+                lastIndexAtStartup.getAsLong(),
                 division().map(MembershipMonitor::lastIndex).orElse(-1L));
         if (acknowledgedIndex > lastLogIndex) {
             var rolledBack = new MemberDataQuarantine.RolledBackException(lastLogIndex, acknowledgedIndex);
@@ -227,7 +231,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         matchIndexes.exchangeWithOthers(group, lostMember);
     }
 
-    private Path folder() {
+    private Path raftFolder() {
         return RaftNode.folder(promotion.directory(), group.raftGroup().getGroupId());
     }
 
@@ -272,6 +276,7 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         }
     }
 
+    /** Records the commit index that each member has reported as its match index. */
     private void recordCommitIndexes(RaftServer.Division division) {
         division.getCommitInfos()
                 .forEach(commitInfo -> matchIndexes.acknowledge(
@@ -317,11 +322,19 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
                                 follower.getLastRpcElapsedTimeMs() > TimeUnit.SECONDS.toMillis(CHECK_SECONDS));
     }
 
+    /**
+     * Fences this data directory and throws if another member's cluster id shows that the cluster was recovered without
+     * this member.
+     */
     private void fenceIfSuperseded(Map<String, RaftGroupId> ids) throws IOException {
         FormerMemberFence.fenceIfSuperseded(
                 group.raftGroup().getGroupId(), ids.values(), promotion.files(), promotion.directory());
     }
 
+    /**
+     * Starts a full sync if this server was replaced, or was rejected while joining. Throws if it was removed or Ratis
+     * has stopped.
+     */
     private void checkMembership() throws IOException {
         Optional<RaftServer.Division> localDivision = division();
         boolean stopped = localDivision
@@ -391,7 +404,8 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         Map<String, RaftGroupId> ids = group.clusterIds(self);
         fenceIfSuperseded(ids);
         RaftGroupId ownId = group.raftGroup().getGroupId();
-        // Former members of a recovered cluster stop by themselves.
+        // Ignore members of this cluster, and of the cluster that it was recovered from, because those fence
+        // themselves.
         ids.values().removeIf(id -> id.equals(ownId) || FormerMemberFence.supersedes(ownId, id));
         List<String> foreignNames = List.copyOf(ids.keySet());
         if (2 * foreignNames.size() > group.raftGroup().getPeers().size()) {
@@ -406,17 +420,17 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     }
 
     /**
-     * Persists the match indexes. Nothing is written after the final save, because the folder may be in use again by
-     * then.
+     * Persists the match indexes. The final save also stops the monitor thread. Nothing is written after it, because a
+     * restarted Raft node may own the folder by then.
      */
     private synchronized void saveMatchIndexes(boolean isFinalSave) {
         Optional<RaftServer.Division> localDivision = division();
         try {
             if (closing.getCount() > 0
                     && localDivision.isPresent()
-                    && promotion.files().exists(folder())) {
+                    && promotion.files().exists(raftFolder())) {
                 recordCommitIndexes(localDivision.get());
-                matchIndexes.write(promotion.files(), folder());
+                matchIndexes.write(promotion.files(), raftFolder());
             }
         } catch (IOException e) {
             LOG.warn("the match indexes cannot be stored: {}", e.getMessage());

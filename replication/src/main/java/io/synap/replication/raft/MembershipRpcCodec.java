@@ -38,8 +38,8 @@ final class MembershipRpcCodec {
             .setTransferred(Empty.getDefaultInstance())
             .build();
 
-    /** Precedes each protobuf message. No message of {@link LegacyRpcCodec} begins with it. */
-    private static final ByteString MARKER = ByteString.copyFrom(new byte[1]);
+    /** The zero byte that precedes each protobuf message. No message of {@link LegacyRpcCodec} begins with it. */
+    private static final ByteString PROTOBUF_MARKER = ByteString.copyFrom(new byte[1]);
 
     private MembershipRpcCodec() {}
 
@@ -73,15 +73,15 @@ final class MembershipRpcCodec {
     }
 
     private static boolean isProtobuf(ByteString message) {
-        return message.startsWith(MARKER);
+        return message.startsWith(PROTOBUF_MARKER);
     }
 
     private static ByteString encode(MessageLite message) {
-        return MARKER.concat(ByteString.copyFrom(message.toByteArray()));
+        return PROTOBUF_MARKER.concat(ByteString.copyFrom(message.toByteArray()));
     }
 
     private static byte[] body(ByteString message) {
-        return message.substring(MARKER.size()).toByteArray();
+        return message.substring(PROTOBUF_MARKER.size()).toByteArray();
     }
 
     static MemberRequest sparesRequest(List<SpareNodeStatus> heartbeats) {

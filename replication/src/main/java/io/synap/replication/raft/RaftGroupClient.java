@@ -118,7 +118,7 @@ public final class RaftGroupClient {
                 .toList();
     }
 
-    /** The member that chooses the id of a new cluster. */
+    /** Returns the member that chooses the id of a new cluster: the first by name. */
     String bootstrapMember() {
         return members().getFirst().name();
     }
@@ -212,7 +212,7 @@ public final class RaftGroupClient {
         return members().stream().filter(member -> !member.name().equals(self)).toList();
     }
 
-    /** @throws IllegalArgumentException if no member has this name */
+    /** Returns the member with this name. @throws IllegalArgumentException if there is none */
     public ClusterMember member(String name) {
         return members().stream()
                 .filter(member -> member.name().equals(name))
@@ -220,7 +220,7 @@ public final class RaftGroupClient {
                 .orElseThrow(() -> new IllegalArgumentException("no member has the name " + name));
     }
 
-    Parameters parameters() {
+    Parameters ratisParameters() {
         return clientFactory.parameters();
     }
 
@@ -247,16 +247,17 @@ public final class RaftGroupClient {
     /**
      * Asks a member to transfer the leadership, if it is the leader.
      *
-     * @param client the id of the requesting client's connection to that member; 0 for none
+     * @param connectionId the id of the requesting client's connection to that member; 0 for none
      */
-    public void transferLeadership(String name, long client) throws IOException {
-        transferLeadership(name, client, "");
+    public void transferLeadership(String name, long connectionId) throws IOException {
+        transferLeadership(name, connectionId, "");
     }
 
-    /** Like {@link #transferLeadership(String, long)}, but names the successor. */
-    public void transferLeadership(String name, long client, String successor) throws IOException {
+    /** Asks a member to transfer the leadership to a successor. With an empty successor, the leader chooses it. */
+    public void transferLeadership(String name, long connectionId, String successor) throws IOException {
         MemberRequest request = MemberRequest.newBuilder()
-                .setTransfer(TransferRequest.newBuilder().setClient(client).setSuccessor(successor))
+                .setTransfer(
+                        TransferRequest.newBuilder().setClient(connectionId).setSuccessor(successor))
                 .build();
         if (!call(name, request).hasTransferred()) {
             throw new IOException("the version of " + name + " cannot choose its successor; drain it without one");
@@ -274,9 +275,12 @@ public final class RaftGroupClient {
      * @param term the term in which the entry's operations were executed
      * @return whether the notified member has compared its own data after that entry, and it matched the leader's
      */
-    public boolean reportDivergence(String name, String diverged, long term, long number) throws IOException {
-        DivergenceReport.Builder report =
-                DivergenceReport.newBuilder().setMember(diverged).setTerm(term).setNumber(number);
+    public boolean reportDivergence(String name, String divergedMember, long term, long entryNumber)
+            throws IOException {
+        DivergenceReport.Builder report = DivergenceReport.newBuilder()
+                .setMember(divergedMember)
+                .setTerm(term)
+                .setNumber(entryNumber);
         return call(name, MemberRequest.newBuilder().setDivergence(report).build())
                 .getMatchesLeader();
     }
@@ -285,7 +289,7 @@ public final class RaftGroupClient {
     public ShardGroupRpcConnection connect(String name, Duration timeout) {
         TimeDuration ratisTimeout = TimeDuration.valueOf(timeout.toMillis(), TimeUnit.MILLISECONDS);
         return new ShardGroupRpcConnection(
-                client(name, ratisTimeout), member(name).id());
+                newRatisClient(name, ratisTimeout), member(name).id());
     }
 
     /** Creates a client for other members that shares this client's certificates. */
@@ -293,7 +297,7 @@ public final class RaftGroupClient {
         return new RaftGroupClient(members, tls, clientFactory, tlsFailures);
     }
 
-    /** The spares that report to a leader. */
+    /** Fetches the spares that send heartbeats to this leader. */
     public List<SpareNodeStatus> spares(String leader) throws IOException {
         return MembershipRpcCodec.fromProto(
                 call(leader, MembershipRpcCodec.sparesRequest(List.of())).getSpares());
@@ -306,14 +310,14 @@ public final class RaftGroupClient {
         MembershipRpcCodec.RpcChannel channel = content -> {
             RaftClientReply reply = client.io().sendStaleRead(Message.valueOf(content), commitIndexMin, member.id());
             if (!reply.isSuccess()) {
-                throw new IOException(member.name() + " refuses: " + reason(reply), reply.getException());
+                throw new IOException(member.name() + " refuses: " + rootCauseMessage(reply), reply.getException());
             }
             return reply.getMessage().getContent();
         };
         return MembershipRpcCodec.call(channel, request);
     }
 
-    private static String reason(RaftClientReply reply) {
+    private static String rootCauseMessage(RaftClientReply reply) {
         Throwable reason = reply.getException();
         while (reason != null && reason.getCause() != null) {
             reason = reason.getCause();
@@ -331,8 +335,8 @@ public final class RaftGroupClient {
     }
 
     ClusterStatus status(List<ClusterMember> queriedMembers) throws IOException {
-        List<GroupInfoReply> responses =
-                collect(queriedMembers.stream().map(this::fetchGroupInfo).toList(), STATUS_MILLIS_MAX);
+        List<GroupInfoReply> responses = collectResponses(
+                queriedMembers.stream().map(this::fetchGroupInfo).toList(), STATUS_MILLIS_MAX);
         if (responses.isEmpty()) {
             throw new IOException(
                     "no member of the cluster responds; a new cluster is bootstrapped once all its members are"
@@ -345,7 +349,7 @@ public final class RaftGroupClient {
      * Collects the responses that arrive within this time, skipping failed calls. If there are none, it waits for the
      * full RPC timeout, because this server may be the slow side, as in its first TLS handshakes.
      */
-    static <T> List<T> collect(List<CompletableFuture<Optional<T>>> calls, long millis) {
+    static <T> List<T> collectResponses(List<CompletableFuture<Optional<T>>> calls, long millis) {
         List<T> responses = List.of();
         for (long waitMillis : new long[] {millis, RPC_TIMEOUT.toLong(TimeUnit.MILLISECONDS)}) {
             if (responses.isEmpty()) {
@@ -464,7 +468,8 @@ public final class RaftGroupClient {
     public void remove(String name, ClusterStatus currentStatus) throws IOException {
         MatchIndexes matchIndexes = MatchIndexes.fetch(this, currentStatus.leader());
         matchIndexes.exchangeWithOthers(this, name);
-        // Record the removal at the latest index that any member knows, and then publish the record.
+        // Members share removal records together with their match indexes. The exchange above fetched the latest index,
+        // at which the removal is recorded; the next exchange publishes the record.
         matchIndexes.markRemoved(name);
         matchIndexes.exchangeWithOthers(this, name);
         changeMembers(currentStatus.votersExcept(name), currentStatus);
@@ -479,7 +484,7 @@ public final class RaftGroupClient {
                             .setServersInNewConf(peers(newVoters))
                             .build());
             if (!reply.isSuccess()) {
-                throw new IOException("the leader refuses: " + reason(reply), reply.getException());
+                throw new IOException("the leader refuses: " + rootCauseMessage(reply), reply.getException());
             }
             return true;
         });
@@ -508,7 +513,7 @@ public final class RaftGroupClient {
             // The timeout is a property of the client, so only clients with the default timeout are pooled. Others use
             // an unopened pool, which closes the client after the call.
             RaftClientPool clients = timeout.equals(RPC_TIMEOUT) ? pool : new RaftClientPool();
-            T response = clients.call(raftGroup, member(name).id(), () -> client(name, timeout), rpc);
+            T response = clients.call(raftGroup, member(name).id(), () -> newRatisClient(name, timeout), rpc);
             tlsFailures.onResponse(target);
             return response;
         } catch (IOException e) {
@@ -520,7 +525,7 @@ public final class RaftGroupClient {
         }
     }
 
-    RaftClient client(String member, TimeDuration timeout) {
+    RaftClient newRatisClient(String member, TimeDuration timeout) {
         return clientFactory.create(raftGroup, member(member).id(), timeout);
     }
 }

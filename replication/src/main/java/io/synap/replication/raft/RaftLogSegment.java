@@ -55,7 +55,7 @@ final class RaftLogSegment {
     private static final String OPEN_PREFIX = "log_inprogress_";
     private static final Pattern CLOSED_NAME = Pattern.compile("log_\\d+-(\\d+)");
     /** The CRC32C polynomial, in reflected bit order. */
-    private static final int POLYNOMIAL = 0x82f63b78;
+    private static final int CRC32C_POLYNOMIAL = 0x82f63b78;
 
     private static final long NO_TERM = -1;
 
@@ -83,9 +83,12 @@ final class RaftLogSegment {
     }
 
     /**
-     * Like {@link #repair(Path, long)}, but also deletes a log that conflicts with the applied entry of a full sync.
-     * Ratis does not compare their terms, and as a leader would replicate the uncommitted entries. The current term and
-     * the vote are kept.
+     * Truncates a torn tail, and deletes the log if its entry at the applied index has another term than the entry that
+     * a full sync delivered. Ratis does not compare these terms, and as a leader would replicate the uncommitted
+     * entries. The current term and the vote are kept.
+     *
+     * @param applied the last entry that the data directory contains; null for none
+     * @return the last index that the data directory or the remaining log contains; -1 for none
      */
     static long repair(FileStore files, Path folder, @Nullable AppliedIndex applied) throws IOException {
         long lastIndex = repair(folder, applied == null ? -1 : applied.index());
@@ -100,6 +103,7 @@ final class RaftLogSegment {
         boolean keepsLaterSegments = nextTerm >= applied.term() && nextTerm != term;
         List<Path> retainedSegments = keepsLaterSegments ? segmentsAfter(folder, index) : List.of();
         Path conflicting = segmentsAfter(folder, index - 1).getFirst();
+        // The segment also has entries that must be kept, so it cannot be deleted.
         if (retainedSegments.contains(conflicting)) {
             return lastIndex;
         }
@@ -135,7 +139,7 @@ final class RaftLogSegment {
         // With limits of 0, lastPurgeableIndex returns the last index of the newest closed segment.
         long lastIndex = Math.max(applied, lastPurgeableIndex(folder, 0, 0));
         for (Path segmentFile : openSegments) {
-            long next = new RaftLogSegment(segmentFile).repair(applied);
+            long next = new RaftLogSegment(segmentFile).truncateTornTail(applied);
             lastIndex = Math.max(lastIndex, next - 1);
             if (next <= applied) {
                 LOG.info("{} is not needed any more, because a full sync has replaced its entries", segmentFile);
@@ -154,6 +158,7 @@ final class RaftLogSegment {
 
     /** Whether the log has an entry of another term at the applied index. */
     static boolean conflicts(Path folder, AppliedIndex applied) throws IOException {
+        // BOOTSTRAP is a placeholder for data from before the cluster, and corresponds to no entry.
         long term = applied.equals(AppliedIndex.BOOTSTRAP) ? NO_TERM : termAt(folder, applied.index());
         return term != NO_TERM && term != applied.term();
     }
@@ -171,7 +176,7 @@ final class RaftLogSegment {
             return null;
         }
         RaftLogSegment logSegment = new RaftLogSegment(files.getFirst());
-        Scan scan = logSegment.scan(index - 1, null);
+        ScanResult scan = logSegment.scan(index - 1, null);
         return scan.nextIndex() == index && scan.nextEntry().isIntact()
                 ? logSegment.parse(scan.endOffset(), scan.nextEntry())
                 : null;
@@ -189,8 +194,8 @@ final class RaftLogSegment {
         if (!hasHeader && !logSegment.isZero(0, logSegment.bytes.length)) {
             throw new CorruptDataException(path, 0, "the header of the Raft segment is damaged");
         }
-        long lastIndex = lastIndexMax(path);
-        Scan scan = logSegment.scan(lastIndex, null);
+        long lastIndex = lastIndexFromName(path);
+        ScanResult scan = logSegment.scan(lastIndex, null);
         long next = scan.nextIndex();
         int end = scan.endOffset();
         boolean isOpen = lastIndex == Long.MAX_VALUE;
@@ -213,26 +218,29 @@ final class RaftLogSegment {
      * entry at or after {@code lastMin}. Returns null for any other file.
      */
     static @Nullable Path nameAfterTruncation(Path path, long lastMin) throws IOException {
-        if (lastIndexMax(path) == Long.MAX_VALUE) {
+        if (lastIndexFromName(path) == Long.MAX_VALUE) {
             return null;
         }
         RaftLogSegment logSegment = new RaftLogSegment(path);
         long first = firstIndexOf(path);
-        Scan scan = logSegment.scan(Long.MAX_VALUE, null);
+        ScanResult scan = logSegment.scan(Long.MAX_VALUE, null);
         long last = scan.nextIndex() - 1;
         return scan.endOffset() == logSegment.bytes.length
                         && last >= Math.max(first, lastMin)
-                        && last < lastIndexMax(path)
+                        && last < lastIndexFromName(path)
                 ? path.resolveSibling("log_" + first + "-" + last)
                 : null;
     }
 
-    /** The last index of the segment with this entry, whose file can be missing; -1 if no segment follows it. */
-    static long endOfSegment(Path current, long index) {
+    /**
+     * Returns the last index of the segment with this entry; -1 if no segment follows it. The result comes from the
+     * next segment's name, so the segment's own file may be missing.
+     */
+    static long endOfSegment(Path segmentDirectory, long index) {
         // Use File.listFiles, which tolerates that Ratis renames and deletes segments concurrently.
-        return Stream.of(Objects.requireNonNullElse(current.toFile().listFiles(), new File[0]))
+        return Stream.of(Objects.requireNonNullElse(segmentDirectory.toFile().listFiles(), new File[0]))
                 .map(File::toPath)
-                .filter(file -> lastIndexMax(file) >= 0)
+                .filter(file -> lastIndexFromName(file) >= 0)
                 .mapToLong(file -> firstIndexOf(file) - 1)
                 .filter(end -> end >= index)
                 .min()
@@ -241,8 +249,8 @@ final class RaftLogSegment {
 
     /** The files that can have entries after an index, in order. */
     static List<Path> segmentsAfter(Path folder, long index) throws IOException {
-        try (Stream<Path> files = Files.find(folder, SEARCH_DEPTH, (path, _) -> lastIndexMax(path) > index)) {
-            return files.sorted(Comparator.comparingLong(RaftLogSegment::lastIndexMax))
+        try (Stream<Path> files = Files.find(folder, SEARCH_DEPTH, (path, _) -> lastIndexFromName(path) > index)) {
+            return files.sorted(Comparator.comparingLong(RaftLogSegment::lastIndexFromName))
                     .toList();
         }
     }
@@ -262,7 +270,7 @@ final class RaftLogSegment {
      * Returns the last index in a closed segment's name, {@code Long.MAX_VALUE} for an open segment, or -1 for any
      * other file.
      */
-    private static long lastIndexMax(Path file) {
+    private static long lastIndexFromName(Path file) {
         String name = file.getFileName().toString();
         Matcher closed = CLOSED_NAME.matcher(name);
         return closed.matches() ? Long.parseLong(closed.group(1)) : name.startsWith(OPEN_PREFIX) ? Long.MAX_VALUE : -1;
@@ -275,7 +283,7 @@ final class RaftLogSegment {
      */
     static void read(Path path, Visitor visitor) throws IOException {
         RaftLogSegment logSegment = new RaftLogSegment(path);
-        Scan scan = logSegment.scan(Long.MAX_VALUE, visitor);
+        ScanResult scan = logSegment.scan(Long.MAX_VALUE, visitor);
         if (!logSegment.isZero(scan.endOffset(), logSegment.bytes.length)) {
             logSegment.ensureTorn(scan.endOffset(), scan.nextEntry(), /* mustBeLast= */ true);
         }
@@ -285,7 +293,7 @@ final class RaftLogSegment {
      * Returns the last index of the newest closed segment that is followed by at least this many bytes or entries; -1
      * if there is none.
      */
-    static long lastPurgeableIndex(Path folder, long bytes, long entries) {
+    static long lastPurgeableIndex(Path folder, long retainedBytes, long retainedEntries) {
         TreeMap<Long, Long> sizes = new TreeMap<>();
         for (File group : Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0])) {
             // Use File.listFiles, which tolerates that Ratis renames and deletes segments concurrently.
@@ -298,7 +306,7 @@ final class RaftLogSegment {
         }
         long laterBytes = 0;
         for (Map.Entry<Long, Long> sizeByLastIndex : sizes.descendingMap().entrySet()) {
-            if (laterBytes >= bytes || sizes.lastKey() - sizeByLastIndex.getKey() >= entries) {
+            if (laterBytes >= retainedBytes || sizes.lastKey() - sizeByLastIndex.getKey() >= retainedEntries) {
                 return sizeByLastIndex.getKey();
             }
             laterBytes += sizeByLastIndex.getValue();
@@ -311,13 +319,14 @@ final class RaftLogSegment {
      *
      * @param applied the last entry that the data directory contains
      */
-    private long repair(long applied) throws IOException {
-        Scan scan = scan(Long.MAX_VALUE, null);
+    private long truncateTornTail(long applied) throws IOException {
+        ScanResult scan = scan(Long.MAX_VALUE, null);
         int end = scan.endOffset();
         if (isZero(end, bytes.length)) {
             rewrite(end, bytes.length);
             return scan.nextIndex();
         }
+        // If the invalid entry was already applied, an intact entry after it counts as corruption.
         ensureTorn(end, scan.nextEntry(), scan.nextIndex() <= applied);
         LOG.warn("{}: removed an incomplete entry at {}", path, end);
         rewrite(end, end);
@@ -325,13 +334,13 @@ final class RaftLogSegment {
     }
 
     /** The position at which a scan has stopped: the next index, its offset in the file, and the entry there. */
-    private record Scan(long nextIndex, int endOffset, Entry nextEntry) {}
+    private record ScanResult(long nextIndex, int endOffset, EntryCheck nextEntry) {}
 
     /** Scans up to {@code lastIndex} or the first damaged entry. Entries are parsed only if there is a visitor. */
-    private Scan scan(long lastIndex, @Nullable Visitor visitor) throws IOException {
+    private ScanResult scan(long lastIndex, @Nullable Visitor visitor) throws IOException {
         long next = firstIndexOf(path);
         int end = HEADER_BYTES;
-        Entry entry = checkEntry(end);
+        EntryCheck entry = checkEntry(end);
         while (entry.isIntact() && next <= lastIndex) {
             if (visitor != null) {
                 visitor.accept(parse(end, entry));
@@ -340,7 +349,7 @@ final class RaftLogSegment {
             end = entry.end();
             entry = checkEntry(end);
         }
-        return new Scan(next, end, entry);
+        return new ScanResult(next, end, entry);
     }
 
     /**
@@ -348,8 +357,8 @@ final class RaftLogSegment {
      *
      * @param mustBeLast whether an intact entry after it counts as damage
      */
-    private void ensureTorn(int start, Entry entry, boolean mustBeLast) throws CorruptDataException {
-        if (!isTorn(start, entry.end())
+    private void ensureTorn(int start, EntryCheck entry, boolean mustBeLast) throws CorruptDataException {
+        if (!hasUnwrittenPart(start, entry.end())
                 || hasFlippedBit(start, entry)
                 || (mustBeLast && isFollowedByIntactEntry(entry))) {
             throw new CorruptDataException(path, start, "an entry of the cluster is damaged");
@@ -360,10 +369,10 @@ final class RaftLogSegment {
      * Rewrites and fsyncs the intact entries. Ratis assumes that all entries that it finds are durable, but the process
      * may have ended before the fsync, or after a failed fsync, whose pages Linux marks as clean.
      */
-    private void rewrite(int end, int size) throws IOException {
+    private void rewrite(int intactBytes, int fileBytes) throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
-            file.write(bytes, 0, Math.min(end, size));
-            file.setLength(size);
+            file.write(bytes, 0, Math.min(intactBytes, fileBytes));
+            file.setLength(fileBytes);
             file.getFD().sync();
         }
     }
@@ -374,32 +383,33 @@ final class RaftLogSegment {
      * @param end the offset after the entry's checksum; beyond the file if the entry is truncated
      * @param checksumXor the XOR of the stored and the computed checksum; also 0 if there is no checksum
      */
-    private record Entry(int end, boolean isIntact, int checksumXor) {}
+    private record EntryCheck(int end, boolean isIntact, int checksumXor) {}
 
     /**
      * Checks the entry at an offset. An entry consists of its length as a varint, its bytes, and the checksum of both.
      */
-    private Entry checkEntry(int start) {
+    private EntryCheck checkEntry(int start) {
         int length = 0;
         int offset = start;
         for (int shift = 0; offset < bytes.length && shift < Integer.SIZE; shift += 7) {
             length |= (bytes[offset] & 0x7f) << shift;
+            // The last byte of a varint has its high bit clear.
             if (bytes[offset++] >= 0) {
                 break;
             }
         }
         long end = (long) offset + Math.max(0, length) + CHECKSUM_BYTES;
         if (length <= 0 || end > bytes.length) {
-            return new Entry((int) Math.min(end, Integer.MAX_VALUE), /* isIntact= */ false, 0);
+            return new EntryCheck((int) Math.min(end, Integer.MAX_VALUE), /* isIntact= */ false, 0);
         }
         int checksumOffset = (int) end - CHECKSUM_BYTES;
         CRC32C checksum = new CRC32C();
         checksum.update(bytes, start, checksumOffset - start);
         int checksumXor = (int) checksum.getValue() ^ ByteBuffer.wrap(bytes).getInt(checksumOffset);
-        return new Entry((int) end, checksumXor == 0, checksumXor);
+        return new EntryCheck((int) end, checksumXor == 0, checksumXor);
     }
 
-    private LogEntryProto parse(int start, Entry entry) throws IOException {
+    private LogEntryProto parse(int start, EntryCheck entry) throws IOException {
         return LogEntryProto.parseDelimitedFrom(new ByteArrayInputStream(bytes, start, entry.end() - start));
     }
 
@@ -407,7 +417,7 @@ final class RaftLogSegment {
      * Whether a single flipped bit explains the invalid entry, which indicates corruption instead of a torn write. The
      * check is needed because valid entries can contain zeros too.
      */
-    private boolean hasFlippedBit(int start, Entry entry) {
+    private boolean hasFlippedBit(int start, EntryCheck entry) {
         // Case 1: the bit is in the length prefix. Flip each of its bits, and check the entry again.
         for (int bit = 0; bit < Byte.SIZE * LENGTH_BYTES_MAX && start + bit / Byte.SIZE < bytes.length; bit++) {
             byte mask = (byte) (1 << bit % Byte.SIZE);
@@ -425,7 +435,7 @@ final class RaftLogSegment {
         // depends only on the bit's distance from the end. Each CRC shift step gives the syndrome of the next distance.
         int syndrome = 1;
         for (long bit = 0; bit < (long) Byte.SIZE * (entry.end() - start - CHECKSUM_BYTES); bit++) {
-            syndrome = (syndrome >>> 1) ^ (-(syndrome & 1) & POLYNOMIAL);
+            syndrome = (syndrome >>> 1) ^ (-(syndrome & 1) & CRC32C_POLYNOMIAL);
             if (syndrome == entry.checksumXor()) {
                 return true;
             }
@@ -435,10 +445,11 @@ final class RaftLogSegment {
     }
 
     /** Whether a part of an entry was never written: its end is missing, or one of its sectors has only zeros. */
-    private boolean isTorn(int start, int end) {
+    private boolean hasUnwrittenPart(int start, int end) {
         if (end > bytes.length) {
             return bytes.length - start <= ENTRY_BYTES_MAX;
         }
+        // Unwritten space is zero-filled, so a write that stopped early leaves a zero as the last byte.
         if (bytes[end - 1] == 0) {
             return true;
         }
@@ -457,7 +468,7 @@ final class RaftLogSegment {
      * Whether an intact entry follows. This alone does not prove damage, because a disk can write unsynced entries in
      * any order.
      */
-    private boolean isFollowedByIntactEntry(Entry entry) {
+    private boolean isFollowedByIntactEntry(EntryCheck entry) {
         return entry.end() < bytes.length && checkEntry(entry.end()).isIntact();
     }
 

@@ -109,7 +109,7 @@ public final class RaftLogTail {
         RaftGroupId id = RaftNode.clusterIdOf(files, directory);
         if (id != null) {
             Path folder = RaftNode.folder(directory, id);
-            RaftStorageCheck.ensureReaches(folder, term, index, RaftWatermark.read(folder));
+            RaftStorageCheck.ensureReachesWatermark(folder, term, index, RaftWatermark.read(folder));
         }
     }
 

@@ -87,9 +87,12 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
 
     private final AtomicLong lastCallId = new AtomicLong();
     private final MembershipMonitor monitor;
-    private final EarlyElection election;
+    private final EarlyElection earlyElection;
+
+    /** Serializes the incoming Raft RPCs that can change the term, and lets listeners veto appends and votes. */
     private final RaftTermGuard termGuard;
-    private final FlushLatencySampler sampler = new FlushLatencySampler();
+
+    private final FlushLatencySampler diskLatencySampler = new FlushLatencySampler();
     private final RaftPeerReconnector reconnector = new RaftPeerReconnector();
     private @Nullable ClusterJoiner joiner;
 
@@ -99,14 +102,14 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             RaftStateMachine stateMachine,
             RaftServer server,
             MembershipMonitor monitor,
-            EarlyElection election,
+            EarlyElection earlyElection,
             RaftTermGuard termGuard) {
         this.stateMachine = stateMachine;
         this.log = log;
         this.group = group;
         this.server = server;
         this.monitor = monitor;
-        this.election = election;
+        this.earlyElection = earlyElection;
         this.termGuard = termGuard;
     }
 
@@ -132,6 +135,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             Function<@Nullable AppliedIndex, MemberStatus> memberStatus)
             throws IOException {
         Path directory = storage.directory();
+        // Refuse a folder whose cluster was recovered without it after a quorum loss, or whose own recovery is
+        // unfinished.
         FormerMemberFence.ensureStartable(storage.files(), directory);
         RaftGroupId storedClusterId = clusterIdOf(storage.files(), directory);
         AppliedIndex appliedIndex = loadOrBootstrapAppliedIndex(storage, storedClusterId, keepsData, group, name);
@@ -148,8 +153,9 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         RaftStateMachine stateMachine = new RaftStateMachine(
                 group, log, storage.files(), directory, replayer, roleListener, rpcHandler, membership::onRemoved);
         RaftTermGuard termGuard = new RaftTermGuard(log::stepDown);
-        EarlyElection election = new EarlyElection(group, termGuard, System::nanoTime);
-        RaftServer.Builder builder = builder(group, self, host, directory, stateMachine, termGuard, election)
+        EarlyElection earlyElection = new EarlyElection(group, termGuard, System::nanoTime);
+        RaftServer.Builder builder = ratisServerBuilder(
+                        group, self, host, directory, stateMachine, termGuard, earlyElection)
                 .setOption(storedClusterId == null ? StartupOption.FORMAT : StartupOption.RECOVER);
         long lastIndex = -1;
         if (storedClusterId != null) {
@@ -167,18 +173,26 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         }
         RaftServer server = builder.build();
         MembershipMonitor monitor = new MembershipMonitor(group, server, promotion, roleListener, membership);
-        rpcHandler.attach(monitor, election);
-        RaftNode node = new RaftNode(log, group, stateMachine, server, monitor, election, termGuard);
+        rpcHandler.attach(monitor, earlyElection);
+        RaftNode node = new RaftNode(log, group, stateMachine, server, monitor, earlyElection, termGuard);
         node.startServer(directory, storedClusterId, lastIndex, initialState, self, roleListener);
         monitor.start(storedClusterId != null || isSoleInitialVoter);
         if (initialState == State.RECOVERING) {
+            // RECOVERING means that this server already is a voter, so it need not join.
             membership.resume();
         } else {
-            node.join(self, membership, memberStatus.apply(null), promotion, roleListener, storage);
+            // The joiner needs only the capabilities from the status, so no applied index is passed.
+            node.startJoiner(self, membership, memberStatus.apply(null), promotion, roleListener, storage);
         }
         return node;
     }
 
+    /**
+     * Starts Ratis and the background monitors.
+     *
+     * @param storedClusterId null if the directory has no Raft log
+     * @param lastIndex the last Raft index in the directory, for the rollback check
+     */
     private void startServer(
             Path directory,
             @Nullable RaftGroupId storedClusterId,
@@ -189,11 +203,12 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             throws IOException {
         try {
             if (storedClusterId == null) {
-                termGuard.setListeners(election, monitor);
+                termGuard.setListeners(earlyElection, monitor);
                 server.start();
             } else {
+                // This guard restricts the member's vote if an incomplete last entry was removed from its log.
                 TornTailGuard tornTail = new TornTailGuard(folder(directory, storedClusterId), server, storedClusterId);
-                termGuard.setListeners(tornTail, election, monitor);
+                termGuard.setListeners(tornTail, earlyElection, monitor);
                 monitor.ensureNotRolledBack(lastIndex);
                 server.start();
                 tornTail.onStarted();
@@ -208,10 +223,11 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             throw e;
         }
         group.pool().open();
-        sampler.start(monitor::division);
+        diskLatencySampler.start(monitor::division);
         reconnector.start(monitor::division);
-        election.declineCandidacyWhen(() -> diskLatencies().isOwnDiskSlow() || log.capacity() != LogCapacity.ENOUGH);
-        election.start();
+        earlyElection.declineCandidacyWhen(
+                () -> diskLatencies().isOwnDiskSlow() || log.capacity() != LogCapacity.ENOUGH);
+        earlyElection.start();
     }
 
     /** Checks the port in advance, because Ratis exits the process if it cannot listen. */
@@ -227,20 +243,20 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         }
     }
 
-    private static RaftServer.Builder builder(
+    private static RaftServer.Builder ratisServerBuilder(
             RaftGroupClient group,
             ClusterMember self,
             String host,
             Path directory,
             RaftStateMachine stateMachine,
             RaftTermGuard termGuard,
-            EarlyElection election) {
-        Parameters parameters = group.parameters();
+            EarlyElection earlyElection) {
+        Parameters parameters = group.ratisParameters();
         parameters.put(RaftTransport.GUARD, termGuard, RaftTermGuard.class);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
                 (services, _) -> services.intercept(new DurableRaftReplyInterceptor(stateMachine))
-                        .intercept(new AppendStreamInterceptor(election::onStreamClosed)));
+                        .intercept(new AppendStreamInterceptor(earlyElection::onStreamClosed)));
         return RaftServer.newBuilder()
                 .setStateMachine(stateMachine)
                 .setServerId(self.id())
@@ -248,7 +264,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                 .setProperties(RatisProperties.of(directory, host, self));
     }
 
-    private void join(
+    private void startJoiner(
             ClusterMember self,
             MemberStateMachine membership,
             MemberStatus ownStatus,
@@ -271,9 +287,11 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             throws IOException {
         AppliedIndex appliedIndex = AppliedIndex.read(storage.files(), storage.directory());
         if (appliedIndex != null) {
+            // Fail if the local data lacks operations that the applied index claims.
             appliedIndex.ensureLogged(storage.sequences(), storage.directory());
         }
         boolean predatesCluster = appliedIndex == null || appliedIndex.equals(AppliedIndex.BOOTSTRAP);
+        // Continue only for standalone data: no Raft log, no applied entry, and at least one operation.
         if (id != null || !predatesCluster || storage.sequences().total() == 0) {
             return appliedIndex;
         }
@@ -305,6 +323,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                     + " add the other members");
         }
         group.setMembers(members);
+        // A server that the configuration omits must stop, unless a spare replaced it; then it becomes a spare itself.
         if (!members.isEmpty()
                 && !monitor.isReplaced()
                 && members.stream().noneMatch(peer -> peer.getId().equals(server.getId()))) {
@@ -318,8 +337,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     }
 
     /**
-     * Bootstraps the Raft group. All members share one history id, derived from the cluster id, so that cursors and
-     * replicas can continue on any member.
+     * Bootstraps the Raft group. All members share one replication history id (like a Redis replication ID), derived
+     * from the cluster id, so that change feed cursors and replicas can continue on any member.
      */
     private void bootstrap(RaftGroup initialGroup, ReplicationStorage storage) throws IOException {
         UUID id = initialGroup.getGroupId().getUuid();
@@ -451,12 +470,12 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
      * {@link #formerLeaseNanos}.
      */
     public void enableEarlyElections(BooleanSupplier condition) {
-        election.enableWhen(condition);
+        earlyElection.enableWhen(condition);
     }
 
     /** The number of elections that this member has started because a majority suspected the leader. */
     public long earlyElections() {
-        return election.electionsStarted();
+        return earlyElection.electionsStarted();
     }
 
     /**
@@ -464,12 +483,12 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
      * it serves.
      */
     public long formerLeaseNanos(long term) {
-        return election.lease().remainingNanos(term);
+        return earlyElection.lease().remainingNanos(term);
     }
 
     /** How long entries take to reach the disks of this member and its followers. */
     public MemberDiskLatencies diskLatencies() {
-        return sampler.latencies();
+        return diskLatencySampler.latencies();
     }
 
     /** This member's local view of the cluster. It does not block. */
@@ -541,8 +560,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         if (runningJoiner != null) {
             runningJoiner.close();
         }
-        election.close();
-        sampler.close();
+        earlyElection.close();
+        diskLatencySampler.close();
         reconnector.close();
         monitor.close();
         server.close();

@@ -114,7 +114,13 @@ final class RaftStateMachine extends BaseStateMachine {
      */
     private volatile @Nullable AppliedIndex applied;
 
+    /** The applied index that the last checkpoint stored; null if there is none. */
     private volatile @Nullable AppliedIndex checkpointed;
+
+    /**
+     * Set when Ratis reports this member ready to lead, and cleared for a leadership transfer. While it is set, a loss
+     * of leadership is reported as a step-down.
+     */
     private volatile boolean isLeader;
 
     /** The last term in which this member has led; -1 for none. */
@@ -217,7 +223,10 @@ final class RaftStateMachine extends BaseStateMachine {
         });
     }
 
-    /** Must be called before this member acknowledges durable entries in a term, to the leader or to a client. */
+    /**
+     * Records a durable index in the watermark. Must be called before this member acknowledges that entry to the leader
+     * or to a client.
+     */
     void recordAcknowledged(long term, long index) {
         updateWatermark(openWatermark -> {
             if (term > openWatermark.term()) {
@@ -227,7 +236,7 @@ final class RaftStateMachine extends BaseStateMachine {
         });
     }
 
-    /** Called before Ratis removes the uncommitted entries from this index on. */
+    /** Lowers the watermark before Ratis removes the uncommitted entries from this index on. */
     @Override
     public CompletableFuture<Void> truncate(long index) {
         updateWatermark(
@@ -288,6 +297,8 @@ final class RaftStateMachine extends BaseStateMachine {
                 return;
             }
             RaftServer.Division member = division();
+            // A recent retention hold on the local log indicates a full sync, whose receiver will need the entries that
+            // follow it.
             long unneededIndex = RaftLogRetention.purgeIndex(
                     directory.resolve(AppliedIndex.RAFT_DIRECTORY),
                     member.getRaftConf().getAllPeers(),
@@ -327,6 +338,7 @@ final class RaftStateMachine extends BaseStateMachine {
     @Override
     public void close() {
         checkpointExecutor.close();
+        // Without a syncer, Ratis has never opened its storage.
         if (directorySyncer != null) {
             stopCacheEviction();
         }
@@ -409,6 +421,7 @@ final class RaftStateMachine extends BaseStateMachine {
         roleListener.onLeaderReady(term);
     }
 
+    /** Returns Ratis' handle for this server's member of the Raft group. */
     RaftServer.Division division() {
         try {
             return getServer().join().getDivision(getGroupId());

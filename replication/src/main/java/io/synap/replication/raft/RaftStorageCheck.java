@@ -36,30 +36,30 @@ final class RaftStorageCheck {
      * @throws CorruptDataException if a file is damaged or lacks something that this member has acknowledged; the log is unchanged then
      */
     static long verifyAndRepair(FileStore files, Path folder, @Nullable AppliedIndex applied) throws IOException {
-        RaftWatermark.State acknowledged = RaftWatermark.read(folder);
-        if (acknowledged.equals(RaftWatermark.State.UNKNOWN)
+        RaftWatermark.State watermark = RaftWatermark.read(folder);
+        if (watermark.equals(RaftWatermark.State.UNKNOWN)
                 && !Files.exists(folder.resolve(VOTE_FILE))
                 && RaftLogSegment.segmentsAfter(folder, -1).isEmpty()) {
             // The member has stopped while Ratis formatted the directory.
             return applied == null ? -1 : applied.index();
         }
-        RaftStorageMetadata vote = verifyVote(folder.resolve(VOTE_FILE), acknowledged);
-        byte[] configuration = verifyConfiguration(folder, acknowledged, vote.getTerm());
+        RaftStorageMetadata vote = verifyVote(folder.resolve(VOTE_FILE), watermark);
+        byte[] configuration = verifyConfiguration(folder, watermark, vote.getTerm());
         if (applied != null && RaftLogSegment.conflicts(folder, applied)) {
             // The log conflicts with the data of a full sync, so its entries were never committed and the repair
             // deletes them. Skip the verification, because an interrupted deletion may have left gaps.
-            acknowledged = acknowledged.withIndex(applied.index());
+            watermark = watermark.withIndex(applied.index());
             if (RaftLogSegment.hasTornTail(folder)) {
                 TornTailGuard.mark(files, folder);
             }
         } else {
-            finishTruncation(files, folder, acknowledged);
-            long lastIndex = verifyLog(files, folder, applied == null ? -1 : applied.index(), acknowledged);
-            acknowledged = acknowledged.withIndex(Math.min(lastIndex, acknowledged.index()));
+            finishTruncation(files, folder, watermark);
+            long lastIndex = verifyLog(files, folder, applied == null ? -1 : applied.index(), watermark);
+            watermark = watermark.withIndex(Math.min(lastIndex, watermark.index()));
         }
         // The member may have stopped before it fsynced the directory.
         files.syncDirectory(folder.resolve(RaftNode.CURRENT_DIRECTORY));
-        RaftWatermark.store(folder, acknowledged.withVote(vote).withConfiguration(configuration));
+        RaftWatermark.store(folder, watermark.withVote(vote).withConfiguration(configuration));
         return RaftLogSegment.repair(files, folder.resolve("..").normalize(), applied);
     }
 
@@ -67,13 +67,13 @@ final class RaftStorageCheck {
      * Completes an interrupted truncation: Ratis shortens a closed segment before it renames the file. Damage after the
      * watermark can look the same as a crash between these steps, so the tail is marked as torn.
      */
-    private static void finishTruncation(FileStore files, Path folder, RaftWatermark.State acknowledged)
+    private static void finishTruncation(FileStore files, Path folder, RaftWatermark.State watermark)
             throws IOException {
         List<Path> segments = RaftLogSegment.segmentsAfter(folder, -1);
-        if (segments.isEmpty() || acknowledged.index() < 0) {
+        if (segments.isEmpty() || watermark.index() < 0) {
             return;
         }
-        Path renamed = RaftLogSegment.nameAfterTruncation(segments.getLast(), acknowledged.index());
+        Path renamed = RaftLogSegment.nameAfterTruncation(segments.getLast(), watermark.index());
         if (renamed != null) {
             TornTailGuard.mark(files, folder);
             files.rename(segments.getLast(), renamed);
@@ -84,8 +84,9 @@ final class RaftStorageCheck {
      * Verifies that the segments are intact, contiguous and reach the acknowledged index. Returns the last entry that
      * the data directory or the log contains.
      */
-    private static long verifyLog(FileStore files, Path folder, long applied, RaftWatermark.State acknowledged)
+    private static long verifyLog(FileStore files, Path folder, long applied, RaftWatermark.State watermark)
             throws IOException {
+        // The log must start no later than directly after the last applied entry.
         long nextIndex = Math.min(RaftLogSegment.firstIndex(folder), applied + 1);
         boolean isTorn = false;
         Path lastSegment = folder;
@@ -100,7 +101,7 @@ final class RaftStorageCheck {
         }
         long end = Math.max(applied, nextIndex - 1);
         LogEntryProto entry = RaftLogSegment.entryAt(folder, end);
-        ensureReaches(lastSegment, entry == null ? 0 : entry.getTerm(), end, acknowledged);
+        ensureReachesWatermark(lastSegment, entry == null ? 0 : entry.getTerm(), end, watermark);
         if (isTorn) {
             TornTailGuard.mark(files, folder);
         }
@@ -108,16 +109,16 @@ final class RaftStorageCheck {
     }
 
     /** Fails if a log ends before an entry that its member has acknowledged. */
-    static void ensureReaches(Path log, long lastTerm, long lastIndex, RaftWatermark.State acknowledged)
+    static void ensureReachesWatermark(Path log, long lastTerm, long lastIndex, RaftWatermark.State watermark)
             throws CorruptDataException {
         // A shorter log is valid if it ends in a later term than the watermark. A leader has then truncated it while
         // the member ran an older Synap version, which does not update the watermark.
-        if (lastIndex < acknowledged.index() && lastTerm <= acknowledged.term()) {
+        if (lastIndex < watermark.index() && lastTerm <= watermark.term()) {
             throw new CorruptDataException(
                     log,
                     0,
                     "the Raft log is readable up to entry " + lastIndex + ", and this member has acknowledged entry "
-                            + acknowledged.index());
+                            + watermark.index());
         }
     }
 
@@ -125,13 +126,13 @@ final class RaftStorageCheck {
      * Verifies the stored term and vote against the watermark. A later term is safe, because the member never votes in
      * an earlier term.
      */
-    private static RaftStorageMetadata verifyVote(Path file, RaftWatermark.State acknowledged) throws IOException {
+    private static RaftStorageMetadata verifyVote(Path file, RaftWatermark.State watermark) throws IOException {
         RaftStorageMetadata stored = readVote(file);
         // withVote returns an equal state only if the stored term and vote match the recorded ones.
         boolean hasOtherVote =
-                acknowledged.vote() != 0 && !acknowledged.withVote(stored).equals(acknowledged);
-        if (stored.getTerm() < acknowledged.term() || (stored.getTerm() == acknowledged.term() && hasOtherVote)) {
-            throw new CorruptDataException(file, 0, "the file lacks the vote of term " + acknowledged.term());
+                watermark.vote() != 0 && !watermark.withVote(stored).equals(watermark);
+        if (stored.getTerm() < watermark.term() || (stored.getTerm() == watermark.term() && hasOtherVote)) {
+            throw new CorruptDataException(file, 0, "the file lacks the vote of term " + watermark.term());
         }
         return stored;
     }
@@ -155,11 +156,11 @@ final class RaftStorageCheck {
      * Verifies and returns the stored configuration. It must have the recorded checksum or equal an entry of the log,
      * because Ratis writes it before the checksum is recorded.
      */
-    private static byte[] verifyConfiguration(Path folder, RaftWatermark.State acknowledged, long currentTerm)
+    private static byte[] verifyConfiguration(Path folder, RaftWatermark.State watermark, long currentTerm)
             throws IOException {
         Path file = folder.resolve(RaftNode.CONFIGURATION_FILE);
         byte[] content = readOrEmpty(file);
-        if (acknowledged.configuration() == 0 && !Files.exists(file)) {
+        if (watermark.configuration() == 0 && !Files.exists(file)) {
             return content;
         }
         LogEntryProto entry;
@@ -170,11 +171,12 @@ final class RaftStorageCheck {
         }
         // The recorded checksum does not apply to an entry whose term is after the watermark's term, up to the current
         // term. An older Synap version, which records no checksum, may have written such an entry.
-        boolean checksumApplies = acknowledged.configuration() != 0
-                && (entry.getTerm() <= acknowledged.term() || entry.getTerm() > currentTerm);
+        boolean checksumApplies = watermark.configuration() != 0
+                && (entry.getTerm() <= watermark.term() || entry.getTerm() > currentTerm);
+        // The file is damaged if it lists no voters, or matches neither the recorded checksum nor its entry in the log.
         if (entry.getConfigurationEntry().getPeersCount() == 0
                 || (checksumApplies
-                        && !acknowledged.withConfiguration(content).equals(acknowledged)
+                        && !watermark.withConfiguration(content).equals(watermark)
                         && !entry.equals(RaftLogSegment.entryAt(folder, entry.getIndex())))) {
             throw new CorruptDataException(file, 0, "the configuration of the cluster is missing or damaged");
         }

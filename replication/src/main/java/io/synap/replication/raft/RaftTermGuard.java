@@ -77,6 +77,7 @@ final class RaftTermGuard {
     /** Ratis' request timeout, after which the sender has given up. It is above the election timeout. */
     private static final long WAIT_SECONDS_MAX = 3;
 
+    /** Greater than every term, so that {@link #ensureElected} does not wait while no RPC is running. */
     private static final long NO_TERM = Long.MAX_VALUE;
 
     private final ReentrantLock lock = new ReentrantLock(true);
@@ -87,7 +88,7 @@ final class RaftTermGuard {
     private CompletableFuture<?> pendingAppends = CompletableFuture.completedFuture(true);
 
     /** Fails when the server has closed, and never completes otherwise. */
-    private final CompletableFuture<AppendEntriesReplyProto> closed = new CompletableFuture<>();
+    private final CompletableFuture<AppendEntriesReplyProto> serverClosed = new CompletableFuture<>();
 
     /** This member's term when the running {@link #callEndingCandidacy} began; {@link #NO_TERM} if none is running. */
     private volatile long termAtRpcStart = NO_TERM;
@@ -95,7 +96,7 @@ final class RaftTermGuard {
     /** The reason why this member must restart before it takes part in Raft again; normally null. */
     private volatile @Nullable RuntimeException restartReason;
 
-    /** @param restart restarts this member; must not block */
+    /** Creates the guard. @param restart restarts this member; must not block */
     RaftTermGuard(Consumer<Throwable> restart) {
         this.restart = restart;
     }
@@ -107,16 +108,17 @@ final class RaftTermGuard {
 
     /** Fails a waiting append. Ratis never completes an append that was still queued when its log closed. */
     void onServerClosed() {
-        closed.completeExceptionally(new IOException("the server has stopped"));
+        serverClosed.completeExceptionally(new IOException("the server has stopped"));
     }
 
     /** Returns a proxy of the server that guards incoming RPCs. The transport must call this proxy. */
     RaftServer wrap(RaftServer server) {
         InvocationHandler handler = (_, method, arguments) -> switch (method.getName()) {
-            case "appendEntriesAsync" -> append(server, (AppendEntriesRequestProto) arguments[0]);
-            case "requestVote" -> vote(server, (RequestVoteRequestProto) arguments[0]);
+            case "appendEntriesAsync" -> handleAppendEntries(server, (AppendEntriesRequestProto) arguments[0]);
+            case "requestVote" -> handleVoteRequest(server, (RequestVoteRequestProto) arguments[0]);
             case "installSnapshot" -> installSnapshot(server, (InstallSnapshotRequestProto) arguments[0]);
-            case "startLeaderElection" -> takeOver(server, (StartLeaderElectionRequestProto) arguments[0]);
+            case "startLeaderElection" ->
+                handleLeadershipTransfer(server, (StartLeaderElectionRequestProto) arguments[0]);
             default -> delegate(server, method, arguments);
         };
         return (RaftServer)
@@ -147,8 +149,8 @@ final class RaftTermGuard {
         return reply;
     }
 
-    private StartLeaderElectionReplyProto takeOver(RaftServer server, StartLeaderElectionRequestProto request)
-            throws IOException {
+    private StartLeaderElectionReplyProto handleLeadershipTransfer(
+            RaftServer server, StartLeaderElectionRequestProto request) throws IOException {
         listeners.forEach(
                 listener -> listener.beforeTransfer(request.getLeaderLastEntry().getTerm()));
         return startElection(server, request);
@@ -168,8 +170,8 @@ final class RaftTermGuard {
         }
     }
 
-    private CompletableFuture<AppendEntriesReplyProto> append(RaftServer server, AppendEntriesRequestProto request)
-            throws IOException {
+    private CompletableFuture<AppendEntriesReplyProto> handleAppendEntries(
+            RaftServer server, AppendEntriesRequestProto request) throws IOException {
         // This lookup blocks while the group is being added. Without it, Ratis would append later, on another thread.
         RaftServer.Division member = division(server, request.getServerRequest());
         for (Listener listener : listeners) {
@@ -178,19 +180,22 @@ final class RaftTermGuard {
         long term = request.getLeaderTerm();
         if (request.getEntriesCount() == 0
                 && member.getInfo().getLifeCycleState().isRunning()
-                && keepsRole(member, term)) {
+                && keepsRoleAndTerm(member, term)) {
             // Heartbeats bypass the lock, so that a follower with a slow disk still responds to them.
             return server.appendEntriesAsync(request);
         }
         return withLock(() -> {
-            if (keepsRole(member, term)) {
+            if (keepsRoleAndTerm(member, term)) {
                 return appendInOrder(server, request);
             }
+            // This append changes the role or the term. Wait for its reply under the lock, or until the server closes,
+            // so that the stored term can be verified.
             return CompletableFuture.completedFuture(callEndingCandidacy(
                     member,
                     term,
                     () -> IOUtils.getFromFuture(
-                            appendInOrder(server, request).applyToEither(closed, reply -> reply), () -> "an append"),
+                            appendInOrder(server, request).applyToEither(serverClosed, reply -> reply),
+                            () -> "an append"),
                     reply -> reply.getResult() != AppendResult.NOT_LEADER));
         });
     }
@@ -199,7 +204,7 @@ final class RaftTermGuard {
      * Whether an append leaves this member's role and term unchanged: it is from a stale leader, or this member already
      * follows in that term.
      */
-    private static boolean keepsRole(RaftServer.Division member, long leaderTerm) {
+    private static boolean keepsRoleAndTerm(RaftServer.Division member, long leaderTerm) {
         long term = member.getInfo().getCurrentTerm();
         return leaderTerm < term || (leaderTerm == term && member.getInfo().isFollower());
     }
@@ -222,7 +227,8 @@ final class RaftTermGuard {
         return reply;
     }
 
-    private RequestVoteReplyProto vote(RaftServer server, RequestVoteRequestProto request) throws IOException {
+    private RequestVoteReplyProto handleVoteRequest(RaftServer server, RequestVoteRequestProto request)
+            throws IOException {
         RaftServer.Division member = division(server, request.getServerRequest());
         for (Listener listener : listeners) {
             if (!listener.allowsVote(request)) {
@@ -293,6 +299,10 @@ final class RaftTermGuard {
         }
     }
 
+    /**
+     * Ends a {@link #callEndingCandidacy}: wakes {@link #ensureElected}, and triggers the restart if one was required
+     * meanwhile.
+     */
     private synchronized void endRpc() {
         termAtRpcStart = NO_TERM;
         notifyAll();
@@ -325,6 +335,7 @@ final class RaftTermGuard {
         }
         if (term > termAtRpcStart || term != member.getCurrentTerm() || restartReason != null) {
             RuntimeException reason = requireRestart("an earlier election was still running in term " + term);
+            // If an RPC is still running, endRpc triggers the restart instead.
             if (termAtRpcStart == NO_TERM) {
                 restart.accept(reason);
             }
@@ -332,12 +343,16 @@ final class RaftTermGuard {
         }
     }
 
+    /**
+     * Records that this member must restart, which makes all later locked RPCs fail. Returns the exception to throw.
+     */
     private RuntimeException requireRestart(String reason) {
         RuntimeException refused = new IllegalStateException(reason);
         restartReason = refused;
         return refused;
     }
 
+    /** Returns Ratis' handle for this server's member of the request's Raft group. */
     private static RaftServer.Division division(RaftServer server, RaftRpcRequestProto request) throws IOException {
         return server.getDivision(ProtoUtils.toRaftGroupId(request.getRaftGroupId()));
     }

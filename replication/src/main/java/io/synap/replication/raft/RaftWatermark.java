@@ -54,7 +54,7 @@ final class RaftWatermark implements Closeable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftWatermark.class);
     private static final int CONTENT_BYTES = 2 * Long.BYTES + 2 * Integer.BYTES;
-    private static final int BYTES = CONTENT_BYTES + Integer.BYTES;
+    private static final int FILE_BYTES = CONTENT_BYTES + Integer.BYTES;
     private static final long SYNC_SECONDS = 1;
 
     /** A RandomAccessFile, because an interrupt of any writing thread would close a FileChannel. */
@@ -68,11 +68,13 @@ final class RaftWatermark implements Closeable {
      */
     private final Object syncLock = new Object();
 
-    /** Guarded by the sync lock. */
+    /** The state at the last fsync. Guarded by the sync lock. */
     private State synced = State.UNKNOWN;
 
     // Written under the monitor of this object.
     private volatile State state;
+
+    /** The term of the leader that last truncated the log. Guarded by this. */
     private long truncationTerm;
 
     /** Opens or creates the file in the storage directory of a Raft group. */
@@ -90,7 +92,7 @@ final class RaftWatermark implements Closeable {
         if (!Files.exists(path) || Files.size(path) == 0) {
             return State.UNKNOWN;
         }
-        ByteBuffer bytes = ByteBuffer.wrap(Arrays.copyOf(Files.readAllBytes(path), BYTES));
+        ByteBuffer bytes = ByteBuffer.wrap(Arrays.copyOf(Files.readAllBytes(path), FILE_BYTES));
         State stored = new State(bytes.getLong(), bytes.getLong(), bytes.getInt(), bytes.getInt());
         if (!Arrays.equals(encode(stored), bytes.array())) {
             LOG.warn("{} is damaged, and is written again", path);
@@ -168,7 +170,7 @@ final class RaftWatermark implements Closeable {
 
     @SuppressWarnings(
             "ReferenceEquality") // States are compared by identity: after a change from A to B and back to A, the disk
-                                 // may still hold B.
+    // may still hold B.
     void sync() throws IOException {
         synchronized (syncLock) {
             State written = state;
@@ -180,7 +182,7 @@ final class RaftWatermark implements Closeable {
     }
 
     private static byte[] encode(State state) {
-        ByteBuffer bytes = ByteBuffer.allocate(BYTES)
+        ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES)
                 .putLong(state.index())
                 .putLong(state.term())
                 .putInt(state.vote())

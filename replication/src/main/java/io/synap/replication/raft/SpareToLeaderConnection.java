@@ -20,7 +20,7 @@ public final class SpareToLeaderConnection implements Closeable {
     public SpareToLeaderConnection(RaftGroupClient group, String name) {
         this.group = group;
         this.leader = group.member(name);
-        this.client = group.client(name, RaftGroupClient.RPC_TIMEOUT);
+        this.client = group.newRatisClient(name, RaftGroupClient.RPC_TIMEOUT);
     }
 
     public ClusterMember leader() {

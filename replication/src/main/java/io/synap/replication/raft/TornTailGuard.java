@@ -44,7 +44,11 @@ final class TornTailGuard implements RaftTermGuard.Listener {
     /** The term of the latest leader, and the highest index in its first append. Guarded by this. */
     private TermIndex catchUpTarget = TermIndex.valueOf(0, 0);
 
-    /** @param folder the storage directory of the Raft group */
+    /**
+     * Creates a guard, which restricts the vote if the marker file exists.
+     *
+     * @param folder the storage directory of the Raft group
+     */
     TornTailGuard(Path folder, RaftServer server, RaftGroupId id) {
         this.marker = folder.resolve(NAME);
         this.server = server;
@@ -114,6 +118,7 @@ final class TornTailGuard implements RaftTermGuard.Listener {
         return isMostUpToDate(lastEntry);
     }
 
+    /** Ignores the votes for this member until its log is known to be at least as up to date as every other voter's. */
     @Override
     public synchronized boolean countsVote(RequestVoteRequestProto request, RequestVoteReplyProto reply)
             throws IOException {
@@ -134,6 +139,7 @@ final class TornTailGuard implements RaftTermGuard.Listener {
         }
     }
 
+    /** Returns whether every other voter has reported its last entry, and none is ahead of the candidate's. */
     private boolean isMostUpToDate(TermIndex candidate) throws IOException {
         return server.getDivision(id).getRaftConf().getAllPeers().stream()
                 .map(RaftPeer::getId)

@@ -40,7 +40,10 @@ final class HistoryFileReceiver implements Closeable {
     private final Set<HistoryFileId> unavailable = new HashSet<>();
 
     private boolean awaitsFileList;
+
+    /** The file being received; null between files. */
     private @Nullable IncomingHistoryFile file;
+
     private long fileReceivedBytes;
     private long receivedBytes;
     private long receivedFiles;
@@ -147,7 +150,10 @@ final class HistoryFileReceiver implements Closeable {
         receivedFiles++;
     }
 
-    /** Deletes an incomplete file. */
+    /**
+     * Closes the file being received, and deletes it unless it was committed. The receiver stays usable, so this also
+     * runs after each file.
+     */
     @Override
     public void close() throws IOException {
         try (IncomingHistoryFile _ = file) {

@@ -54,6 +54,8 @@ final class ReplicaAdmission {
         if (refused != null) {
             return refused;
         }
+        // A probe is a trial handshake. It fails if the replica's version does not support the feature level (format
+        // version) of this server's data.
         if (hello.isProbe() && options.level().getAsInt() > hello.levelMax()) {
             return new Refused(true, levelTooHighMessage(options));
         }
@@ -95,6 +97,7 @@ final class ReplicaAdmission {
         ShardSequenceVector ownSequences = storage.sequences();
         ShardSequenceVector common = ownManifest.commonSequences(ownSequences, hello.manifest(), hello.sequences());
         if (common == null) {
+            // Accept an unrelated replica only if it is empty, or the operator has allowed replacing its data.
             return hello.sequences().total() == 0 || hello.replaces()
                     ? new Accepted(null)
                     : new Refused(
@@ -116,6 +119,7 @@ final class ReplicaAdmission {
         if (!isSameHistory && !replicaHasLaterHistory) {
             return new Accepted(common);
         }
+        // If this server is a replica itself, it may still receive the missing operations.
         if (options.follows().getAsBoolean()) {
             return new Refused(false, "the replica is ahead of it; it is a replica itself, and has to catch up first");
         }
@@ -130,6 +134,7 @@ final class ReplicaAdmission {
                                 + " that one, or " + REPLACE_HINT);
     }
 
+    /** Handles a replica with operations that this server has lost: it is accepted only if its data may be replaced. */
     private static Decision decideForRolledBackPrimary(
             ReplicationMessage.Hello hello, @Nullable ShardSequenceVector common) {
         return hello.replaces()

@@ -46,9 +46,9 @@ final class ReplicaHandshake {
      */
     ReplicationMessage.Hello respond(ReplicationMessage.Challenge primaryChallenge, boolean replaces, boolean isProbe)
             throws IOException {
-        if (primaryChallenge.version() != ReplicationSender.VERSION) {
+        if (primaryChallenge.version() != ReplicationSender.PROTOCOL_VERSION) {
             throw new IOException("it speaks version " + primaryChallenge.version()
-                    + " of the replication protocol, and this server version " + ReplicationSender.VERSION
+                    + " of the replication protocol, and this server version " + ReplicationSender.PROTOCOL_VERSION
                     + "; both need the same version of Synap");
         }
         challenge = primaryChallenge.nonce();

@@ -16,8 +16,8 @@ final class ReplicaProgress {
     /** Stands for "nothing acknowledged"; it is below every valid log position. */
     static final long NO_POSITION = -1;
 
-    /** The maximum number of messages that a replica has not acknowledged. */
-    private static final int UNACKNOWLEDGED_MAX = 4096;
+    /** The maximum number of batches that a replica has not acknowledged as synced. */
+    private static final int UNSYNCED_BATCHES_MAX = 4096;
 
     private static final long ALIVE_MILLIS = 2_000;
 
@@ -66,6 +66,12 @@ final class ReplicaProgress {
             }
         }
 
+        /**
+         * Returns the replica's lag.
+         *
+         * @param operations the number of operations that it would have acknowledged if it were caught up
+         * @param unsentMillis the execution time of the first unsent operation; 0 if there is none
+         */
         ReplicationLag lag(long operations, long unsentMillis, long nowMillis, OperationLog log) {
             long missingOperations = Math.max(0, operations - lastAcknowledged.operations);
             if (missingOperations == 0) {
@@ -153,7 +159,7 @@ final class ReplicaProgress {
 
     /** Whether sending must pause until the replica has acknowledged more batches as synced. */
     synchronized boolean isSendWindowFull() {
-        return synced.inFlight.size() >= UNACKNOWLEDGED_MAX;
+        return synced.inFlight.size() >= UNSYNCED_BATCHES_MAX;
     }
 
     synchronized void recordRead(ShardSequenceVector until, long operations, long firstUnsentMillis) {
@@ -195,15 +201,15 @@ final class ReplicaProgress {
         return isStreaming() ? (onDisk ? synced : applied).lastAcknowledged.logPosition : NO_POSITION;
     }
 
-    synchronized ReplicaStatus status(ShardSequenceVector primary, long nowMillis, OperationLog log) {
-        long operations = operationsRead + readSequences.countUntil(primary);
+    synchronized ReplicaStatus status(ShardSequenceVector primarySequences, long nowMillis, OperationLog log) {
+        long operations = operationsRead + readSequences.countUntil(primarySequences);
         ReplicationLag appliedLag = applied.lag(operations, unsentMillis, nowMillis, log);
         return new ReplicaStatus(
                 name,
                 address,
                 clientPorts,
                 stage,
-                Math.max(0, primary.total() - appliedLag.operations()),
+                Math.max(0, primarySequences.total() - appliedLag.operations()),
                 appliedLag,
                 synced.lag(operations, unsentMillis, nowMillis, log),
                 Math.max(0, nowMillis - lastAckMillis));

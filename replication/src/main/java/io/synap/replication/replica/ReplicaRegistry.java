@@ -13,7 +13,10 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The replicas of this server. Thread-safe. */
+/**
+ * Tracks the replicas of this server and their acknowledged log positions, for status reports and for clients that wait
+ * for replication (as with Redis' WAIT). Thread-safe.
+ */
 public final class ReplicaRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRegistry.class);
 
@@ -24,7 +27,7 @@ public final class ReplicaRegistry {
     private final ReplicationClocks clocks;
     private final ConcurrentHashMap<String, ReplicaProgress> replicasByName = new ConcurrentHashMap<>();
     private final Set<String> needingFullSync = ConcurrentHashMap.newKeySet();
-    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private final List<Runnable> ackListeners = new CopyOnWriteArrayList<>();
     private final LongAdder sentBytes = new LongAdder();
     private final LongAdder sentOperations = new LongAdder();
     private final LongAdder fullSyncs = new LongAdder();
@@ -96,7 +99,7 @@ public final class ReplicaRegistry {
 
     /** Adds an action that runs whenever a replica has acknowledged something. It must only wake another thread. */
     public void addAckListener(Runnable action) {
-        listeners.add(action);
+        ackListeners.add(action);
     }
 
     /** Returns the status of all known replicas, sorted by name. */
@@ -177,13 +180,14 @@ public final class ReplicaRegistry {
         }
     }
 
+    /** Forgets a disconnected replica, and stops retaining log segments for it. */
     private void evict(ReplicaProgress replica) {
         replicasByName.remove(replica.name, replica);
         storage.log().holds().release(replica.name);
     }
 
     void notifyAckListeners() {
-        listeners.forEach(Runnable::run);
+        ackListeners.forEach(Runnable::run);
     }
 
     void recordSentBytes(long bytes) {

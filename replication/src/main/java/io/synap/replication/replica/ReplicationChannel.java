@@ -67,7 +67,7 @@ final class ReplicationChannel implements Closeable {
     /** Sends a message, and returns the size of its frame. */
     int send(ReplicationMessage message) {
         ByteBuffer frame = encode(message);
-        send(frame);
+        sendFrame(frame);
         return frame.capacity();
     }
 
@@ -77,11 +77,11 @@ final class ReplicationChannel implements Closeable {
      */
     void sendLog(byte[] frame) {
         frame[TYPE_OFFSET] = LOG_BYTES_TYPE;
-        send(ByteBuffer.wrap(frame));
+        sendFrame(ByteBuffer.wrap(frame));
     }
 
     @SuppressWarnings("ByteBufferBackingArray") // Each buffer is one whole frame.
-    private void send(ByteBuffer frame) {
+    private void sendFrame(ByteBuffer frame) {
         frame.putInt(FRAME_NUMBER_OFFSET, sentFrames++);
         frame.putInt(0, checksum(frame.array()));
         link.send(frame.array());
@@ -121,10 +121,10 @@ final class ReplicationChannel implements Closeable {
     private static ByteBuffer encode(ReplicationMessage message) {
         return switch (message) {
             case ReplicationMessage.Challenge(int version, byte[] nonce) ->
-                put(newFrame(CHALLENGE_TYPE, 8 + nonce.length).putInt(version), nonce);
+                putBytes(newFrame(CHALLENGE_TYPE, 8 + nonce.length).putInt(version), nonce);
             case ReplicationMessage.Hello hello -> {
-                byte[] name = text(hello.name());
-                byte[] manifest = text(ManifestFile.print(hello.manifest()));
+                byte[] name = utf8(hello.name());
+                byte[] manifest = utf8(ManifestFile.print(hello.manifest()));
                 ByteBuffer frame = newFrame(
                         HELLO_TYPE,
                         30
@@ -133,34 +133,37 @@ final class ReplicationChannel implements Closeable {
                                 + name.length
                                 + manifest.length
                                 + 2 * VECTOR_BYTES);
-                put(put(put(put(frame, hello.nonce()), hello.proof()), name), manifest);
-                put(put(frame, hello.sequences()), hello.times()).put(flag(hello.replaces()));
-                yield put(frame, hello.clientPorts()).put(flag(hello.isProbe())).putInt(hello.levelMax());
+                putBytes(putBytes(putBytes(putBytes(frame, hello.nonce()), hello.proof()), name), manifest);
+                putShardValues(putSequences(frame, hello.sequences()), hello.times())
+                        .put(flag(hello.replaces()));
+                yield putPorts(frame, hello.clientPorts())
+                        .put(flag(hello.isProbe()))
+                        .putInt(hello.levelMax());
             }
             case ReplicationMessage.Welcome welcome -> {
-                byte[] manifest = text(ManifestFile.print(welcome.manifest()));
-                byte[] path = text(welcome.path());
+                byte[] manifest = utf8(ManifestFile.print(welcome.manifest()));
+                byte[] path = utf8(welcome.path());
                 ByteBuffer frame = newFrame(
                         WELCOME_TYPE, 44 + welcome.proof().length + manifest.length + path.length + 2 * VECTOR_BYTES);
-                put(put(frame, welcome.proof()), manifest).putLong(welcome.hashSeed());
-                put(put(frame, welcome.completeAt()), welcome.common());
+                putBytes(putBytes(frame, welcome.proof()), manifest).putLong(welcome.hashSeed());
+                putSequences(putSequences(frame, welcome.completeAt()), welcome.common());
                 frame.putLong(welcome.stateMillis());
-                yield put(put(frame, path), welcome.clientPorts())
+                yield putPorts(putBytes(frame, path), welcome.clientPorts())
                         .putLong(welcome.offsetMillis().orElseThrow());
             }
             case ReplicationMessage.Refusal(boolean isPermanent, String reason) -> {
-                byte[] text = text(reason);
-                yield put(newFrame(REFUSAL_TYPE, 5 + text.length).put(flag(isPermanent)), text);
+                byte[] text = utf8(reason);
+                yield putBytes(newFrame(REFUSAL_TYPE, 5 + text.length).put(flag(isPermanent)), text);
             }
             case ReplicationMessage.SnapshotBytes(byte[] bytes) ->
                 newFrame(SNAPSHOT_BYTES_TYPE, bytes.length).put(bytes);
             case ReplicationMessage.LogBytes(byte[] bytes) ->
                 newFrame(LOG_BYTES_TYPE, bytes.length).put(bytes);
             case ReplicationMessage.Sent(WalPosition end, boolean isCaughtUp, OptionalLong offsetMillis) ->
-                put(newFrame(SENT_TYPE, 25), end).put(flag(isCaughtUp)).putLong(offsetMillis.orElseThrow());
+                putPosition(newFrame(SENT_TYPE, 25), end).put(flag(isCaughtUp)).putLong(offsetMillis.orElseThrow());
             case ReplicationMessage.SyncRequest() -> newFrame(SYNC_REQUEST_TYPE, 0);
             case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) ->
-                put(put(newFrame(ACKNOWLEDGED_TYPE, 32), applied), synced);
+                putPosition(putPosition(newFrame(ACKNOWLEDGED_TYPE, 32), applied), synced);
             case ReplicationMessage.HistoryFileMessage fileMessage -> encodeHistoryFileMessage(fileMessage);
         };
     }
@@ -168,24 +171,24 @@ final class ReplicationChannel implements Closeable {
     private static ByteBuffer encodeHistoryFileMessage(ReplicationMessage.HistoryFileMessage message) {
         return switch (message) {
             case ReplicationMessage.HistoryFileHello(byte[] nonce, byte[] proof) ->
-                put(put(newFrame(FILE_HELLO_TYPE, 8 + nonce.length + proof.length), nonce), proof);
+                putBytes(putBytes(newFrame(FILE_HELLO_TYPE, 8 + nonce.length + proof.length), nonce), proof);
             case ReplicationMessage.HistoryFilesOffered(byte[] proof) ->
-                put(newFrame(FILES_OFFERED_TYPE, 4 + proof.length), proof);
+                putBytes(newFrame(FILES_OFFERED_TYPE, 4 + proof.length), proof);
             case ReplicationMessage.SnapshotRequest() -> newFrame(SNAPSHOT_REQUEST_TYPE, 0);
             case ReplicationMessage.ListHistoryFiles() -> newFrame(LIST_FILES_TYPE, 0);
             case ReplicationMessage.FetchHistoryFile(HistoryFileId fileId) ->
-                put(newFrame(FETCH_FILE_TYPE, FILE_ID_BYTES), fileId);
+                putFileId(newFrame(FETCH_FILE_TYPE, FILE_ID_BYTES), fileId);
             case ReplicationMessage.HistoryFileList(List<HistoryFileId> fileIds, boolean last) -> {
                 ByteBuffer frame = newFrame(FILE_LIST_TYPE, fileIds.size() * FILE_ID_BYTES + 1);
-                fileIds.forEach(fileId -> put(frame, fileId));
+                fileIds.forEach(fileId -> putFileId(frame, fileId));
                 yield frame.put(flag(last));
             }
             case ReplicationMessage.HistoryFileBytes(HistoryFileId fileId, long fileBytes, byte[] bytes) ->
-                put(newFrame(FILE_BYTES_TYPE, FILE_ID_BYTES + 8 + bytes.length), fileId)
+                putFileId(newFrame(FILE_BYTES_TYPE, FILE_ID_BYTES + 8 + bytes.length), fileId)
                         .putLong(fileBytes)
                         .put(bytes);
             case ReplicationMessage.HistoryFileUnavailable(HistoryFileId fileId) ->
-                put(newFrame(FILE_UNAVAILABLE_TYPE, FILE_ID_BYTES), fileId);
+                putFileId(newFrame(FILE_UNAVAILABLE_TYPE, FILE_ID_BYTES), fileId);
         };
     }
 
@@ -193,6 +196,8 @@ final class ReplicationChannel implements Closeable {
         byte type = frame.get(TYPE_OFFSET);
         return switch (type) {
             case CHALLENGE_TYPE -> new ReplicationMessage.Challenge(frame.getInt(), readBytes(frame));
+            // Older replicas omit the last field, their highest feature level. They count as one level below the
+            // support for history files.
             case HELLO_TYPE ->
                 new ReplicationMessage.Hello(
                         readBytes(frame),
@@ -236,7 +241,9 @@ final class ReplicationChannel implements Closeable {
         };
     }
 
+    /** The size of one {@code long} for each shard. */
     private static final int VECTOR_BYTES = 8 * HashSlots.SHARDS;
+
     private static final int FILE_ID_BYTES = 16;
 
     private static ByteBuffer newFrame(int type, int bytes) {
@@ -245,30 +252,30 @@ final class ReplicationChannel implements Closeable {
                 .position(HEADER_BYTES);
     }
 
-    private static ByteBuffer put(ByteBuffer frame, byte[] bytes) {
+    private static ByteBuffer putBytes(ByteBuffer frame, byte[] bytes) {
         return frame.putInt(bytes.length).put(bytes);
     }
 
-    private static ByteBuffer put(ByteBuffer frame, WalPosition position) {
+    private static ByteBuffer putPosition(ByteBuffer frame, WalPosition position) {
         return frame.putLong(position.segment()).putLong(position.offset());
     }
 
-    private static ByteBuffer put(ByteBuffer frame, ShardSequenceVector sequences) {
-        return put(frame, sequences.toArray());
+    private static ByteBuffer putSequences(ByteBuffer frame, ShardSequenceVector sequences) {
+        return putShardValues(frame, sequences.toArray());
     }
 
-    private static ByteBuffer put(ByteBuffer frame, long[] shardValues) {
+    private static ByteBuffer putShardValues(ByteBuffer frame, long[] shardValues) {
         for (long value : shardValues) {
             frame.putLong(value);
         }
         return frame;
     }
 
-    private static ByteBuffer put(ByteBuffer frame, ClientPorts ports) {
+    private static ByteBuffer putPorts(ByteBuffer frame, ClientPorts ports) {
         return frame.putInt(ports.http()).putInt(ports.resp());
     }
 
-    private static ByteBuffer put(ByteBuffer frame, HistoryFileId fileId) {
+    private static ByteBuffer putFileId(ByteBuffer frame, HistoryFileId fileId) {
         return frame.putLong(fileId.high()).putLong(fileId.low());
     }
 
@@ -276,7 +283,7 @@ final class ReplicationChannel implements Closeable {
         return (byte) (value ? 1 : 0);
     }
 
-    private static byte[] text(String text) {
+    private static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 

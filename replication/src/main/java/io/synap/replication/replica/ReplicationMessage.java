@@ -7,7 +7,13 @@ import io.synap.replication.snapshot.StorageManifest;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** The messages of the replication protocol, in the order in which they are used. */
+/**
+ * The messages of the replication protocol, in the order in which they are used.
+ *
+ * <p>A <em>proof</em> is computed from the shared secret and both nonces, and authenticates its sender.
+ * <em>Sequences</em> are the last operation number of each shard, like a Redis replication offset. <em>State time</em>
+ * is the monotonic time that operations carry. A <em>feature level</em> is a version of the data format.
+ */
 @SuppressWarnings("ArrayRecordComponent") // Messages are never compared, and their arrays belong to one reader.
 sealed interface ReplicationMessage {
     /** The primary's first message. The replica must prove that it knows the secret. */
@@ -111,9 +117,10 @@ sealed interface ReplicationMessage {
 
     sealed interface HistoryFileResponse extends HistoryFileMessage {}
 
+    /** One page of the list of history files. @param last whether this is the final page */
     record HistoryFileList(List<HistoryFileId> fileIds, boolean last) implements HistoryFileResponse {}
 
-    /** The next bytes of a file. */
+    /** The next bytes of a history file. @param fileBytes the size of the whole file */
     record HistoryFileBytes(HistoryFileId fileId, long fileBytes, byte[] bytes) implements HistoryFileResponse {}
 
     /** The file is missing or damaged. */

@@ -52,7 +52,7 @@ public final class ReplicationReceiver implements Closeable {
     private record PositionMapping(WalPosition primary, long local) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationReceiver.class);
-    private static final int UNSYNCED_MAX = 1024;
+    private static final int UNSYNCED_BATCHES_MAX = 1024;
     private static final int MESSAGES_PER_STEP = 64;
     private static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -67,7 +67,7 @@ public final class ReplicationReceiver implements Closeable {
     private final Connector connector;
     private final WalRecordReassembler reassembler = new WalRecordReassembler();
     private final WalRecordBuilder record = new WalRecordBuilder();
-    private final ArrayDeque<PositionMapping> unsynced = new ArrayDeque<>();
+    private final ArrayDeque<PositionMapping> unsyncedBatches = new ArrayDeque<>();
 
     private ReplicaOfState replicaOfState;
     private @Nullable ReplicationChannel channel;
@@ -76,12 +76,14 @@ public final class ReplicationReceiver implements Closeable {
     private @Nullable HistoryFileReceiver historyFileReceiver;
 
     private @Nullable FullSyncReceiver fullSync;
+
+    /** The primary's acceptance of the handshake; null until it arrives on the current connection. */
     private ReplicationMessage.@Nullable Welcome welcome;
     /**
      * The primary's state time (the monotonic time that operations carry) relative to the local clock, as of the
      * handshake.
      */
-    private PersistedClock time = PersistedClock.NONE;
+    private PersistedClock primaryClock = PersistedClock.NONE;
 
     /**
      * Whether {@link #record} was read but not applied, because the local log or the buffer of unwritten history files
@@ -98,11 +100,16 @@ public final class ReplicationReceiver implements Closeable {
     private boolean wasConsistentBeforeFullSync;
 
     private boolean isFinished;
+
+    /** The position in the primary's log up to which this replica has applied the records. */
     private WalPosition applied = WalPosition.START;
+
+    /** The position in the primary's log up to which the records are durable on this replica. */
     private WalPosition synced = WalPosition.START;
+
     private ReplicationMessage.@Nullable Acknowledged lastAck;
     private long lastAckNanos;
-    private long retryNanos;
+    private long nextConnectNanos;
     private long lastReceivedNanos;
 
     private volatile PrimaryStatus status;
@@ -130,7 +137,7 @@ public final class ReplicationReceiver implements Closeable {
         this.clocks = clocks;
         this.connector = connector;
         this.isConsistent = isConsistent;
-        this.retryNanos = clocks.nanos().getAsLong();
+        this.nextConnectNanos = clocks.nanos().getAsLong();
         this.path = options.self();
         this.status = new PrimaryStatus(primary, PrimaryStatus.Stage.CONNECTING, "", 0, 0, lastReceivedMillis);
     }
@@ -154,6 +161,7 @@ public final class ReplicationReceiver implements Closeable {
                 silentMillis);
     }
 
+    /** Publishes the stage and the full sync's progress. An empty {@code problem} means that there is none. */
     private void updateStatus(PrimaryStatus.Stage stage, String problem) {
         long received = (historyFileReceiver == null ? 0 : historyFileReceiver.receivedBytes())
                 + (fullSync == null ? 0 : fullSync.receivedBytes());
@@ -174,7 +182,7 @@ public final class ReplicationReceiver implements Closeable {
         try {
             ReplicationChannel openChannel = channel;
             if (openChannel == null) {
-                long waitNanos = retryNanos - clocks.nanos().getAsLong();
+                long waitNanos = nextConnectNanos - clocks.nanos().getAsLong();
                 if (waitNanos > 0) {
                     return waitNanos;
                 }
@@ -201,14 +209,14 @@ public final class ReplicationReceiver implements Closeable {
         if (!problem.equals(status.problem())) {
             LOG.warn("the primary {} cannot be followed: {}", primary, problem);
         }
-        boolean abandoned = fullSync != null && wasConsistentBeforeFullSync;
+        boolean canServeOldData = fullSync != null && wasConsistentBeforeFullSync;
         closeConnection();
-        if (abandoned) {
+        if (canServeOldData) {
             // Serve the old data again: the full sync did not replace it, and it may be the only remaining copy.
             isConsistent = true;
             callbacks.onDataConsistent();
         }
-        retryNanos = clocks.nanos().getAsLong() + pauseNanos;
+        nextConnectNanos = clocks.nanos().getAsLong() + pauseNanos;
         updateStatus(PrimaryStatus.Stage.CONNECTING, problem);
     }
 
@@ -220,7 +228,7 @@ public final class ReplicationReceiver implements Closeable {
         }
         closeFullSync();
         reassembler.clear();
-        unsynced.clear();
+        unsyncedBatches.clear();
         blocked = false;
         welcome = null;
         handshakeDone = false;
@@ -240,6 +248,7 @@ public final class ReplicationReceiver implements Closeable {
         }
     }
 
+    /** Handles a bounded number of messages, and acknowledges them. Returns the delay for {@link #step}. */
     private long receive(ReplicationChannel primaryChannel) throws IOException {
         int messagesLeft = MESSAGES_PER_STEP;
         while (messagesLeft > 0 && applyRecords()) {
@@ -318,10 +327,11 @@ public final class ReplicationReceiver implements Closeable {
     private void handleWelcome(ReplicationMessage.Welcome accepted) throws IOException {
         handshake.check(accepted);
         welcome = accepted;
-        time = callbacks.timeOf(accepted.stateMillis(), accepted.offsetMillis());
+        primaryClock = callbacks.timeOf(accepted.stateMillis(), accepted.offsetMillis());
         accepted.offsetMillis().ifPresent(callbacks::onClockOffset);
         path = accepted.path() + " " + options.self();
         callbacks.onAccepted(accepted.clientPorts());
+        // A snapshot in the manifest announces a full sync.
         if (!accepted.manifest().snapshots().isEmpty()) {
             SnapshotInfo info = accepted.manifest().snapshots().getFirst();
             LOG.info("receiving a full sync of {} bytes from {}", info.bytes(), primary);
@@ -338,11 +348,12 @@ public final class ReplicationReceiver implements Closeable {
         if (replicaOfState.replacesUnrelatedData()) {
             // Clear the operator's permission to replace unrelated data (--replace). It was not needed, and must not
             // carry over to a later primary.
-            persistSyncedState(replicaOfState.completeAt());
+            persistConsistencyPoint(replicaOfState.completeAt());
         }
+        // The replica must hash keys like its primary, and another seed takes effect only when the data is reloaded.
         if (accepted.hashSeed() != storage.hashSeed()) {
             HashSeed.write(storage.files(), storage.directory(), accepted.hashSeed());
-            reopen();
+            finishAndReopenData();
             return;
         }
         LOG.info("following {}", primary);
@@ -359,13 +370,14 @@ public final class ReplicationReceiver implements Closeable {
         }
     }
 
-    private void persistSyncedState(ShardSequenceVector completeAt) throws IOException {
+    /** Stores the sequences from which the data is consistent, and clears the permission to replace unrelated data. */
+    private void persistConsistencyPoint(ShardSequenceVector completeAt) throws IOException {
         ReplicaOfState copied = replicaOfState.afterFullSync(completeAt);
         copied.write(storage.files(), storage.directory());
         replicaOfState = copied;
     }
 
-    private void reopen() {
+    private void finishAndReopenData() {
         isFinished = true;
         closeConnection();
         callbacks.reopen();
@@ -403,12 +415,12 @@ public final class ReplicationReceiver implements Closeable {
         incoming.complete(
                 announcement.manifest(),
                 announcement.hashSeed(),
-                time,
+                primaryClock,
                 replicaOfState.afterFullSync(announcement.completeAt()),
                 discardedOperations,
                 options.clock(),
                 options.random());
-        reopen();
+        finishAndReopenData();
     }
 
     /** Applies the records that have arrived; false if there is no capacity for the next one. */
@@ -418,7 +430,7 @@ public final class ReplicationReceiver implements Closeable {
             blocked = !storage.log().hasCapacity(record.bytes())
                     || !storage.historyFiles().hasReplayCapacity();
             if (blocked) {
-                awaitCapacity(wasBlocked);
+                requestWakeupOnCapacity(wasBlocked);
                 return false;
             }
             if (wasBlocked && !status.problem().isEmpty()) {
@@ -429,7 +441,7 @@ public final class ReplicationReceiver implements Closeable {
         return true;
     }
 
-    private void awaitCapacity(boolean wasBlocked) {
+    private void requestWakeupOnCapacity(boolean wasBlocked) {
         storage.log().endBatch();
         if (!wasBlocked) {
             storage.log().whenCapacity(options.wake());
@@ -450,9 +462,9 @@ public final class ReplicationReceiver implements Closeable {
         }
         if (end.isAfter(applied)) {
             applied = end;
-            unsynced.add(new PositionMapping(end, storage.log().appended()));
+            unsyncedBatches.add(new PositionMapping(end, storage.log().appended()));
         }
-        if (unsynced.size() >= UNSYNCED_MAX) {
+        if (unsyncedBatches.size() >= UNSYNCED_BATCHES_MAX) {
             // Force an fsync: the policy may leave it to the OS, but the primary pauses after too many unsynced
             // batches.
             storage.log().requestSync();
@@ -460,19 +472,22 @@ public final class ReplicationReceiver implements Closeable {
         if (!isConsistent && isCaughtUp) {
             // A caught-up replica is consistent even if it has not reached the sequences announced with the snapshot.
             // It may never reach them, if the primary has lost its last operations in a crash.
-            persistSyncedState(storage.sequences());
+            persistConsistencyPoint(storage.sequences());
             isConsistent = true;
             callbacks.onDataConsistent();
         }
         if (isCaughtUp) {
+            // The hold has kept received history files from being deleted before the data referenced them.
             storage.fullSyncHold().release();
         }
     }
 
     private void acknowledge(ReplicationChannel primaryChannel) {
         long durable = storage.log().synced();
-        for (PositionMapping next = unsynced.peek(); next != null && next.local() <= durable; next = unsynced.peek()) {
-            synced = unsynced.remove().primary();
+        for (PositionMapping next = unsyncedBatches.peek();
+                next != null && next.local() <= durable;
+                next = unsyncedBatches.peek()) {
+            synced = unsyncedBatches.remove().primary();
         }
         long now = clocks.nanos().getAsLong();
         ReplicationMessage.Acknowledged ack = new ReplicationMessage.Acknowledged(applied, synced);

@@ -46,7 +46,7 @@ public final class ReplicationSender implements Closeable {
     private record PendingFullSync(
             ReplicationMessage.Hello hello, ShardSequenceVector common, boolean needsFreshSnapshot) {}
 
-    static final int VERSION = 1;
+    static final int PROTOCOL_VERSION = 1;
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationSender.class);
 
@@ -79,10 +79,10 @@ public final class ReplicationSender implements Closeable {
     private @Nullable ReplicaProgress replica;
     private @Nullable PendingFullSync pendingFullSync;
     private @Nullable HistoryFileSender historyFileSender;
-    private @Nullable SnapshotSender snapshot;
+    private @Nullable SnapshotSender snapshotSender;
     private @Nullable WalTailer tailer;
     /** Whether the tailer is at a record that is not completely sent. */
-    private boolean inRecord;
+    private boolean hasPendingRecord;
 
     private long recordBytesSent;
     /** The number of operations that were sent completely. */
@@ -93,7 +93,7 @@ public final class ReplicationSender implements Closeable {
     /** The cached readable end of the log. It is refreshed when everything before it was sent. */
     private WalPosition readableEnd = WalPosition.START;
 
-    private boolean atEnd = true;
+    private boolean reachedReadableEnd = true;
     /**
      * The log position that {@link #readableEnd} is known to cover. Clients wait for log positions, which are
      * increasing counters; replicas acknowledge file positions (segment and offset).
@@ -135,7 +135,7 @@ public final class ReplicationSender implements Closeable {
         this.limiter = new BandwidthLimiter(options.bytesPerSecondMax(), clocks.nanos());
         this.lastReceivedNanos = clocks.nanos().getAsLong();
         replicas.setSenderWakeup(options.wake());
-        channel.send(new ReplicationMessage.Challenge(VERSION, nonce));
+        channel.send(new ReplicationMessage.Challenge(PROTOCOL_VERSION, nonce));
     }
 
     /** Notifies a replica that this server cannot accept replicas at present, and closes the connection. */
@@ -165,13 +165,14 @@ public final class ReplicationSender implements Closeable {
             heartbeat();
             return sendHistoryFiles(historyFileSender);
         }
+        // Only history file requests can follow the snapshot.
         if (snapshotSent) {
             return HEARTBEAT_NANOS;
         }
         heartbeat();
         try {
-            if (snapshot != null) {
-                return sendSnapshot(snapshot);
+            if (snapshotSender != null) {
+                return sendSnapshot(snapshotSender);
             }
             return tailer == null ? HEARTBEAT_NANOS : sendLog(tailer);
         } catch (WalTrimmedException e) {
@@ -191,8 +192,8 @@ public final class ReplicationSender implements Closeable {
 
     private void handleMessage(ReplicationMessage message) throws IOException {
         switch (message) {
-            case ReplicationMessage.Hello hello when !isAccepted() -> handshake(hello);
-            case ReplicationMessage.HistoryFileHello hello when !isAccepted() -> handshake(hello);
+            case ReplicationMessage.Hello hello when !isAccepted() -> handleHello(hello);
+            case ReplicationMessage.HistoryFileHello hello when !isAccepted() -> handleHistoryFileHello(hello);
             case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) -> handleAck(applied, synced);
             case ReplicationMessage.HistoryFileRequest request
             when historyFileSender != null -> historyFileSender.add(request);
@@ -222,7 +223,7 @@ public final class ReplicationSender implements Closeable {
         return OptionalLong.of(clocks.offsetMillis().getAsLong());
     }
 
-    private void handshake(ReplicationMessage.HistoryFileHello hello) {
+    private void handleHistoryFileHello(ReplicationMessage.HistoryFileHello hello) {
         ReplicaAdmission.Refused refused =
                 new ReplicaAdmission(storage, replicas, options).authenticate(hello.proof(), nonce, hello.nonce());
         if (refused == null) {
@@ -238,7 +239,7 @@ public final class ReplicationSender implements Closeable {
                 new ReplicationMessage.HistoryFilesOffered(options.secret().proof("primary", replicaNonce, nonce)));
     }
 
-    private void handshake(ReplicationMessage.Hello hello) throws IOException {
+    private void handleHello(ReplicationMessage.Hello hello) throws IOException {
         switch (new ReplicaAdmission(storage, replicas, options).decide(hello, nonce, channel.link())) {
             case ReplicaAdmission.Refused(boolean isPermanent, String reason) -> reject(isPermanent, reason);
             case ReplicaAdmission.Accepted accepted -> accept(hello, accepted.common());
@@ -251,6 +252,11 @@ public final class ReplicationSender implements Closeable {
         isFinished = true;
     }
 
+    /**
+     * Starts log streaming or a full sync for an admitted replica. A probe (a trial handshake) only gets the welcome.
+     *
+     * @param common the sequences up to which both servers have the same data; null if they have nothing in common
+     */
     private void accept(ReplicationMessage.Hello hello, @Nullable ShardSequenceVector common) throws IOException {
         if (hello.isProbe()) {
             sendWelcome(hello, null, ShardSequenceVector.ZERO);
@@ -258,15 +264,15 @@ public final class ReplicationSender implements Closeable {
             return;
         }
         boolean isPrefix = common != null && common.equals(hello.sequences());
-        boolean readable = !replicas.takeFullSyncRequest(hello.name());
-        WalTailer logTailer = isPrefix && readable ? tryOpenTailer(hello.sequences()) : null;
+        boolean isLogReadable = !replicas.takeFullSyncRequest(hello.name());
+        WalTailer logTailer = isPrefix && isLogReadable ? tryOpenTailer(hello.sequences()) : null;
         if (logTailer == null && options.level().getAsInt() > hello.levelMax()) {
             reject(/* isPermanent= */ true, ReplicaAdmission.levelTooHighMessage(options));
             return;
         }
         ShardSequenceVector shared = common == null ? ShardSequenceVector.ZERO : common;
         // A replica that needs two full syncs in a row may have found the snapshot damaged.
-        boolean needsFreshSnapshot = !readable || replicas.wasSnapshotSent(hello.name());
+        boolean needsFreshSnapshot = !isLogReadable || replicas.wasSnapshotSent(hello.name());
         ReplicaProgress progress = new ReplicaProgress(
                 hello.name(),
                 channel.link().peer(),
@@ -276,6 +282,7 @@ public final class ReplicationSender implements Closeable {
                 clocks.stateMillis().getAsLong());
         replica = progress;
         replicas.register(progress);
+        // Without a tailer, the replica needs a full sync. A version without history files gets the snapshot at once.
         if (logTailer == null && hello.levelMax() < ReplicationMessage.Hello.HISTORY_FILES_LEVEL) {
             chooseSnapshot(new PendingFullSync(hello, shared, needsFreshSnapshot));
         } else if (logTailer == null) {
@@ -291,7 +298,7 @@ public final class ReplicationSender implements Closeable {
 
     private void chooseSnapshot(PendingFullSync sync) throws IOException {
         pendingFullSync = null;
-        snapshot =
+        snapshotSender =
                 new SnapshotSender(storage, sync.hello().name(), sync.needsFreshSnapshot(), options.wake(), chosen -> {
                     if (historyFileSender != null) {
                         historyFileSender.pinSnapshotFiles();
@@ -313,6 +320,7 @@ public final class ReplicationSender implements Closeable {
         return isFinished;
     }
 
+    /** Confirms the handshake. @param chosen the snapshot that follows; null if there is no full sync */
     private void sendWelcome(
             ReplicationMessage.Hello hello, @Nullable SnapshotInfo chosen, ShardSequenceVector common) {
         StorageManifest histories = new StorageManifest(
@@ -358,6 +366,7 @@ public final class ReplicationSender implements Closeable {
     }
 
     private long sendSnapshot(SnapshotSender sender) throws IOException {
+        // The snapshot is useless once the log after it has been deleted.
         if (sender.isOutdated()) {
             return rejectAsTooSlow();
         }
@@ -393,9 +402,13 @@ public final class ReplicationSender implements Closeable {
         replicas.recordSentBytes(bytes);
     }
 
+    /**
+     * Sends a bounded number of log frames. Returns the delay for {@link #step}, as do {@link #sendSnapshot} and
+     * {@link #sendHistoryFiles}.
+     */
     private long sendLog(WalTailer logTailer) throws IOException {
         ReplicaProgress progress = Objects.requireNonNull(replica);
-        boolean refreshedEnd = atEnd;
+        boolean refreshedEnd = reachedReadableEnd;
         if (refreshedEnd) {
             refreshEnd();
         }
@@ -414,22 +427,22 @@ public final class ReplicationSender implements Closeable {
                     [(int) Math.min(
                             FRAME_BYTES,
                             ReplicationChannel.HEADER_BYTES + logTailer.bytesLeft(readableEnd) - recordBytesSent)];
-            int filled = fill(frame, logTailer);
-            progress.recordRead(logTailer.position(), logTailer.operations(), inRecord ? logTailer.time() : 0);
+            int filled = fillFrame(frame, logTailer);
+            progress.recordRead(logTailer.position(), logTailer.operations(), hasPendingRecord ? logTailer.time() : 0);
             replicas.recordSentOperations(operationsSent - sentBeforeFrame);
             if (filled > ReplicationChannel.HEADER_BYTES) {
                 channel.sendLog(filled == frame.length ? frame : Arrays.copyOf(frame, filled));
                 recordSentBytes(filled);
             }
             // Announce positions only at record boundaries: the start of the next unsent record, or the end of the log.
-            if (!inRecord || recordBytesSent == 0) {
+            if (!hasPendingRecord || recordBytesSent == 0) {
                 sendPosition(
                         progress,
-                        inRecord ? logTailer.recordStart() : readableEnd,
-                        inRecord ? announcedLogPosition : endLogPosition);
+                        hasPendingRecord ? logTailer.recordStart() : readableEnd,
+                        hasPendingRecord ? announcedLogPosition : endLogPosition);
             }
-            if (!inRecord) {
-                atEnd = true;
+            if (!hasPendingRecord) {
+                reachedReadableEnd = true;
                 requestReplicaSync();
                 if (!refreshedEnd) {
                     // Step again at once: the log may have grown, and earlier steps have consumed the wake-ups.
@@ -451,7 +464,7 @@ public final class ReplicationSender implements Closeable {
         readableEnd = storage.log().readableEnd();
         // If some written bytes are not readable yet, the readable end covers only the fsynced position.
         endLogPosition = stored.isAfter(readableEnd) ? synced : written;
-        atEnd = false;
+        reachedReadableEnd = false;
     }
 
     private void requestReplicaSync() {
@@ -464,12 +477,13 @@ public final class ReplicationSender implements Closeable {
     }
 
     /**
-     * Fills a frame with whole records, or with a part of one that is larger than a frame, after its header.
+     * Fills a frame with whole records, or with a part of a record that is larger than a frame. Returns the bytes used,
+     * including the header.
      */
-    private int fill(byte[] frame, WalTailer logTailer) throws IOException {
+    private int fillFrame(byte[] frame, WalTailer logTailer) throws IOException {
         int filled = ReplicationChannel.HEADER_BYTES;
-        while (inRecord || logTailer.nextRecord(readableEnd)) {
-            inRecord = true;
+        while (hasPendingRecord || logTailer.nextRecord(readableEnd)) {
+            hasPendingRecord = true;
             batchStartMillis = batchStartMillis == 0 ? logTailer.time() : batchStartMillis;
             long remainingBytes = logTailer.recordBytes() - recordBytesSent;
             if (filled > ReplicationChannel.HEADER_BYTES && remainingBytes > frame.length - filled) {
@@ -482,7 +496,7 @@ public final class ReplicationSender implements Closeable {
             if (chunkBytes < remainingBytes) {
                 return filled;
             }
-            inRecord = false;
+            hasPendingRecord = false;
             recordBytesSent = 0;
             operationsSent = logTailer.operations();
         }
@@ -498,7 +512,7 @@ public final class ReplicationSender implements Closeable {
                     operationsSent,
                     batchStartMillis == 0 ? clocks.stateMillis().getAsLong() : batchStartMillis);
             batchStartMillis = 0;
-            channel.send(new ReplicationMessage.Sent(until, !inRecord, clockOffset()));
+            channel.send(new ReplicationMessage.Sent(until, !hasPendingRecord, clockOffset()));
             announcedEnd = until;
             announcedLogPosition = logPosition;
             announcedNanos = clocks.nanos().getAsLong();
@@ -520,9 +534,9 @@ public final class ReplicationSender implements Closeable {
             progress.setStage(ReplicaStatus.Stage.AWAY);
         }
         try (HistoryFileSender _ = historyFileSender;
-                SnapshotSender _ = snapshot;
+                SnapshotSender _ = snapshotSender;
                 WalTailer _ = tailer) {
-            if ((pendingFullSync != null || snapshot != null) && !snapshotSent) {
+            if ((pendingFullSync != null || snapshotSender != null) && !snapshotSent) {
                 replicas.recordFullSync(false);
             }
         }

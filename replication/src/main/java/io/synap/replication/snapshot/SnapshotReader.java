@@ -32,7 +32,7 @@ public final class SnapshotReader implements Closeable {
     private static final int TAKEN_MILLIS_OFFSET = 40;
     private static final int PADDING_OFFSET = 56;
 
-    /** Receives verified items of a shard. */
+    /** Receives the content of one verified block. The address is valid only during the call. */
     @FunctionalInterface
     public interface ItemSink {
         void items(long address, long length);
@@ -150,6 +150,7 @@ public final class SnapshotReader implements Closeable {
     }
 
     private void readHistoryFileBlocks(ItemSink sink) throws IOException {
+        // Embedded history files lie between the last shard's blocks and the footer.
         long start = entries.stream()
                 .mapToLong(entry -> entry.offset() + entry.bytes())
                 .max()
@@ -167,18 +168,18 @@ public final class SnapshotReader implements Closeable {
             // A block header is the length (u32) and the checksum (u32).
             int length = RawMemory.getInt(buffer.address());
             int checksum = RawMemory.getInt(buffer.address() + 4);
-            long items = offset + SnapshotFormat.BLOCK_HEADER_BYTES;
-            if (length <= 0 || length > end - items) {
+            long contentOffset = offset + SnapshotFormat.BLOCK_HEADER_BYTES;
+            if (length <= 0 || length > end - contentOffset) {
                 throw new CorruptDataException(path, offset, "the block has an invalid length");
             }
             buffer.grow(length, 0);
-            read(items, buffer.address(), length);
+            read(contentOffset, buffer.address(), length);
             int crc = buffer.checksum().of(buffer.address(), length);
             if (SnapshotFormat.blockChecksum(crc, length, salt, offset) != checksum) {
                 throw new CorruptDataException(path, offset, "the checksum of the block does not match");
             }
             sink.items(buffer.address(), length);
-            offset = items + length;
+            offset = contentOffset + length;
         }
         return blocks;
     }

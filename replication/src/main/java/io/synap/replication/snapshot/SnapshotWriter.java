@@ -30,14 +30,20 @@ final class SnapshotWriter implements AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 20;
 
     private final FileHandle file;
+
+    /** A random value of this file that is mixed into the block and footer checksums. */
     private final int salt;
+
     private final SnapshotThrottle throttle;
     private final FileIoBuffer buffer = new FileIoBuffer(BUFFER_BYTES);
-    private final List<Entry> entries = new ArrayList<>();
+    private final List<Entry> footerEntries = new ArrayList<>();
 
     private long offset = SnapshotFormat.HEADER_BYTES;
+
+    /** The bytes used in the buffer, including the space reserved for the block header. */
     private int buffered = SnapshotFormat.BLOCK_HEADER_BYTES;
-    private long blocks;
+
+    private long shardBlockCount;
 
     SnapshotWriter(FileHandle file, int salt, SnapshotThrottle throttle) {
         this.file = file;
@@ -63,18 +69,21 @@ final class SnapshotWriter implements AutoCloseable {
 
     /** Writes the next shard; after a failure the same shard may be written again. */
     void writeShard(ShardImage image) throws IOException {
-        long start = entries.isEmpty() ? SnapshotFormat.HEADER_BYTES : endOf(entries.getLast());
+        long start = footerEntries.isEmpty() ? SnapshotFormat.HEADER_BYTES : endOf(footerEntries.getLast());
         offset = start;
-        blocks = 0;
+        shardBlockCount = 0;
         buffered = SnapshotFormat.BLOCK_HEADER_BYTES;
-        while (image.next(this::add)) {
-            // Each call passes the next items to add().
+        while (image.next(this::appendItems)) {
+            // Each call passes the next slice of the shard's serialized items to appendItems().
         }
-        flush();
-        entries.add(new Entry(start, offset - start, blocks, image.sequence(), image.time()));
+        flushBlock();
+        footerEntries.add(new Entry(start, offset - start, shardBlockCount, image.sequence(), image.time()));
     }
 
-    /** Embeds the content of an unwritten history file. Must be called after the last shard. */
+    /**
+     * Embeds a history file (older stream events) that has no durable file of its own. Must be called after the last
+     * shard.
+     */
     void writeHistoryFile(HistoryFileId fileId, long address, int length) throws IOException {
         int contentOffset = SnapshotFormat.BLOCK_HEADER_BYTES + SnapshotFormat.HISTORY_FILE_ID_BYTES;
         buffered = contentOffset + length;
@@ -82,16 +91,16 @@ final class SnapshotWriter implements AutoCloseable {
         RawMemory.putLong(buffer.address() + SnapshotFormat.BLOCK_HEADER_BYTES, fileId.high());
         RawMemory.putLong(buffer.address() + SnapshotFormat.BLOCK_HEADER_BYTES + Long.BYTES, fileId.low());
         RawMemory.copy(address, buffer.address() + contentOffset, length);
-        flush();
+        flushBlock();
     }
 
     private static long endOf(Entry entry) {
         return entry.offset() + entry.bytes();
     }
 
-    private void add(long address, long length) throws IOException {
+    private void appendItems(long address, long length) throws IOException {
         if (buffered + length > BUFFER_BYTES) {
-            flush();
+            flushBlock();
         }
         if (buffered + length > BUFFER_BYTES) {
             writeLarge(address, length);
@@ -101,7 +110,7 @@ final class SnapshotWriter implements AutoCloseable {
         }
     }
 
-    private void flush() throws IOException {
+    private void flushBlock() throws IOException {
         int length = buffered - SnapshotFormat.BLOCK_HEADER_BYTES;
         if (length > 0) {
             long items = buffer.address() + SnapshotFormat.BLOCK_HEADER_BYTES;
@@ -130,19 +139,22 @@ final class SnapshotWriter implements AutoCloseable {
 
     private void finishBlock(int length) throws IOException {
         offset += SnapshotFormat.BLOCK_HEADER_BYTES + (long) length;
-        blocks++;
+        shardBlockCount++;
         buffered = SnapshotFormat.BLOCK_HEADER_BYTES;
         throttle.recordWritten(SnapshotFormat.BLOCK_HEADER_BYTES + (long) length);
     }
 
-    /** Writes the footer and syncs; returns the file's size. */
+    /**
+     * Writes the footer, fsyncs, and returns the file's size. The footer has five i64 values per shard, followed by
+     * their salted checksum (u32), a zero (u32) and the end magic.
+     */
     long end() throws IOException {
-        if (entries.size() != HashSlots.SHARDS) {
+        if (footerEntries.size() != HashSlots.SHARDS) {
             throw new IllegalStateException("a snapshot needs every shard");
         }
         long end = offset;
         long cursor = buffer.address();
-        for (Entry entry : entries) {
+        for (Entry entry : footerEntries) {
             RawMemory.putLong(cursor, entry.offset());
             RawMemory.putLong(cursor + 8, entry.bytes());
             RawMemory.putLong(cursor + 16, entry.blocks());
@@ -162,7 +174,7 @@ final class SnapshotWriter implements AutoCloseable {
 
     ShardSequenceVector sequences() {
         return ShardSequenceVector.of(
-                entries.stream().mapToLong(Entry::sequence).toArray());
+                footerEntries.stream().mapToLong(Entry::sequence).toArray());
     }
 
     @Override

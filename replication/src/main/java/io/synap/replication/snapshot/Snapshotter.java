@@ -50,13 +50,18 @@ public final class Snapshotter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Snapshotter.class);
     private static final long POLL_MILLIS = 1000;
     private static final long DISK_FULL_PAUSE_NANOS = 3_000_000_000L;
+
+    /** The minimum log growth for a snapshot that is taken because disk space is running low. */
     private static final long SMALL_LOG_BYTES = 1 << 20;
     /** The delay before the next attempt after a failure. It is multiplied by the number of consecutive failures. */
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final int RETRY_FACTOR_MAX = 30;
 
-    /** Work that must not run during a snapshot or while the log is trimmed. */
+    /**
+     * Work for the snapshotter's thread: a snapshot, or an action that must not overlap with a snapshot or with log
+     * trimming.
+     */
     private record Task(Callable<?> work, CompletableFuture<Object> done) {}
 
     // Immutable.
@@ -65,14 +70,22 @@ public final class Snapshotter implements AutoCloseable {
     private volatile SnapshotOptions options;
     private final StateMachine machine;
     private final OperationLog log;
+
+    /**
+     * The files of older stream events. A file that is no longer referenced can be deleted only after two more
+     * snapshots.
+     */
     private final DiskHistoryFileStore historyFiles;
+
     private final ManifestStore manifest;
     private final Clock clock;
     private final RandomGenerator random;
     private final Thread thread;
     private final AtomicLong completedCount = new AtomicLong();
-    private final AtomicLong failed = new AtomicLong();
+    private final AtomicLong failedCount = new AtomicLong();
     private final AtomicLong polls = new AtomicLong();
+
+    /** Waits until the log has committed and synced every operation that a snapshot contains. */
     private final SnapshotLogBarrier logBarrier;
 
     // Guarded by this.
@@ -81,7 +94,10 @@ public final class Snapshotter implements AutoCloseable {
 
     // Owned by the snapshotter's thread.
     private long logBytesAtLastAttempt;
+
+    /** The log position when the last attempt began. A different position means that the data has changed. */
     private long appendedAtLastAttempt;
+
     private long lastAttemptNanos;
     private long nextNumber;
     private long lastSnapshotBytes;
@@ -154,7 +170,7 @@ public final class Snapshotter implements AutoCloseable {
         synchronized (this) {
             task = tasks.poll();
         }
-        if (task != null || isDue()) {
+        if (task != null || observeDiskAndCheckDue()) {
             execute(task == null ? new Task(this::takeSnapshot, new CompletableFuture<>()) : task);
         }
     }
@@ -191,7 +207,7 @@ public final class Snapshotter implements AutoCloseable {
 
     /** The number of snapshots that failed since the start. */
     public long failures() {
-        return failed.get();
+        return failedCount.get();
     }
 
     /** The number of checks whether an automatic snapshot is due. */
@@ -262,7 +278,7 @@ public final class Snapshotter implements AutoCloseable {
             if (next != null) {
                 return next;
             }
-            boolean due = isDue();
+            boolean due = observeDiskAndCheckDue();
             polls.incrementAndGet();
             if (due) {
                 return new Task(this::takeSnapshot, new CompletableFuture<>());
@@ -284,7 +300,8 @@ public final class Snapshotter implements AutoCloseable {
         return log.isStepped() ? TimeUnit.MILLISECONDS.toNanos(clock.millis()) : System.nanoTime();
     }
 
-    private boolean isDue() {
+    /** Reports the free disk space to the history file store, and returns whether an automatic snapshot is due. */
+    private boolean observeDiskAndCheckDue() {
         long logGrowthBytes = log.storedBytes() - logBytesAtLastAttempt;
         long retryNanos = RETRY_NANOS * Math.min(consecutiveFailures, RETRY_FACTOR_MAX);
         long freeDiskBytes = freeBytes();
@@ -355,7 +372,7 @@ public final class Snapshotter implements AutoCloseable {
         long logBytesAtStart = log.storedBytes();
         long appendedAtStart = log.appended();
         try {
-            SnapshotInfo info = write();
+            SnapshotInfo info = writeAndPublishSnapshot();
             completedCount.incrementAndGet();
             lastDurationNanos = System.nanoTime() - startNanos;
             lastSnapshotBytes = info.bytes();
@@ -382,7 +399,7 @@ public final class Snapshotter implements AutoCloseable {
     /** Logs the first failure with its cause, and a warning if further ones follow. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Only the snapshotter's thread updates it.
     private void reportFailure(Throwable failure) {
-        failed.incrementAndGet();
+        failedCount.incrementAndGet();
         lastFailure = failure;
         consecutiveFailures++;
         if (consecutiveFailures == 2) {
@@ -396,7 +413,7 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    private SnapshotInfo write() throws IOException {
+    private SnapshotInfo writeAndPublishSnapshot() throws IOException {
         long number = nextNumber++;
         long takenMillis = clock.millis();
         Path temporary = directory.resolve(number + SnapshotFormat.WRITING_SUFFIX);

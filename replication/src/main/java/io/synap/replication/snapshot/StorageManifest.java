@@ -108,17 +108,17 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
      * @param currentSequence the current sequence of the shard
      */
     public boolean isLostSequence(int shard, long sequence, long currentSequence) {
-        long end = currentSequence;
+        long historyEnd = currentSequence;
         for (ReplicationHistory candidate : histories.reversed()) {
             if (candidate.origin() instanceof ReplicationHistory.Origin.Branched branched) {
-                long branch = branched.branch().get(shard);
-                if (sequence > branch) {
+                long branchPoint = branched.branch().get(shard);
+                if (sequence > branchPoint) {
                     // Check that the gap exists, because older Synap versions did not skip sequences at the start of a
                     // history.
-                    long next = branch + EpochSequenceNumbers.SKIPPED;
-                    return sequence < next && next <= end;
+                    long firstAfterGap = branchPoint + EpochSequenceNumbers.SKIPPED;
+                    return sequence < firstAfterGap && firstAfterGap <= historyEnd;
                 }
-                end = branch;
+                historyEnd = branchPoint;
             }
         }
         return false;

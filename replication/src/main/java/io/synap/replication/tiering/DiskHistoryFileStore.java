@@ -70,12 +70,14 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     private final BlockCache cache;
     private final HistoryFileTable table;
     private final HistoryFileOperations files;
-    private final HistoryFileFlusher writer;
+    private final HistoryFileFlusher flusher;
     private final HistoryFileLoader loader;
     private final List<Runnable> writeListeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> unavailableListeners = new CopyOnWriteArrayList<>();
     private final Queue<Runnable> capacityWaiters = new ConcurrentLinkedQueue<>();
     private volatile HistoryFileStoreOptions options;
+
+    /** The size of the newest snapshot. */
     private volatile long snapshotBytes;
 
     private DiskHistoryFileStore(HistoryFolder folder, HistoryFileStoreOptions options, boolean stepped, Clock clock) {
@@ -86,7 +88,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         this.table = new HistoryFileTable(buffers, cache);
         this.files = new HistoryFileOperations(folder, table, () -> unavailableListeners.forEach(Runnable::run));
         LongSupplier nanos = stepped ? () -> TimeUnit.MILLISECONDS.toNanos(clock.millis()) : System::nanoTime;
-        this.writer = new HistoryFileFlusher(folder, table, files, buffers, this::onProgress, stepped, nanos);
+        this.flusher = new HistoryFileFlusher(folder, table, files, buffers, this::onProgress, stepped, nanos);
         this.loader = new HistoryFileLoader(folder, table, files, cache, stepped);
     }
 
@@ -108,13 +110,17 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
             store.table.addExisting(fileId, files.size(folder.path(fileId)));
         }
         if (!existingIds.isEmpty()) {
-            store.writer.start();
+            store.flusher.start();
         }
         return store;
     }
 
-    // --- The engine ---
+    // --- Called by the storage engine ---
 
+    /**
+     * Queues a file for writing, unless it exists already. {@code content} receives the native address of the buffer to
+     * fill.
+     */
     @Override
     public void add(HistoryFileId fileId, int length, LongConsumer content) {
         if (table.markAddedIfPresent(fileId)) {
@@ -128,19 +134,21 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
             throw e;
         }
         table.add(fileId, length, buffer);
-        writer.start();
+        flusher.start();
     }
 
+    /** Queues a reseal of the source file. */
     @Override
     public void addErased(HistoryFileId fileId, HistoryFileId source, int length, List<HistoryFileRange> erased) {
         table.addErased(fileId, source, length, erased);
-        writer.start();
+        flusher.start();
     }
 
+    /** Adds a stream's reference to a file, and notifies the listeners if the file is missing or damaged. */
     @Override
     public void retain(HistoryFileId fileId, int length) {
         if (table.retain(fileId, length)) {
-            writer.start();
+            flusher.start();
             unavailableListeners.forEach(Runnable::run);
         }
     }
@@ -150,6 +158,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         table.release(fileId);
     }
 
+    /** Keeps a file for an incoming shard migration, until {@link #unreserve}. */
     @Override
     public void reserve(HistoryFileId fileId) {
         table.reserve(fileId, 1);
@@ -160,6 +169,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         table.reserve(fileId, -1);
     }
 
+    /** Copies a range from memory or the cache to the native address {@code target}. Returns false on a cache miss. */
     @Override
     public boolean read(HistoryFileId fileId, int position, int length, long target) {
         return length == 0 || table.read(fileId, position, length, target);
@@ -207,10 +217,10 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      * the pending writes. It can be negative, and is up to a second old.
      */
     public long spareDiskBytes() {
-        return writer.freeBytes() - options.diskReserveBytes() - 2 * snapshotBytes - unwrittenBytes();
+        return flusher.freeBytes() - options.diskReserveBytes() - 2 * snapshotBytes - unwrittenBytes();
     }
 
-    /** Whether history may grow. */
+    /** Whether more history files may be created: the disk has spare space, and the last write has not failed. */
     public boolean hasDiskSpace() {
         return spareDiskBytes() > 0 && !table.isFailing();
     }
@@ -266,7 +276,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         }
         try {
             if (stepped) {
-                var _ = writer.step();
+                var _ = flusher.step();
             } else if (unwrittenBytes() > 0) {
                 table.awaitSignal(signals, POLL_MILLIS);
             }
@@ -375,7 +385,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         Path temporary = folder.newTemporaryPath(fileId);
         return new IncomingHistoryFile(folder.files(), temporary, () -> {
             files.install(fileId, temporary);
-            writer.start();
+            flusher.start();
             onProgress();
         });
     }
@@ -394,6 +404,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
      * @throws IOException if a file can be neither written nor embedded, or if the caller has stopped
      */
     public void awaitDurable(long snapshotSerial, BooleanSupplier stopped, ContentSink snapshot) throws IOException {
+        // The snapshot has copied all shards, so a recovery from it will not recreate these files by log replay.
         table.onImagesWritten();
         boolean waitsForDisk = true;
         for (HistoryFileState fileState : table.retryWrites(state -> state.isNeededFrom(snapshotSerial))) {
@@ -409,6 +420,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
                 LOG.warn("the snapshot includes the sealed events that have no file: {}", e.getMessage());
                 waitsForDisk = false;
             }
+            // Embed the file. If that is impossible, the snapshot has to wait for the write after all.
             if (!copyContent(fileState.id, stopped, snapshot)) {
                 awaitWritten(fileState, stopped);
             }
@@ -458,7 +470,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     /** Reports the free space of the data directory, and the size of the newest snapshot. */
     public void observeDisk(long freeBytes, long newestSnapshotBytes) {
         snapshotBytes = newestSnapshotBytes;
-        writer.observeFreeBytes(freeBytes);
+        flusher.observeFreeBytes(freeBytes);
     }
 
     // --- Life cycle ---
@@ -478,8 +490,8 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
     }
 
     /**
-     * Updates the {@link RequiredHistoryFileList}, which is stored outside the history folder. Must not run during a
-     * snapshot.
+     * Stores the list of files that recovery needs ({@link RequiredHistoryFileList}). It lies outside the history
+     * folder, so that a lost folder is detected. Must not run during a snapshot.
      */
     public void writeRequiredList() {
         try {
@@ -494,7 +506,7 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
 
     /** Runs one iteration of the writer loop, and returns whether there was work. Only for stepped mode. */
     public boolean step() {
-        return writer.step();
+        return flusher.step();
     }
 
     /**
@@ -507,6 +519,6 @@ public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseab
         loader.close();
         cache.resize(0);
         buffers.close();
-        writer.awaitStop();
+        flusher.awaitStop();
     }
 }

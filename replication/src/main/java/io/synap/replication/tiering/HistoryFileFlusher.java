@@ -50,8 +50,12 @@ final class HistoryFileFlusher {
     private volatile long freeBytes = Long.MAX_VALUE;
 
     // Owned by the first thread.
+    /** The files that the daily checksum scan has yet to verify. */
     private final Queue<HistoryFileId> scanQueue = new ArrayDeque<>();
+
+    /** The missing or damaged files to verify again, in case they were restored. */
     private final Queue<HistoryFileId> recheckQueue = new ArrayDeque<>();
+
     private long scanDueNanos;
     private long recheckDueNanos;
     private long tickDueNanos;
@@ -115,6 +119,7 @@ final class HistoryFileFlusher {
         return deleted || wrote;
     }
 
+    /** The work of all threads but the first. They pause while writes fail, so that only one thread retries. */
     private boolean writeUnlessFailing() {
         if (table.isFailing() || !writeNext()) {
             return false;
@@ -142,6 +147,7 @@ final class HistoryFileFlusher {
 
     private void run(BooleanSupplier work) {
         while (!table.isClosed()) {
+            // Read the signal counter before working, so that a signal in between is not missed.
             long signals = table.signals();
             boolean worked = false;
             try {
@@ -188,6 +194,7 @@ final class HistoryFileFlusher {
         }
     }
 
+    /** Deletes one unneeded file. When none is left, it fsyncs the folder once and returns false. */
     private boolean deleteNext() {
         if (files.deleteNext()) {
             hasUnsyncedDeletions = true;

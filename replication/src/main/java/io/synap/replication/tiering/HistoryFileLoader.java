@@ -61,7 +61,7 @@ final class HistoryFileLoader {
     private final HistoryFileOperations files;
     private final BlockCache cache;
     private final boolean stepped;
-    private final ThreadPoolExecutor readers;
+    private final ThreadPoolExecutor readerPool;
     private final Map<HistoryFileId, CompletableFuture<Boolean>> repairs = new ConcurrentHashMap<>();
     private volatile @Nullable Function<HistoryFileId, ? extends CompletionStage<?>> repairAction;
 
@@ -76,14 +76,14 @@ final class HistoryFileLoader {
         this.files = files;
         this.cache = cache;
         this.stepped = stepped;
-        this.readers = new ThreadPoolExecutor(
+        this.readerPool = new ThreadPoolExecutor(
                 THREADS,
                 THREADS,
                 IDLE_SECONDS,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(QUEUED_LOADS_MAX),
                 Thread.ofPlatform().name("synap-history-reader-", 0).daemon().factory());
-        readers.allowCoreThreadTimeOut(true);
+        readerPool.allowCoreThreadTimeOut(true);
     }
 
     void setRepairAction(Function<HistoryFileId, ? extends CompletionStage<?>> action) {
@@ -98,9 +98,10 @@ final class HistoryFileLoader {
 
     /** Fails the waiting loads. It does not interrupt the threads or wait for them. */
     void close() {
-        readers.shutdown();
+        readerPool.shutdown();
         List<Runnable> waiting = new ArrayList<>();
-        readers.getQueue().drainTo(waiting);
+        readerPool.getQueue().drainTo(waiting);
+        // The table is closed by this time, so each load fails with SHUTTING_DOWN when it runs.
         waiting.forEach(Runnable::run);
     }
 
@@ -135,7 +136,7 @@ final class HistoryFileLoader {
     private final class Load implements Runnable, HistoryFileStore.Pin {
         private final List<HistoryFileRange> ranges;
         private final CompletableFuture<HistoryFileStore.Pin> result;
-        private final Set<HistoryFileId> repaired;
+        private final Set<HistoryFileId> repairAttempted;
         private final Map<HistoryFileState, BitSet> neededBlocks = new LinkedHashMap<>();
         private final List<HistoryFileState> pinnedFiles = new ArrayList<>();
         private final List<BlockCache.Block> pinnedBlocks = new ArrayList<>();
@@ -143,14 +144,14 @@ final class HistoryFileLoader {
         Load(
                 List<HistoryFileRange> ranges,
                 CompletableFuture<HistoryFileStore.Pin> result,
-                Set<HistoryFileId> repaired) {
+                Set<HistoryFileId> repairAttempted) {
             this.ranges = ranges;
             this.result = result;
-            this.repaired = repaired;
+            this.repairAttempted = repairAttempted;
         }
 
         void start() {
-            long bytes = findBlocks();
+            long bytes = pinFilesAndFindBlocks();
             if (bytes > cache.pinnedBytesMax()) {
                 fail(new SynapException(
                         ErrorCode.VALUE_TOO_LARGE,
@@ -162,7 +163,7 @@ final class HistoryFileLoader {
                 run();
             } else {
                 try {
-                    readers.execute(this);
+                    readerPool.execute(this);
                 } catch (RejectedExecutionException e) {
                     fail(
                             table.isClosed()
@@ -176,7 +177,7 @@ final class HistoryFileLoader {
         }
 
         /** Pins the files, and determines the blocks that the ranges need. Returns the total size of those blocks. */
-        private long findBlocks() {
+        private long pinFilesAndFindBlocks() {
             Map<HistoryFileId, BitSet> blocksByFile = new HashMap<>();
             for (HistoryFileRange range : ranges) {
                 if (range.length() > 0) {
@@ -189,6 +190,10 @@ final class HistoryFileLoader {
             return neededBlocks.values().stream().mapToLong(BitSet::cardinality).sum() * BLOCK_BYTES;
         }
 
+        /**
+         * Pins a file, and returns the set that collects its needed blocks. If the content is still in memory, the set
+         * is a throwaway.
+         */
         private BitSet pinFile(HistoryFileId id) {
             HistoryFileState fileOnDisk = table.pinForReading(id, pinnedFiles);
             return fileOnDisk == null ? new BitSet() : neededBlocks.computeIfAbsent(fileOnDisk, _ -> new BitSet());
@@ -267,6 +272,7 @@ final class HistoryFileLoader {
             }
         }
 
+        /** Hands the pins to the caller, or releases them if the result was already cancelled. */
         private void complete() {
             if (!result.complete(this)) {
                 close();
@@ -277,14 +283,14 @@ final class HistoryFileLoader {
             files.onReadFailure(state, cause);
             IOException failure = folder.withRelativePath(state.id, cause);
             Function<HistoryFileId, ? extends CompletionStage<?>> action = repairAction;
-            if (action == null || !repaired.add(state.id)) {
+            if (action == null || !repairAttempted.add(state.id)) {
                 fail(failure);
                 return;
             }
             close();
             var _ = repair(state.id, action).thenAccept(fetched -> {
                 if (fetched) {
-                    new Load(ranges, result, repaired).start();
+                    new Load(ranges, result, repairAttempted).start();
                 } else {
                     result.completeExceptionally(failure);
                 }
@@ -354,7 +360,7 @@ final class HistoryFileLoader {
             long count = Math.min(bytes, cache.capacityBytes() / READ_AHEAD_CACHE_DIVISOR) / BLOCK_BYTES;
             long end = Math.min(from + count, HistoryFileFormat.blockCount(state.length));
             try {
-                for (int index = from; index < end && readers.getQueue().isEmpty(); index++) {
+                for (int index = from; index < end && readerPool.getQueue().isEmpty(); index++) {
                     cache.unpin(pin(index));
                     if (yields) {
                         Thread.yield();

@@ -44,12 +44,13 @@ final class HistoryFileOperations {
         HistoryFileState source = state.source;
         if (source == null) {
             long content = Objects.requireNonNull(state.content).address();
-            table.markStored(state, write(state, block -> content + (long) block * BLOCK_BYTES), /* damaged= */ false);
+            table.markStored(
+                    state, writeBlocks(state, block -> content + (long) block * BLOCK_BYTES), /* damaged= */ false);
             return;
         }
         try (HistoryFileReader reader = folder.open(source.id, state.length);
                 ErasedBlocks blocks = new ErasedBlocks(reader, state.erased)) {
-            table.markStored(state, write(state, blocks), blocks.unreadableBlocks > 0);
+            table.markStored(state, writeBlocks(state, blocks), blocks.unreadableBlocks > 0);
             if (blocks.unreadableBlocks > 0) {
                 LOG.error(
                         "{} lacks {} because of corruption in {}",
@@ -73,7 +74,7 @@ final class HistoryFileOperations {
         }
     }
 
-    private long write(HistoryFileState state, HistoryFileWriter.BlockSource content) throws IOException {
+    private long writeBlocks(HistoryFileState state, HistoryFileWriter.BlockSource content) throws IOException {
         Path temporary = folder.newTemporaryPath(state.id);
         try {
             long bytes;
@@ -89,7 +90,10 @@ final class HistoryFileOperations {
         }
     }
 
-    /** See {@link IncomingHistoryFile#commit}. */
+    /**
+     * Verifies a file that was received from another server, and durably renames it into place. On failure the
+     * temporary file is deleted.
+     */
     void install(HistoryFileId id, Path temporary) throws IOException {
         HistoryFileState state = table.pin(id);
         try {
@@ -145,7 +149,7 @@ final class HistoryFileOperations {
         }
     }
 
-    /** Verifies a file if the state still refers to it. */
+    /** Verifies a file if it is written and a stream still references it. */
     void verifyIfReferenced(HistoryFileId id) {
         try {
             if (table.test(id, state -> state.references > 0 && !state.unwritten)) {
@@ -233,6 +237,7 @@ final class HistoryFileOperations {
                 int to = Math.min(end, range.position() + range.length());
                 RawMemory.fill(buffer.address() + from - start, to - from, (byte) 0);
                 bytes += to - from;
+                // The range continues in the next block, so it stays the current range.
                 if (range.position() + range.length() > end) {
                     break;
                 }

@@ -19,8 +19,9 @@ import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;
 
 /**
- * Reads a file in the {@link HistoryFileFormat}. Confined to one thread. Damage causes a {@link CorruptDataException};
- * the intact blocks of a damaged file stay readable.
+ * Reads a history file (older stream events) in the {@link HistoryFileFormat}: a header with the length and checksum of
+ * each block, followed by the LZ4-compressed blocks. Confined to one thread. Damage causes a
+ * {@link CorruptDataException}; the intact blocks of a damaged file stay readable.
  */
 final class HistoryFileReader implements Closeable {
     private static final LZ4SafeDecompressor LZ4 = LZ4Factory.fastestInstance().safeDecompressor();
@@ -113,7 +114,10 @@ final class HistoryFileReader implements Closeable {
         return checksums.length;
     }
 
-    /** Copies the content of a block to the target. */
+    /**
+     * Decompresses a block to the native address {@code target}. A block that is stored at its full length is not
+     * compressed.
+     */
     void readBlock(int block, long target) throws IOException {
         int blockLength = HistoryFileFormat.blockLength(length, block);
         if (storedBytes(block) == blockLength) {

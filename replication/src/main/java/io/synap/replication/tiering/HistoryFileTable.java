@@ -39,16 +39,24 @@ final class HistoryFileTable {
     private final Set<HistoryFileState> released = new LinkedHashSet<>();
     private final Set<HistoryFileState> unreadable = new LinkedHashSet<>();
 
+    /** The serial number of the snapshot that began last, which may be unfinished. */
     private long lastSnapshotSerial;
+
+    /** The serial number of the newer of the two snapshots in the manifest. */
     private long newerSnapshotSerial;
+
     private long olderSnapshotSerial;
+
+    /** The number of holds that prevent all deletions, for example during a backup. */
     private int globalHolds;
 
+    /** Counts the wake-ups, so that {@link #awaitSignal} misses none. */
     private long signals;
+
     private long fileCount;
     private long diskBytes;
-    private long hits;
-    private long misses;
+    private long cacheHits;
+    private long cacheMisses;
     private long readErrors;
     private long writeErrors;
 
@@ -91,6 +99,7 @@ final class HistoryFileTable {
     /** Queues a reseal: a copy of the source file with these ranges erased. */
     synchronized void addErased(HistoryFileId id, HistoryFileId source, int length, List<HistoryFileRange> erased) {
         HistoryFileState sourceState = getOrCreate(source);
+        // A replay of this operation after a restart would read the source, so recovery requires that file.
         sourceState.readByReplay = true;
         if (!closed && !markAddedIfPresent(id)) {
             HistoryFileState state = getOrCreate(id);
@@ -102,6 +111,10 @@ final class HistoryFileTable {
         reclassify(sourceState);
     }
 
+    /**
+     * Queues a file for writing. Until the next snapshot a log replay would recreate the file, which
+     * {@code addedByReplay} records.
+     */
     private void enqueue(HistoryFileState state, int length) {
         state.length = length;
         state.unwritten = true;
@@ -128,10 +141,10 @@ final class HistoryFileTable {
             } else if (!cache.read(state.id, position, length, target)) {
                 continue;
             }
-            hits++;
+            cacheHits++;
             return true;
         }
-        misses++;
+        cacheMisses++;
         return false;
     }
 
@@ -187,6 +200,7 @@ final class HistoryFileTable {
         return unreadable.contains(state);
     }
 
+    /** Removes a reference, and records the serial number of the last snapshot that can still refer to the file. */
     synchronized void release(HistoryFileId id) {
         HistoryFileState state = states.get(id);
         if (state == null || state.references == 0) {
@@ -225,6 +239,8 @@ final class HistoryFileTable {
 
     /** Records that a pinned file is durable. */
     synchronized void markStored(HistoryFileState state, long bytes, boolean damaged) {
+        // A file that appears without a local write, as in a transfer, counts as just released. It is therefore kept
+        // for two more snapshots.
         if (!state.hasFile && !state.unwritten) {
             state.releasedAtSnapshot = lastSnapshotSerial;
         }
@@ -284,6 +300,10 @@ final class HistoryFileTable {
         reclassify(state);
     }
 
+    /**
+     * Removes a file from the write queue. This counts as progress, clears {@link #failing}, and releases the hold on a
+     * reseal's source.
+     */
     private void dequeue(HistoryFileState state) {
         if (unwritten.remove(state)) {
             state.unwritten = false;
@@ -388,6 +408,7 @@ final class HistoryFileTable {
         long bytes = 0;
         for (HistoryFileState state : released) {
             if (globalHolds == 0 && state.holds == 0 && state.isNeededFrom(olderSnapshotSerial)) {
+                // Count at least one byte, so that the result is positive whenever such a file exists.
                 bytes += Math.max(1, state.hasFile ? state.fileBytes : state.length);
             }
         }
@@ -400,6 +421,7 @@ final class HistoryFileTable {
         return states.values().stream().filter(filter).map(state -> state.id).toList();
     }
 
+    /** Returns the files that the newest snapshot, the log after it or the current data can refer to. */
     synchronized List<HistoryFileId> sinceNewestSnapshot() {
         return select(state ->
                 state.isNeededFrom(newerSnapshotSerial) && (state.hasFile || state.unwritten || state.references > 0));
@@ -425,8 +447,8 @@ final class HistoryFileTable {
                 diskBytes,
                 unwrittenBytes.get(),
                 cache.bytes(),
-                hits,
-                misses,
+                cacheHits,
+                cacheMisses,
                 readErrors,
                 writeErrors,
                 unreadable.size());
@@ -491,8 +513,8 @@ final class HistoryFileTable {
             freeUnlessPinned(state);
         }
         boolean exists = state.hasFile || state.unwritten;
-        setMember(released, state, exists && state.isReleased());
-        setMember(unreadable, state, state.references > 0 && state.isUnreadable());
+        addOrRemove(released, state, exists && state.isReleased());
+        addOrRemove(unreadable, state, state.references > 0 && state.isUnreadable());
         if (!exists && state.isReleased() && !state.isHeld()) {
             states.remove(state.id, state);
         }
@@ -509,7 +531,7 @@ final class HistoryFileTable {
         }
     }
 
-    private static void setMember(Set<HistoryFileState> set, HistoryFileState state, boolean member) {
+    private static void addOrRemove(Set<HistoryFileState> set, HistoryFileState state, boolean member) {
         if (member) {
             set.add(state);
         } else {

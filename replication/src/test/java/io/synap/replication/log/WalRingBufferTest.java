@@ -40,7 +40,7 @@ final class WalRingBufferTest {
             }
             assertThat(ring.hasCapacity()).as("seed %d", SEED).isFalse();
             while (ring.consumed() < ring.claimed()) {
-                ring.consume(ring.consumed() + ring.published(ring.consumed()));
+                ring.consume(ring.consumed() + ring.lengthWordAt(ring.consumed()));
             }
         }
     }
@@ -81,7 +81,7 @@ final class WalRingBufferTest {
         int[] next = new int[APPENDERS];
         for (int taken = 0; taken < APPENDERS * RECORDS; ) {
             long position = ring.consumed();
-            long length = ring.published(position);
+            long length = ring.lengthWordAt(position);
             if (length == 0) {
                 for (Future<?> appender : appenders) {
                     if (appender.isDone()) {

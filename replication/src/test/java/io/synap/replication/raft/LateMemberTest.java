@@ -141,6 +141,10 @@ final class LateMemberTest extends NoOpRoleListener {
 
     private RaftClient call(RaftGroupClient.ClientRpc<RaftClient> rpc) throws IOException {
         return group.pool()
-                .call(group.raftGroup(), late.ratis.getId(), () -> group.client("c", RaftGroupClient.RPC_TIMEOUT), rpc);
+                .call(
+                        group.raftGroup(),
+                        late.ratis.getId(),
+                        () -> group.newRatisClient("c", RaftGroupClient.RPC_TIMEOUT),
+                        rpc);
     }
 }

@@ -20,14 +20,14 @@ class RaftGroupClientTest {
 
     @Test
     void statusDoesNotWaitForOneSlowMember() {
-        assertThat(RaftGroupClient.collect(
+        assertThat(RaftGroupClient.collectResponses(
                         List.of(CompletableFuture.completedFuture(Optional.of("prompt")), new LateResponse()), 0))
                 .containsExactly("prompt");
     }
 
     @Test
     void statusWaitsIfAllResponsesAreLate() {
-        assertThat(RaftGroupClient.collect(
+        assertThat(RaftGroupClient.collectResponses(
                         List.of(CompletableFuture.completedFuture(Optional.<String>empty()), new LateResponse()), 0))
                 .containsExactly("late");
     }

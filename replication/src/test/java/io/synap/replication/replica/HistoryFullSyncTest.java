@@ -316,7 +316,7 @@ class HistoryFullSyncTest {
     @Test
     void replicaRejectsSegmentFilesFromServerThatLacksTheReplicationSecret() {
         pair.greetsWith(
-                new ReplicationMessage.Challenge(ReplicationSender.VERSION, new byte[32]),
+                new ReplicationMessage.Challenge(ReplicationSender.PROTOCOL_VERSION, new byte[32]),
                 new ReplicationMessage.HistoryFilesOffered(new byte[32]));
 
         pair.runUntil(() -> pair.follower.status().problem().contains("does not know the secret"));

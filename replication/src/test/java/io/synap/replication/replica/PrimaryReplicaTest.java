@@ -440,7 +440,7 @@ class PrimaryReplicaTest {
     void replicaRejectsLogDataFromUnauthenticatedPrimary() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(20)) {
             pair.greetsWith(
-                    new ReplicationMessage.Challenge(ReplicationSender.VERSION, new byte[32]),
+                    new ReplicationMessage.Challenge(ReplicationSender.PROTOCOL_VERSION, new byte[32]),
                     new ReplicationMessage.LogBytes(new byte[1]));
 
             pair.runUntil(() -> pair.follower.status().problem().contains("unexpected message"));
@@ -450,7 +450,7 @@ class PrimaryReplicaTest {
     @Test
     void aPrimaryOfAnotherVersionIsNotFollowed() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(21)) {
-            pair.greetsWith(new ReplicationMessage.Challenge(ReplicationSender.VERSION + 1, new byte[32]));
+            pair.greetsWith(new ReplicationMessage.Challenge(ReplicationSender.PROTOCOL_VERSION + 1, new byte[32]));
 
             pair.runUntil(() -> pair.follower.status().problem().contains("both need the same version"));
         }

@@ -78,7 +78,7 @@ final class BackupCommand implements Callable<Integer> {
         boolean isFolderIntended =
                 options.specifiesDataFolder() || isInUse || (hasData && !usesDefaultDataFolder(config));
         if (explicitServer.isEmpty() && isFolderIntended && !isInUse) {
-            return copy(folder);
+            return backUpFolder(folder);
         }
         ServerAddress address;
         Optional<Path> backup;
@@ -100,14 +100,14 @@ final class BackupCommand implements Callable<Integer> {
                     + (server.isPresent() ? "" : ", and there is no folder " + folder)
                     + "; name the server with --server, or the data of a stopped one with --data");
         }
-        return copy(folder);
+        return backUpFolder(folder);
     }
 
     private static boolean usesDefaultDataFolder(SynapConfig config) {
         return config.persistence().dir().normalize().equals(Path.of("data"));
     }
 
-    private int copy(Path folder) throws IOException {
+    private int backUpFolder(Path folder) throws IOException {
         DataDirectoryChecks.refuseUnrelatedFolder(folder);
         return print(BackupCreator.create(folder, new DiskFileStore(), target, !appliedOnly));
     }
@@ -215,7 +215,7 @@ final class BackupCommand implements Callable<Integer> {
                 throw new IOException("the server at " + address + " uses " + serverDataFolder + ", not "
                         + expectedDataFolder.get() + SERVER_OPTION_HINT);
             }
-            return copy(backup);
+            return backUpFolder(backup);
         } finally {
             deleteFolder(backup);
         }
@@ -230,6 +230,7 @@ final class BackupCommand implements Callable<Integer> {
                 Files.delete(file);
             }
         }
+        // Also remove the parent folder if it is empty.
         Path backupsFolder = folder.resolveSibling("");
         if (!Files.isSymbolicLink(backupsFolder)) {
             // The deletion fails harmlessly if the folder holds other backups or is a mount point.

@@ -47,7 +47,7 @@ final class DemoCommand implements Callable<Integer> {
         DemoDirectory directory = DemoDirectory.create(Path.of(System.getProperty("java.io.tmpdir")));
         List<MemberSpec> members;
         try {
-            int size = cluster ? LocalClusterPlanner.MEMBERS : 1;
+            int size = cluster ? LocalClusterPlanner.MEMBERS_PER_GROUP : 1;
             members = new LocalClusterPlanner(directory.path(), size, Map.of(), SETTINGS).plan(httpPort, respPort);
         } catch (IOException | RuntimeException e) {
             directory.delete();

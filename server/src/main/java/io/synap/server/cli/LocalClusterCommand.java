@@ -50,7 +50,7 @@ final class LocalClusterCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         List<String> settings = new ArrayList<>(List.of("grid.enabled=true", "cluster.auto_rebalance=true"));
         settings.addAll(overrides);
-        var planner = new LocalClusterPlanner(data, LocalClusterPlanner.MEMBERS, System.getenv(), settings);
+        var planner = new LocalClusterPlanner(data, LocalClusterPlanner.MEMBERS_PER_GROUP, System.getenv(), settings);
         LocalClusterSupervisor supervisor = addedGroup == null
                 ? new LocalClusterSupervisor(
                         planner.plan(httpPort, respPort), restartDelay, LocalClusterSupervisor::printReady)

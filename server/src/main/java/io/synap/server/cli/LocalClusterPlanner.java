@@ -26,29 +26,36 @@ import java.util.stream.Stream;
  * The grid is the discovery layer through which added nodes find the cluster. Confined to one thread.
  */
 final class LocalClusterPlanner {
-    static final int MEMBERS = 3;
+    static final int MEMBERS_PER_GROUP = 3;
     private static final int PORT_MAX = 65_535;
+
+    /** A node's preferred Raft port is its HTTP port plus this offset. The grid port is chosen in the same way. */
     private static final int RAFT_PORT_OFFSET = 200;
+
     private static final int GRID_PORT_OFFSET = 300;
     private static final String HOST = "127.0.0.1";
     private static final long MEMORY_MEGABYTES_MIN = 16;
 
     private record Ports(int http, int resp, int grid) {}
 
-    private final Path data;
+    private final Path dataDirectory;
     private final Path configFile;
+
+    /** The files with the grid's seed addresses and the nodes that {@code --add} has started. */
     private final LocalClusterNodes discoveryFiles;
+
     private final int initialMemberCount;
     private final Map<String, String> environment;
     private final List<String> overrides;
     /** These sockets stay bound until all ports are chosen, so that no port is chosen twice. */
     private final List<ServerSocket> reservedSockets = new ArrayList<>();
 
-    /** A member count of 1 gives a single server without Raft. */
-    LocalClusterPlanner(Path data, int initialMemberCount, Map<String, String> environment, List<String> overrides) {
-        this.data = data;
-        this.configFile = data.resolve("cluster.yml");
-        this.discoveryFiles = new LocalClusterNodes(data);
+    /** Creates a planner. A member count of 1 gives a single server without Raft. */
+    LocalClusterPlanner(
+            Path dataDirectory, int initialMemberCount, Map<String, String> environment, List<String> overrides) {
+        this.dataDirectory = dataDirectory;
+        this.configFile = dataDirectory.resolve("cluster.yml");
+        this.discoveryFiles = new LocalClusterNodes(dataDirectory);
         this.initialMemberCount = initialMemberCount;
         this.environment = environment;
         this.overrides = overrides;
@@ -127,7 +134,8 @@ final class LocalClusterPlanner {
                     List.of("--add: '" + group + "' is not a name of lower-case letters, digits and hyphens"));
         }
         if (!Files.exists(configFile) || raftPorts(loadConfig()).stream().allMatch(LocalClusterPlanner::isFree)) {
-            throw new IOException("no cluster runs on " + data + "; start it without --add, in another terminal");
+            throw new IOException(
+                    "no cluster runs on " + dataDirectory + "; start it without --add, in another terminal");
         }
         SynapConfig config = loadConfig();
         List<String> seeds = discoveryFiles.seeds();
@@ -139,10 +147,11 @@ final class LocalClusterPlanner {
                 || added.stream().anyMatch(node -> node.group().equals(group));
         int lastNumber = added.stream().mapToInt(Node::number).max().orElse(initialMemberCount);
         // Skip the numbers of removed nodes whose data folders remain.
-        while (Files.exists(data.resolve("n" + (lastNumber + 1)))) {
+        while (Files.exists(dataDirectory.resolve("n" + (lastNumber + 1)))) {
             lastNumber++;
         }
-        List<Integer> nodeNumbers = IntStream.rangeClosed(lastNumber + 1, lastNumber + (groupExists ? 1 : MEMBERS))
+        List<Integer> nodeNumbers = IntStream.rangeClosed(
+                        lastNumber + 1, lastNumber + (groupExists ? 1 : MEMBERS_PER_GROUP))
                 .boxed()
                 .toList();
         List<Integer> http = reserveClientPorts("--http-port", httpPort, nodeNumbers);
@@ -181,7 +190,7 @@ final class LocalClusterPlanner {
                     "grid.raft_address=" + HOST + ":" + node.raftPort()));
         }
         List<String> options =
-                new ArrayList<>(List.of("--config=" + configFile, "--data=" + data.resolve(node.name())));
+                new ArrayList<>(List.of("--config=" + configFile, "--data=" + dataDirectory.resolve(node.name())));
         settings.forEach(setting -> options.add("--set=" + setting));
         options.addAll(List.of("--http-port=" + ports.http(), "--resp-port=" + ports.resp()));
         return new MemberSpec(
@@ -189,14 +198,14 @@ final class LocalClusterPlanner {
                 node.isInFirstGroup(),
                 config.http().host() + ":" + ports.http(),
                 config.resp().host() + ":" + ports.resp(),
-                data.resolve(node.name() + ".log"),
+                dataDirectory.resolve(node.name() + ".log"),
                 options);
     }
 
     private List<String> sharedSettings(SynapConfig config) throws IOException {
         List<String> shared = new ArrayList<>(overrides);
         if (config.replication().secretFile().isEmpty()) {
-            Path secret = data.resolve("replication.secret");
+            Path secret = dataDirectory.resolve("replication.secret");
             var _ = SecretFile.readOrCreate(secret, 1, new SecureRandom());
             shared.add("replication.secret_file=" + secret);
         }
@@ -217,7 +226,7 @@ final class LocalClusterPlanner {
         for (int i = 0; i < initialMemberCount; i++) {
             nodes.add("'n" + (i + 1) + "@" + HOST + ":" + bindOrAnyFree(http.get(i) + RAFT_PORT_OFFSET) + "'");
         }
-        Files.createDirectories(data);
+        Files.createDirectories(dataDirectory);
         Files.writeString(
                 configFile, """
                     # The settings of all members of 'synap cluster local'.

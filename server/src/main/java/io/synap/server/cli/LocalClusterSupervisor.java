@@ -71,6 +71,8 @@ final class LocalClusterSupervisor {
     // Guarded by this.
     private final Map<String, Process> processes = new HashMap<>();
     private final Set<String> joined = new HashSet<>();
+
+    /** The name of the member that last reported leading the first shard group; empty if none has. */
     private String leader = "";
 
     LocalClusterSupervisor(List<MemberSpec> members, Duration restartDelay, Listener listener) {
@@ -103,6 +105,7 @@ final class LocalClusterSupervisor {
             return true;
         });
         try {
+            // A task ends only on shutdown or failure, so wait for the first.
             var _ = supervisors.take().get();
         } catch (ExecutionException e) {
             if (isStopping()) {
@@ -172,6 +175,10 @@ final class LocalClusterSupervisor {
         return joined.size() == members.size() && !(leader.isEmpty() && listener.awaitsLeader());
     }
 
+    /**
+     * Handles a line of a member's standard output. A member prints "leader" or "follower" when it takes that role;
+     * other lines are ignored.
+     */
     private synchronized void onOutput(MemberSpec member, String role) {
         if (isStopping() || !(role.equals("leader") || role.equals("follower"))) {
             return;

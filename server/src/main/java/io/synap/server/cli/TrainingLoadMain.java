@@ -64,7 +64,7 @@ public final class TrainingLoadMain {
 
     private TrainingLoadMain() {}
 
-    /** @param arguments the server's ports on the loopback interface: HTTP, then RESP */
+    /** Runs the load. @param arguments the server's ports on the loopback interface: HTTP, then RESP */
     public static void main(String[] arguments) throws IOException {
         var _ = run(Integer.parseInt(arguments[0]), Integer.parseInt(arguments[1]), ROUNDS);
     }
@@ -108,21 +108,21 @@ public final class TrainingLoadMain {
 
     private static void openOneOfEachKind(int httpPort, int respPort, List<Connection> opened) throws IOException {
         String path = "/api/v1/kv/" + KEY;
-        String get = http("GET " + path, "", "");
-        String put = http("PUT " + path, "", VALUE);
+        String get = httpRequest("GET " + path, "", "");
+        String put = httpRequest("PUT " + path, "", VALUE);
         opened.add(open(Protocol.HTTP, httpPort, put, get, get));
         opened.add(open(
                 Protocol.HTTP,
                 httpPort,
-                http("PUT " + path, JSON_HEADERS, "{\"value\":\"" + VALUE + "\"}"),
-                http("GET " + path, JSON_HEADERS, ""),
-                http("POST /api/v1/command", JSON_HEADERS, SET),
-                http("POST /api/v1/command", JSON_HEADERS, GET)));
-        opened.add(open(Protocol.RESP, respPort, resp("SET", KEY, VALUE), resp("GET", KEY)));
+                httpRequest("PUT " + path, JSON_HEADERS, "{\"value\":\"" + VALUE + "\"}"),
+                httpRequest("GET " + path, JSON_HEADERS, ""),
+                httpRequest("POST /api/v1/command", JSON_HEADERS, SET),
+                httpRequest("POST /api/v1/command", JSON_HEADERS, GET)));
+        opened.add(open(Protocol.RESP, respPort, respRequest("SET", KEY, VALUE), respRequest("GET", KEY)));
         opened.add(open(Protocol.PIPELINED_RESP, respPort, PIPELINED_COMMANDS));
-        opened.add(open(Protocol.WEBSOCKET, httpPort, frame(SET), frame(GET), frame(GET)));
-        send(opened.getLast(), http("GET /ws", UPGRADE_HEADERS, ""));
-        readResponse(opened.getLast().in(), "101");
+        opened.add(open(Protocol.WEBSOCKET, httpPort, webSocketFrame(SET), webSocketFrame(GET), webSocketFrame(GET)));
+        send(opened.getLast(), httpRequest("GET /ws", UPGRADE_HEADERS, ""));
+        readHttpResponse(opened.getLast().in(), "101");
     }
 
     private static Connection open(Protocol protocol, int port, String... requests) throws IOException {
@@ -133,12 +133,12 @@ public final class TrainingLoadMain {
         return new Connection(protocol, socket, in, List.of(requests));
     }
 
-    private static String http(String methodAndPath, String headers, String body) {
+    private static String httpRequest(String methodAndPath, String headers, String body) {
         String length = body.isEmpty() ? "" : "Content-Length: " + body.length() + "\r\n";
         return methodAndPath + " HTTP/1.1\r\nHost: 127.0.0.1:80\r\n" + headers + length + "\r\n" + body;
     }
 
-    private static String resp(String... words) {
+    private static String respRequest(String... words) {
         StringBuilder request = new StringBuilder("*" + words.length + "\r\n");
         for (String word : words) {
             request.append("$" + word.length() + "\r\n" + word + "\r\n");
@@ -149,14 +149,14 @@ public final class TrainingLoadMain {
     private static String pipeline(String command, SplittableRandom random) {
         StringBuilder requests = new StringBuilder();
         for (int i = 0; i < PIPELINE_DEPTH; i++) {
-            requests.append(resp(command.replace("#", Integer.toString(random.nextInt(KEY_SPACE_SIZE)))
+            requests.append(respRequest(command.replace("#", Integer.toString(random.nextInt(KEY_SPACE_SIZE)))
                     .split(" ", -1)));
         }
         return requests.toString();
     }
 
     /** A text frame of less than 126 bytes, with a mask of zeros. */
-    private static String frame(String text) {
+    private static String webSocketFrame(String text) {
         return "\u0081" + (char) (0x80 | text.length()) + "\0\0\0\0" + text;
     }
 
@@ -167,7 +167,7 @@ public final class TrainingLoadMain {
     private static void readReply(Connection connection) throws IOException {
         DataInputStream in = connection.in();
         switch (connection.protocol()) {
-            case HTTP -> readResponse(in, "20");
+            case HTTP -> readHttpResponse(in, "20");
             case WEBSOCKET -> readFrame(in);
             case RESP -> readRespReply(in);
             case PIPELINED_RESP -> {
@@ -186,7 +186,7 @@ public final class TrainingLoadMain {
         }
     }
 
-    private static void readResponse(DataInputStream in, String statusPrefix) throws IOException {
+    private static void readHttpResponse(DataInputStream in, String statusPrefix) throws IOException {
         String status = readLine(in);
         require(status.startsWith("HTTP/1.1 " + statusPrefix), status);
         int length = 0;

@@ -15,10 +15,10 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
     public static final int INLINE_RECORD_BYTES_MAX = 64 * 1024;
 
     /** The lower bound of the default RESP budget, which applies if {@code resp.buffers_bytes_max} is 0. */
-    static final long RESP_BYTES = 128L << 20;
+    static final long RESP_DEFAULT_BYTES_MIN = 128L << 20;
 
-    private static final long WEBSOCKET_BYTES = 64L << 20;
-    private static final long SSE_LOOP_BYTES = 32L << 20;
+    private static final long WEBSOCKET_DEFAULT_BYTES_MIN = 64L << 20;
+    private static final long SSE_LOOP_BYTES_MAX = 32L << 20;
 
     /** The direct memory for each event loop of {@code server.event_loops: auto}. */
     private static final long BYTES_PER_LOOP = 32L << 20;
@@ -27,7 +27,7 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
     private static final long LOOP_OVERHEAD_BYTES = 2L << 20;
 
     /** The size of Ratis' write buffers on a cluster member. A member also needs a second ring buffer. */
-    private static final long MEMBER_BYTES = 9L << 20;
+    private static final long RATIS_BUFFER_BYTES = 9L << 20;
 
     /** Threads other than the event loops that append to the log. */
     private static final int OTHER_APPENDERS = 8;
@@ -41,7 +41,10 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
                 config.server().eventLoopCount());
     }
 
-    /** The value of {@code server.event_loops: auto}. */
+    /**
+     * Returns the value of {@code server.event_loops: auto}: one loop for every two cores, limited by the direct
+     * memory.
+     */
     static int autoEventLoops(int cores, long bytes) {
         return Math.clamp(Math.min(cores / 2, bytes / BYTES_PER_LOOP), 1, 256);
     }
@@ -58,6 +61,7 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
     public int ringBytes() {
         // The headroom for appenders may take at most half of the ring.
         long minimumBytes = Math.max(config.persistence().ringBytes(), 2L * appenders() * INLINE_RECORD_BYTES_MAX);
+        // Round up to a power of two.
         return Math.toIntExact(Long.highestOneBit(minimumBytes - 1) << 1);
     }
 
@@ -65,7 +69,7 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
         if (!config.persistence().enabled()) {
             return 0;
         }
-        return config.cluster().enabled() ? 2L * ringBytes() + MEMBER_BYTES : ringBytes();
+        return config.cluster().enabled() ? 2L * ringBytes() + RATIS_BUFFER_BYTES : ringBytes();
     }
 
     /**
@@ -95,18 +99,18 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
 
     /** The buffer budget of all connections of the Redis protocol. */
     public long respBytes() {
-        return cappedBudget(config.resp().buffersBytesMax(), Math.max(RESP_BYTES, spareBytes() / 2));
+        return cappedBudget(config.resp().buffersBytesMax(), Math.max(RESP_DEFAULT_BYTES_MIN, budgetBaseBytes() / 2));
     }
 
     /** The buffer budget of all WebSockets. */
     public long webSocketBytes() {
-        long derived = Math.min(Math.max(WEBSOCKET_BYTES, spareBytes() / 4), connectionBytes() / 2);
+        long derived = Math.min(Math.max(WEBSOCKET_DEFAULT_BYTES_MIN, budgetBaseBytes() / 4), connectionBytes() / 2);
         return cappedBudget(config.websocket().buffersBytesMax(), derived);
     }
 
     /** The buffer budget of the server-sent events of one event loop. */
     public long sseLoopBytes() {
-        return Math.min(SSE_LOOP_BYTES, connectionBytes() / 4 / eventLoops);
+        return Math.min(SSE_LOOP_BYTES_MAX, connectionBytes() / 4 / eventLoops);
     }
 
     /**
@@ -114,7 +118,7 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
      * the launcher, the direct memory limit equals the heap size, which may exceed the memory that the data leaves
      * free.
      */
-    private long spareBytes() {
+    private long budgetBaseBytes() {
         return Math.min(bytes, containerBytes / 16);
     }
 

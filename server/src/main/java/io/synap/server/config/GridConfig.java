@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The section {@code grid}: Hazelcast, for discovery, cluster-wide rate limits and hints. */
+/**
+ * The configuration section {@code grid}. The grid is a Hazelcast cluster of all nodes, used for discovery,
+ * cluster-wide rate limits and hints (change notifications between shard groups).
+ */
 @ConfigSection("Discovery, cluster-wide rate limits and hints between nodes, on Hazelcast. It needs a private network.")
 public record GridConfig(
         @Setting(
@@ -99,29 +102,35 @@ public record GridConfig(
         if (!config.hasGrid()) {
             return conflicts;
         }
+        // Reject a wildcard address such as 0.0.0.0 or [::], a host with a port, and a URL.
         if (host.matches("[0.:\\[\\]]+|[^:]*:[0-9]+|.*://.*")) {
-            add(
+            addConflict(
                     conflicts,
                     "'" + host + "' is not one address or host name of this machine, without a port",
                     "grid.host");
         } else if (!isLoopback() && SettingConflict.isLoopback(config.cluster().host())) {
-            add(
+            addConflict(
                     conflicts,
                     "other machines find this node, but cannot reach its Raft port",
                     "cluster.host",
                     "grid.host");
         }
         if (port == busPort) {
-            add(conflicts, "both are " + port + "; two listeners need two ports", "grid.bus_port", "grid.port");
+            addConflict(conflicts, "both are " + port + "; two listeners need two ports", "grid.bus_port", "grid.port");
         }
         if ((seeds.isEmpty() ? 0 : 1)
                         + kubernetesService.stream().count()
                         + multicast.stream().count()
                 > 1) {
-            add(conflicts, "choose one way of discovery", "grid.seeds", "grid.kubernetes_service", "grid.multicast");
+            addConflict(
+                    conflicts,
+                    "choose one way of discovery",
+                    "grid.seeds",
+                    "grid.kubernetes_service",
+                    "grid.multicast");
         }
         if (config.isDiscovered() && config.cluster().keepData()) {
-            add(
+            addConflict(
                     conflicts,
                     "discovery bootstraps no cluster, so list this node in cluster.nodes",
                     "cluster.keep_data",
@@ -137,12 +146,12 @@ public record GridConfig(
         addresses.forEach(address -> {
             int number = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
             if (number < 1 || number > PORT_MAX) {
-                add(conflicts, "the port of " + address + " is not in 1.." + PORT_MAX, path);
+                addConflict(conflicts, "the port of " + address + " is not in 1.." + PORT_MAX, path);
             }
         });
     }
 
-    private static void add(List<SettingConflict> conflicts, String message, String... paths) {
+    private static void addConflict(List<SettingConflict> conflicts, String message, String... paths) {
         conflicts.add(new SettingConflict(List.of(paths), message));
     }
 }

@@ -58,7 +58,7 @@ public final class LiveSettings {
 
     private volatile Replicator replicator = _ -> CompletableFuture.completedFuture(false);
 
-    // Guarded by this.
+    // This server's own settings, without the committed and pending layers. Guarded by this.
     private LoadedConfig local;
     private Map<String, TimedValue> committed = Map.of();
     private final Map<String, TimedValue> pending = new HashMap<>();
@@ -71,7 +71,7 @@ public final class LiveSettings {
     public LiveSettings(LoadedConfig loaded) {
         this.source = loaded.source();
         this.pending.putAll(loaded.pending());
-        this.current = withChanges(loaded, texts(pending), ORIGIN_CONFIG_SET);
+        this.current = withChanges(loaded, textsWithoutResets(pending), ORIGIN_CONFIG_SET);
         this.local = loaded;
         checkMemory(loaded);
     }
@@ -135,6 +135,8 @@ public final class LiveSettings {
             change(changes);
             return CompletableFuture.completedFuture(null);
         }
+        // If the cluster cannot replicate settings yet, apply all changes locally, which makes the replicated settings
+        // pending.
         return replicator
                 .commit(replicated)
                 .thenAccept(isCommitted ->
@@ -167,7 +169,7 @@ public final class LiveSettings {
     }
 
     /** Returns the text of each value that is not a reset. */
-    private static Map<String, String> texts(Map<String, TimedValue> values) {
+    private static Map<String, String> textsWithoutResets(Map<String, TimedValue> values) {
         Map<String, String> texts = new HashMap<>();
         values.forEach((path, value) -> texts.put(path, value.text()));
         return withoutResets(texts);
@@ -240,21 +242,28 @@ public final class LiveSettings {
                         + Objects.requireNonNullElse(e.getCause(), e).getMessage()));
             }
         }
-        return replaceWith(reloaded, before);
+        return applyReloaded(reloaded, before);
     }
 
+    /**
+     * Returns the settings that have a committed cluster value, and whose reloaded value differs from the local layer.
+     */
     private synchronized Map<String, String> editedClusterValues(SynapConfig reloaded) {
         Map<String, Object> before = SettingCatalogue.INSTANCE.valuesOf(local.config());
         Map<String, String> edited = new HashMap<>();
         SettingCatalogue.INSTANCE.valuesOf(reloaded).forEach((path, value) -> {
-            if (texts(committed).containsKey(path) && !value.equals(before.get(path))) {
+            if (textsWithoutResets(committed).containsKey(path) && !value.equals(before.get(path))) {
                 edited.put(path, SettingCatalogue.INSTANCE.required(path).type().write(value));
             }
         });
         return edited;
     }
 
-    private synchronized List<ReloadedSetting> replaceWith(LoadedConfig reloaded, SynapConfig before) {
+    /**
+     * Applies the reloaded live settings to the local layer. Returns the changed settings, except those that a
+     * committed value overrides.
+     */
+    private synchronized List<ReloadedSetting> applyReloaded(LoadedConfig reloaded, SynapConfig before) {
         Map<String, Object> old = SettingCatalogue.INSTANCE.valuesOf(before);
         Map<String, Object> currentValues = SettingCatalogue.INSTANCE.valuesOf(config());
         List<ReloadedSetting> report = new ArrayList<>();
@@ -263,7 +272,8 @@ public final class LiveSettings {
         SettingCatalogue.INSTANCE.valuesOf(reloaded.config()).forEach((path, value) -> {
             SettingDefinition setting = SettingCatalogue.INSTANCE.required(path);
             boolean same = value.equals(old.get(path));
-            boolean overridden = texts(committed).containsKey(path) && !value.equals(currentValues.get(path));
+            boolean overridden =
+                    textsWithoutResets(committed).containsKey(path) && !value.equals(currentValues.get(path));
             if (!same && !overridden) {
                 report.add(new ReloadedSetting(path, setting.type().write(value), setting.live()));
             }
@@ -273,8 +283,9 @@ public final class LiveSettings {
                 origins.put(path, reloaded.origins().getOrDefault(path, ORIGIN_DEFAULT));
             }
         });
-        local = merged(local, applied, origins, new ArrayList<>());
-        pending.keySet().retainAll(texts(committed).keySet());
+        local = mergeAndValidate(local, applied, origins, new ArrayList<>());
+        // The file overrides pending changes, except those to settings that have a committed value.
+        pending.keySet().retainAll(textsWithoutResets(committed).keySet());
         publish();
         return report;
     }
@@ -308,10 +319,10 @@ public final class LiveSettings {
                                 value -> values.put(path, value), () -> problems.add(setting.errorMessage(text)));
             }
         });
-        return merged(base, values, origins, problems);
+        return mergeAndValidate(base, values, origins, problems);
     }
 
-    private static LoadedConfig merged(
+    private static LoadedConfig mergeAndValidate(
             LoadedConfig base, Map<String, Object> values, Map<String, String> origins, List<String> problems) {
         Map<String, Object> allValues = new HashMap<>(SettingCatalogue.INSTANCE.valuesOf(base.config()));
         allValues.putAll(values);
@@ -332,9 +343,10 @@ public final class LiveSettings {
      * changes in order.
      */
     private synchronized void publish() {
-        Map<String, String> cluster = texts(committed);
+        Map<String, String> cluster = textsWithoutResets(committed);
         cluster.keySet().removeAll(pending.keySet());
-        LoadedConfig next = withChanges(withChanges(local, cluster, ORIGIN_CLUSTER), texts(pending), ORIGIN_CONFIG_SET);
+        LoadedConfig next = withChanges(
+                withChanges(local, cluster, ORIGIN_CLUSTER), textsWithoutResets(pending), ORIGIN_CONFIG_SET);
         checkMemory(next);
         current = next;
         listeners.forEach(listener -> listener.accept(next.config()));

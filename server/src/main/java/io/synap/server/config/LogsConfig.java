@@ -5,7 +5,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** The section {@code logs}: log analysis. The server's own log is {@link LoggingConfig}. */
+/**
+ * The configuration section {@code logs}, for the analysis of other programs' logs. The server's own log is configured
+ * by {@link LoggingConfig}.
+ *
+ * <p>A project is a named set of logs with its own retention and quota. A pattern is a message template mined from the
+ * records. History is the on-disk storage tier for older records. A source is an input that collects logs, such as a
+ * syslog listener or a tailed file. The value {@code auto} is represented by an empty optional.
+ */
 @ConfigSection("Log analysis: the logs of other programs; see docs/guides/logs/README.md.")
 public record LogsConfig(
         @Setting(value = "true", about = "Accept and analyse logs. Nothing runs until it is used.")
@@ -216,7 +223,7 @@ public record LogsConfig(
         @Setting(value = "auto", about = "SMTP user; auto does not authenticate.")
         Optional<String> smtpUser,
 
-        @Setting(value = "auto", about = "File with the password of that user; auto has none.")
+        @Setting(value = "auto", about = "File with the password of the SMTP user; auto uses no password.")
         Optional<String> smtpPasswordFile,
 
         @Setting(
@@ -227,10 +234,13 @@ public record LogsConfig(
         String smtpFrom,
 
         AiConfig ai) {
-    /** The heap of a server without log analysis, with its connections. */
+    /** The heap reserved for the rest of the server, including its connections. */
     private static final long SERVER_HEAP_BYTES = 48 << 20;
 
-    /** Returns the effective heap budget of log analysis in this process. */
+    /**
+     * Returns the heap budget of log analysis: the configured value, or by default 3/4 of the heap above
+     * {@link #SERVER_HEAP_BYTES} but at least 1/4 of the heap. The result never exceeds 3/4 of the heap.
+     */
     public long heapBytes() {
         long heap = Runtime.getRuntime().maxMemory();
         return Math.min(heap / 4 * 3, heapBytesMax.orElse(Math.max(heap / 4, (heap - SERVER_HEAP_BYTES) / 4 * 3)));

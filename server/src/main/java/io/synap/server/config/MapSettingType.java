@@ -14,13 +14,18 @@ import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 
 /**
- * A setting whose value is a map. It is written as a YAML mapping in the file, and in YAML flow style, which includes
- * JSON, in the environment and on the command line.
+ * The type of a setting whose value is a map. The map is written as a YAML mapping in the file, and in YAML flow style,
+ * which includes JSON, in the environment and on the command line.
  *
- * @param allowed describes the valid names and values in error messages
+ * @param name the pattern that every key must match
+ * @param value the type of the map's values
+ * @param allowed describes the valid keys and values in error messages
  */
 record MapSettingType(Pattern name, SettingType value, String allowed) implements SettingType {
-    /** Label names and values. Prometheus reserves names that begin with two underscores. */
+    /**
+     * Metric label names and values. Prometheus reserves names that begin with two underscores. This type also serves
+     * as the generic string map nested in {@link #PROVIDERS} and {@link #NAMESPACES}.
+     */
     static final MapSettingType LABELS = new MapSettingType(
             Pattern.compile("(?!__)[a-zA-Z_][a-zA-Z0-9_]*"),
             new SettingType.Text(Pattern.compile("(?s).*"), "a text"),
@@ -38,8 +43,8 @@ record MapSettingType(Pattern name, SettingType value, String allowed) implement
             COMMANDS.value(),
             "a mapping of names to regular expressions, such as {customer: 'C-[0-9]+'}");
 
-    /** Sizes, by project. */
-    static final MapSettingType CEILINGS = new MapSettingType(
+    /** Storage quotas in bytes, by log project. */
+    static final MapSettingType PROJECT_QUOTAS = new MapSettingType(
             Pattern.compile("[\\w.-]{1,64}"),
             new SettingType.Size(1L << 20, 64L << 40),
             "a mapping of projects to sizes from 1mb, such as {shop: 2gb}");
@@ -56,7 +61,7 @@ record MapSettingType(Pattern name, SettingType value, String allowed) implement
             LABELS,
             "a mapping of ASCII prefixes to their fields, such as {chat-: {history: 100}}");
 
-    /** Actions, by resource. */
+    /** The permitted actions, by resource pattern. */
     static final MapSettingType GRANTS = new MapSettingType(
             Pattern.compile(".+"),
             COMMANDS.value(),

@@ -13,7 +13,10 @@ import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** A configuration parameter of Redis and the setting that it stands for. Immutable. */
+/**
+ * A parameter of Redis's {@code CONFIG GET} and {@code CONFIG SET}, mapped to the corresponding Synap setting.
+ * Immutable.
+ */
 sealed interface RedisConfigParameter {
     String name();
 
@@ -70,14 +73,14 @@ sealed interface RedisConfigParameter {
     /** All parameters by name. */
     static SequencedMap<String, RedisConfigParameter> all() {
         SequencedMap<String, RedisConfigParameter> all = new LinkedHashMap<>();
-        for (RedisConfigParameter parameter : list()) {
+        for (RedisConfigParameter parameter : mappedParameters()) {
             all.put(parameter.name(), parameter);
         }
         ignored().forEach(parameter -> all.put(parameter.name(), parameter));
         return all;
     }
 
-    private static List<RedisConfigParameter> list() {
+    private static List<RedisConfigParameter> mappedParameters() {
         return List.of(
                 memory(),
                 policy(),
@@ -135,6 +138,9 @@ sealed interface RedisConfigParameter {
                         config -> Long.toString(config.resp().queryBufferBytesMax())));
     }
 
+    /**
+     * Returns the Redis tuning parameters that have no effect, each with the constant value that is reported for it.
+     */
     private static Stream<Ignored> ignored() {
         return Stream.of("""
             hash-max-listpack-entries=128 hash-max-listpack-value=64 hash-max-ziplist-entries=128 hash-max-ziplist-value=64
@@ -149,6 +155,10 @@ sealed interface RedisConfigParameter {
                 .map(pair -> new Ignored(pair.substring(0, pair.indexOf('=')), pair.substring(pair.indexOf('=') + 1)));
     }
 
+    /**
+     * Formats {@code client-output-buffer-limit}: the hard limit, soft limit and soft-limit seconds of each client
+     * class.
+     */
     private static String bufferLimits(RespConfig resp) {
         return "normal " + resp.outputBufferBytesMax() + " " + resp.outputWaitBytes() + " "
                 + resp.outputStallSeconds() + " slave 0 0 0 pubsub " + resp.pubsubBufferBytesMax() + " "
@@ -160,7 +170,7 @@ sealed interface RedisConfigParameter {
                 "maxmemory",
                 "memory.max",
                 config -> Long.toString(config.memoryLimitBytes()),
-                RedisConfigParameter::memoryText,
+                RedisConfigParameter::parseMaxMemory,
                 "argument must be 0, or a memory value of at least "
                         + ByteSize.format(ContainerMemory.BUDGET_BYTES_MIN));
     }
@@ -202,10 +212,10 @@ sealed interface RedisConfigParameter {
         return new Live(
                 "loglevel",
                 "logging.level",
-                config -> logLevelName(config.logging().level()),
-                RedisConfigParameter::logLevelText,
+                config -> toRedisLogLevel(config.logging().level()),
+                RedisConfigParameter::fromRedisLogLevel,
                 oneOf(Stream.of(LogLevel.values())
-                        .map(RedisConfigParameter::logLevelName)
+                        .map(RedisConfigParameter::toRedisLogLevel)
                         .toList()));
     }
 
@@ -248,7 +258,7 @@ sealed interface RedisConfigParameter {
      * Converts a {@code maxmemory} value. In Redis, {@code k}, {@code m} and {@code g} are powers of 1000, and 0 means
      * no limit, which maps to {@code auto}.
      */
-    private static String memoryText(String value) {
+    private static String parseMaxMemory(String value) {
         String text = value.toLowerCase(Locale.ROOT);
         if (text.equals("0")) {
             return "auto";
@@ -268,6 +278,10 @@ sealed interface RedisConfigParameter {
         return fsync == FsyncPolicy.OS ? "no" : fsync.name().toLowerCase(Locale.ROOT);
     }
 
+    /**
+     * Formats the snapshot interval as a Redis {@code save} rule: after this many seconds, if there was at least 1
+     * change.
+     */
     private static String saveText(int intervalSeconds) {
         return intervalSeconds == 0 ? "" : intervalSeconds + " 1";
     }
@@ -291,7 +305,7 @@ sealed interface RedisConfigParameter {
         return Integer.toString(shortest);
     }
 
-    private static String logLevelName(LogLevel level) {
+    private static String toRedisLogLevel(LogLevel level) {
         return switch (level) {
             case ERROR -> "nothing";
             case WARN -> "warning";
@@ -301,9 +315,10 @@ sealed interface RedisConfigParameter {
         };
     }
 
-    private static String logLevelText(String name) {
+    /** Converts a Redis log level to the setting's text, or to the invalid "" if the level is unknown. */
+    private static String fromRedisLogLevel(String name) {
         for (LogLevel level : LogLevel.values()) {
-            if (logLevelName(level).equalsIgnoreCase(name)) {
+            if (toRedisLogLevel(level).equalsIgnoreCase(name)) {
                 return level.name().toLowerCase(Locale.ROOT);
             }
         }

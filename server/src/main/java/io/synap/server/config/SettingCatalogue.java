@@ -27,7 +27,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All settings of a record and its sections, in order of declaration. Converts records to values and back. Immutable.
+ * The catalogue of all settings, in order of declaration, built by reflection from the root configuration record.
+ * Immutable.
+ *
+ * <p>Each record component is either a {@link Setting} or a nested {@link ConfigSection} record, and is identified by a
+ * dotted path such as {@code http.port}. The catalogue converts between configuration records and maps from path to
+ * value.
  */
 final class SettingCatalogue {
     /** The reflective layout of a record: its constructor, and the path and accessor of each component. */
@@ -40,7 +45,7 @@ final class SettingCatalogue {
     private final SequencedMap<String, SettingDefinition> settings = new LinkedHashMap<>();
     private final SequencedMap<String, String> sections = new LinkedHashMap<>();
     /** The accessors and constructor of each section's record, by path prefix. */
-    private final Map<String, RecordLayout> records = new HashMap<>();
+    private final Map<String, RecordLayout> layoutsByPrefix = new HashMap<>();
 
     private SettingCatalogue(Class<? extends Record> root) {
         collect(root, "");
@@ -76,12 +81,12 @@ final class SettingCatalogue {
         paths.addAll(settings.keySet());
         Optional<String> nearest =
                 SpellingSuggester.suggest(path, paths).stream().findFirst();
-        return nearest.isPresent() ? nearest : sameNameElsewhere(path);
+        return nearest.isPresent() ? nearest : findSameNameInOtherSection(path);
     }
 
     /** Builds a record from these values, with defaults for all other settings. */
     <T extends Record> T build(Map<String, Object> values, Class<T> type) {
-        return type.cast(build(values, ""));
+        return type.cast(buildSection(values, ""));
     }
 
     /** The value of every setting of a record. */
@@ -110,10 +115,10 @@ final class SettingCatalogue {
     }
 
     private RecordLayout layout(String prefix) {
-        return Objects.requireNonNull(records.get(prefix));
+        return Objects.requireNonNull(layoutsByPrefix.get(prefix));
     }
 
-    private Optional<String> sameNameElsewhere(String path) {
+    private Optional<String> findSameNameInOtherSection(String path) {
         String name = path.substring(path.lastIndexOf('.') + 1);
         return settings.values().stream()
                 .filter(setting -> setting.name().equals(name))
@@ -121,11 +126,15 @@ final class SettingCatalogue {
                 .findFirst();
     }
 
+    /**
+     * Registers the settings of a record type and, recursively, of its sections. The prefix is empty or ends with a
+     * dot.
+     */
     private void collect(Class<?> type, String prefix) {
         RecordComponent[] components = type.getRecordComponents();
         List<String> paths =
                 Stream.of(components).map(component -> prefix + name(component)).toList();
-        records.put(
+        layoutsByPrefix.put(
                 prefix,
                 new RecordLayout(
                         constructor(type, components),
@@ -160,7 +169,7 @@ final class SettingCatalogue {
 
     private static SettingDefinition definition(String path, RecordComponent component) {
         Setting setting = Objects.requireNonNull(component.getAnnotation(Setting.class), path);
-        SettingType type = withTimeUnit(path, type(component, setting));
+        SettingType type = withTimeUnit(path, settingTypeOf(component, setting));
         Object defaultValue =
                 type.read(setting.value()).orElseThrow(() -> new IllegalStateException("bad default of " + path));
         return new SettingDefinition(path, type, defaultValue, setting.live(), setting.replicated(), setting.about());
@@ -179,7 +188,11 @@ final class SettingCatalogue {
                 : type;
     }
 
-    private static SettingType type(RecordComponent component, Setting setting) {
+    /**
+     * Derives a setting's type from its Java type. By convention, an int is a count, a long is a size in bytes, and an
+     * optional also accepts {@code auto}.
+     */
+    private static SettingType settingTypeOf(RecordComponent component, Setting setting) {
         Class<?> type = component.getType();
         if (type.isEnum()) {
             return new SettingType.Choice(List.of(type.getEnumConstants()));
@@ -190,7 +203,7 @@ final class SettingCatalogue {
             case Class<?> t when t == long.class -> size(setting.range());
             case Class<?> t when t == String.class -> text(setting);
             case Class<?> t when t == Path.class -> new SettingType.FilePath();
-            case Class<?> t when t == Map.class -> map(component);
+            case Class<?> t when t == Map.class -> mapTypeOf(component);
             case Class<?> t
             when t == List.class -> new ListSettingType(Pattern.compile(setting.pattern()), setting.form());
             case Class<?> t when t == Optional.class -> SettingType.Auto.text(text(setting));
@@ -200,13 +213,13 @@ final class SettingCatalogue {
         };
     }
 
-    private static MapSettingType map(RecordComponent component) {
+    private static MapSettingType mapTypeOf(RecordComponent component) {
         if (component.getGenericType() instanceof ParameterizedType map
                 && map.getActualTypeArguments()[1] == LogLevel.class) {
             return MapSettingType.LEVELS;
         }
         if (component.getName().equals("projectCeilings")) {
-            return MapSettingType.CEILINGS;
+            return MapSettingType.PROJECT_QUOTAS;
         }
         if (component.getName().equals("redactionPatterns")) {
             return MapSettingType.PATTERNS;
@@ -236,14 +249,15 @@ final class SettingCatalogue {
                 ByteSize.parse(bounds[1]).orElseThrow());
     }
 
-    private Object build(Map<String, Object> values, String prefix) {
+    private Object buildSection(Map<String, Object> values, String prefix) {
         RecordLayout layout = layout(prefix);
         Object[] arguments = new Object[layout.paths().size()];
         for (int i = 0; i < arguments.length; i++) {
             String path = layout.paths().get(i);
             SettingDefinition setting = settings.get(path);
-            arguments[i] =
-                    setting == null ? build(values, path + ".") : values.getOrDefault(path, setting.defaultValue());
+            arguments[i] = setting == null
+                    ? buildSection(values, path + ".")
+                    : values.getOrDefault(path, setting.defaultValue());
         }
         try {
             return layout.constructor().newInstance(arguments);

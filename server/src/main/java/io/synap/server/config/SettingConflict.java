@@ -15,7 +15,7 @@ record SettingConflict(List<String> paths, String message) {
      */
     static final Pattern LOOPBACK = Pattern.compile("localhost|::1|127(\\.[0-9]{1,3}){3}");
 
-    /** The maximum size of a command in addition to key and value. */
+    /** The allowance for the part of a command that is neither key nor value. */
     private static final long COMMAND_OVERHEAD_BYTES = 1024;
 
     /** All conflicts in a configuration. */
@@ -77,10 +77,11 @@ record SettingConflict(List<String> paths, String message) {
         RespConfig resp = config.resp();
         checkHostHasNoPort(conflicts, "http", http.enabled(), http.host());
         checkHostHasNoPort(conflicts, "resp", resp.enabled(), resp.host());
-        boolean isRespPort = resp.enabled() && http.grpcPort() == resp.port() && hostsOverlap(http.host(), resp.host());
-        if (http.enabled() && http.grpcPort() != 0 && (isRespPort || http.grpcPort() == http.port())) {
+        boolean grpcClashesWithResp =
+                resp.enabled() && http.grpcPort() == resp.port() && hostsOverlap(http.host(), resp.host());
+        if (http.enabled() && http.grpcPort() != 0 && (grpcClashesWithResp || http.grpcPort() == http.port())) {
             conflicts.add(new SettingConflict(
-                    List.of("http.grpc_port", isRespPort ? "resp.port" : "http.port"),
+                    List.of("http.grpc_port", grpcClashesWithResp ? "resp.port" : "http.port"),
                     "both are " + http.grpcPort() + "; two listeners need two ports"));
         }
         if (http.enabled()
@@ -108,17 +109,18 @@ record SettingConflict(List<String> paths, String message) {
     }
 
     private static boolean hostsOverlap(String left, String right) {
-        return left.equals(right) || isEveryInterface(left) || isEveryInterface(right);
+        return left.equals(right) || isWildcardAddress(left) || isWildcardAddress(right);
     }
 
-    private static boolean isEveryInterface(String host) {
+    private static boolean isWildcardAddress(String host) {
         return host.equals("0.0.0.0") || host.equals("::");
     }
 
     private static void checkSizes(SynapConfig config, List<SettingConflict> conflicts) {
         PersistenceConfig persistence = config.persistence();
         LimitsConfig limits = config.limits();
-        // With value_bytes_max: auto, only the smaller default must fit. The query buffer then limits larger values.
+        // If limits.value_bytes_max is auto, this is a fixed default, which can be below the effective limit. Only that
+        // default must fit into the query buffer; larger values are limited by the buffer at runtime.
         long valueBytes = limits.valueBytesMax();
         long commandBytes = valueBytes + EncodedOperation.KEY_BYTES_MAX + COMMAND_OVERHEAD_BYTES;
         checkAtLeast(
@@ -136,8 +138,10 @@ record SettingConflict(List<String> paths, String message) {
     }
 
     private static void checkBuffers(RespConfig resp, List<SettingConflict> conflicts) {
-        // Use the fixed minimum instead of the derived budget, so that validity does not depend on the machine.
-        long totalBufferBytes = resp.buffersBytesMax() == 0 ? DirectMemory.RESP_BYTES : resp.buffersBytesMax();
+        // The value 0 means that the budget is derived at startup. Validate against its fixed minimum in that case, so
+        // that validity does not depend on the machine.
+        long totalBufferBytes =
+                resp.buffersBytesMax() == 0 ? DirectMemory.RESP_DEFAULT_BYTES_MIN : resp.buffersBytesMax();
         checkAtLeast(
                 conflicts,
                 List.of("resp.output_buffer_bytes_max", "resp.output_wait_bytes"),
@@ -182,6 +186,10 @@ record SettingConflict(List<String> paths, String message) {
                 "all files together cannot be smaller than one");
     }
 
+    /**
+     * Adds a conflict if {@code actual}, the byte size set at the first path, is below the {@code minimum} that the
+     * other paths imply.
+     */
     private static void checkAtLeast(
             List<SettingConflict> conflicts, List<String> paths, long actual, long minimum, String reason) {
         if (actual < minimum) {

@@ -41,7 +41,7 @@ sealed interface SettingType permits SettingType.Scalar, MapSettingType, ListSet
         return false;
     }
 
-    /** The allowed words, if there are only a few. */
+    /** Returns the keywords that this type accepts, such as enum values; empty if it has none. */
     default List<String> words() {
         return List.of();
     }
@@ -56,6 +56,7 @@ sealed interface SettingType permits SettingType.Scalar, MapSettingType, ListSet
         }
     }
 
+    /** A boolean. */
     record Switch() implements Scalar {
         @Override
         public Optional<Object> read(String text) {
@@ -126,6 +127,7 @@ sealed interface SettingType permits SettingType.Scalar, MapSettingType, ListSet
         }
     }
 
+    /** A size in bytes, such as {@code 64mb}, within inclusive bounds. */
     record Size(long least, long greatest) implements Scalar {
         @Override
         public Optional<Object> read(String text) {
@@ -146,6 +148,7 @@ sealed interface SettingType permits SettingType.Scalar, MapSettingType, ListSet
         }
     }
 
+    /** An enum constant, written in lower case. */
     record Choice(List<?> constants) implements Scalar {
         @Override
         public Optional<Object> read(String text) {
@@ -202,7 +205,14 @@ sealed interface SettingType permits SettingType.Scalar, MapSettingType, ListSet
         }
     }
 
-    /** The values of another type in an optional container, whose empty state is written {@code auto}. */
+    /**
+     * A type that accepts either the keyword {@code auto} or a value of another type.
+     *
+     * @param inner the type of explicit values
+     * @param empty the empty Optional, OptionalInt or OptionalLong that represents {@code auto}
+     * @param wrap puts an explicit value into that kind of optional
+     * @param unwrap extracts the value from a non-empty optional
+     */
     record Auto(Scalar inner, Object empty, Function<Object, Object> wrap, Function<Object, Object> unwrap)
             implements Scalar {
         private static final String WORD = "auto";

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  */
 final class AdminOperations {
     private static final Logger LOG = LoggerFactory.getLogger(AdminOperations.class);
-    private static final String BACKUPS = "backups";
+    private static final String BACKUP_FOLDER = "backups";
     private static final Pattern BACKUP_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
     private final NodeStorage storage;
@@ -118,8 +118,9 @@ final class AdminOperations {
         CompletableFuture<BackupReport> result = new CompletableFuture<>();
         Thread.ofVirtual().name("synap-backup").start(() -> {
             try {
-                result.complete(backup(
-                        persistence, persistence.directory().resolve(BACKUPS).resolve(name)));
+                result.complete(writeBackup(
+                        persistence,
+                        persistence.directory().resolve(BACKUP_FOLDER).resolve(name)));
             } catch (IOException | RuntimeException e) {
                 result.completeExceptionally(e);
             }
@@ -127,7 +128,7 @@ final class AdminOperations {
         return result;
     }
 
-    private BackupReport backup(NodePersistence persistence, Path target) throws IOException {
+    private BackupReport writeBackup(NodePersistence persistence, Path target) throws IOException {
         ensureAbsent(target);
         BackupReport report;
         try {
@@ -138,6 +139,7 @@ final class AdminOperations {
             ensureAbsent(target);
             throw e;
         }
+        // Record which part of a sharded cluster the backup covers.
         return ShardGroupScope.addTo(report);
     }
 
@@ -189,8 +191,8 @@ final class AdminOperations {
     }
 
     /**
-     * Like {@link SynapServer#reload}, but asynchronous. Fails with INVALID_ARGUMENT if the configuration file is
-     * invalid.
+     * Reloads the configuration file on another thread and applies the dynamic settings. Fails with INVALID_ARGUMENT if
+     * the file is invalid.
      */
     CompletableFuture<List<LiveSettings.ReloadedSetting>> reload() {
         return CompletableFuture.supplyAsync(
@@ -254,6 +256,10 @@ final class AdminOperations {
         };
     }
 
+    /**
+     * Returns the persistence section of INFO under Redis field names: {@code aof_*} describes the operation log, and
+     * {@code rdb_*} the snapshots.
+     */
     private Map<String, Object> persistenceInfo() {
         Map<String, Object> fields = new LinkedHashMap<>();
         NodePersistence persistence = storage.persistence();

@@ -40,7 +40,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates and connects the components that make a server a cluster member. Stateless. */
+/**
+ * Creates and connects the components that make a server a cluster member. A cluster has one or more shard groups, each
+ * of which is a Raft group. The grid is the optional Hazelcast directory through which nodes discover each other.
+ * Stateless.
+ */
 public final class ClusterWiring {
     /** Makes a server a member of its cluster. */
     @FunctionalInterface
@@ -115,7 +119,7 @@ public final class ClusterWiring {
             Runnable restart,
             ShardGroupWiring shardGroupWiring)
             throws IOException {
-        Map<String, String> limits = limits(config);
+        Map<String, String> limits = limitSettings(config);
         telemetry.add(new MemberLinkMetrics(
                 Objects.requireNonNull(storage.node().leadership()).links()));
         ReplicatedLog replicatedLog = storage.replicatedLog();
@@ -170,6 +174,7 @@ public final class ClusterWiring {
         return membership;
     }
 
+    /** Starts the background maintenance of node discovery, if a grid is configured. */
     private static void maintainDiscovery(
             SynapConfig config, RaftGroupClient group, ShardGroupRpcServer rpc, ShardGroupWiring shardGroupWiring)
             throws IOException {
@@ -200,7 +205,7 @@ public final class ClusterWiring {
                         group, config.cluster().node(), config.persistence().dir(), failure, clock);
     }
 
-    private static Map<String, String> limits(SynapConfig config) {
+    private static Map<String, String> limitSettings(SynapConfig config) {
         return new LiveSettings(config)
                 .describeAll().stream()
                         .filter(setting -> LIMIT_SETTING_PREFIXES.stream().anyMatch(setting.name()::startsWith))
@@ -208,6 +213,10 @@ public final class ClusterWiring {
                                 LiveSettings.SettingDescription::name, LiveSettings.SettingDescription::value));
     }
 
+    /**
+     * Returns the version, feature levels (data format versions) and limits that this node reports to the other
+     * members.
+     */
     private static MemberCapabilities capabilities(DataNode node, Map<String, String> limits) {
         Map<String, String> currentLimits = new TreeMap<>(limits);
         // Reports the effective memory limit, because the setting can change at runtime and defaults to a percentage.
@@ -227,6 +236,7 @@ public final class ClusterWiring {
                 ? List.of(config.grid().cluster(), config.grid().group())
                 : config.cluster().nodes();
         byte[] groupIdentity = String.join(",", group).getBytes(StandardCharsets.UTF_8);
+        // The seed is the first 8 bytes of a keyed hash of the group's identity.
         return new SplittableRandom(ByteBuffer.wrap(secret.proof("hash seed", groupIdentity, new byte[0]))
                 .getLong());
     }

@@ -25,7 +25,7 @@ final class EventLoopFactory {
      */
     private static final long UNSYNCED_BYTES_MAX = 256L << 20;
 
-    private static final long SEGMENTS_MAX = 64;
+    private static final long OPEN_SEGMENTS_MAX = 64;
 
     /** File descriptors per event loop: a selector and its wakeup. */
     private static final int FILES_PER_LOOP = 3;
@@ -98,13 +98,14 @@ final class EventLoopFactory {
     }
 
     /**
-     * Computes the maximum number of client connections.
+     * Computes the maximum number of client connections, and stores it as the process-wide {@link ConnectionLimit}.
+     * File descriptors are reserved for change feed catch-ups, log segments and the cluster.
      *
      * @param extraFiles further file descriptors that will be opened
      */
     private static int clientCapacity(SynapConfig config, long extraFiles) throws IOException {
-        long segments =
-                Math.min(SEGMENTS_MAX, UNSYNCED_BYTES_MAX / config.persistence().segmentBytes());
+        long segments = Math.min(
+                OPEN_SEGMENTS_MAX, UNSYNCED_BYTES_MAX / config.persistence().segmentBytes());
         int memberFiles = config.cluster().enabled() ? MEMBER_FILES : 0;
         int capacity = ConnectionLimit.measure(config.feed().catchUpsMax() + segments + memberFiles + extraFiles);
         if (capacity < 1 && configuredClients(config) > 0) {

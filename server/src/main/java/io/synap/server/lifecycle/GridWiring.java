@@ -44,7 +44,10 @@ final class GridWiring implements AutoCloseable {
     private static final int RAFT_PORT = 15700;
 
     private final SynapConfig config;
+
+    /** Null if no grid is configured. */
     private final @Nullable SignedGrid grid;
+
     private volatile @Nullable PendingGroupRule pendingGroup;
 
     private GridWiring(SynapConfig config, @Nullable SignedGrid grid) {
@@ -112,6 +115,7 @@ final class GridWiring implements AutoCloseable {
             grid.suspendWhile(storage.node().groups().recognition()::isCopy);
         }
         try {
+            // Persist the members after the first discovery, or when a configured node starts empty in a named group.
             if (discovered != null) {
                 discovered.write(config.persistence().dir());
             } else if (hasNamedGroup() && !config.isDiscovered() && isEmpty(storage)) {
@@ -132,6 +136,11 @@ final class GridWiring implements AutoCloseable {
         return grid != null && !config.grid().group().equals(GridConfig.FIRST_GROUP);
     }
 
+    /**
+     * Writes the members of {@code cluster.nodes} to the data folder.
+     *
+     * @param bootstraps whether this node may bootstrap the group
+     */
     private void storeConfiguredMembers(boolean bootstraps) throws IOException {
         List<ClusterMember> configured =
                 config.cluster().nodes().stream().map(ClusterMember::parse).toList();
@@ -140,8 +149,8 @@ final class GridWiring implements AutoCloseable {
     }
 
     /**
-     * Like {@link ClusterWiring#group}. A node with {@code cluster.nodes} also consults the grid before it bootstraps a
-     * cluster.
+     * Returns a client for this node's Raft group, or null outside a cluster. A node with {@code cluster.nodes} is also
+     * set up to look for an existing cluster in the grid before it bootstraps one.
      */
     @Nullable
     RaftGroupClient group() throws IOException {
@@ -197,7 +206,7 @@ final class GridWiring implements AutoCloseable {
      */
     @Nullable
     PendingGroupRule createPendingGroupRule(DataNode node) throws IOException {
-        if (hasNamedGroup() && (config.isDiscovered() || isConfiguredFounder(node))) {
+        if (hasNamedGroup() && (config.isDiscovered() || refreshFounderFlag(node))) {
             pendingGroup = new PendingGroupRule(node);
         }
         return pendingGroup;
@@ -208,7 +217,7 @@ final class GridWiring implements AutoCloseable {
      * which is stored when the node starts empty in a named group. Once the group can no longer be added, this method
      * clears the flag for good.
      */
-    private boolean isConfiguredFounder(DataNode node) throws IOException {
+    private boolean refreshFounderFlag(DataNode node) throws IOException {
         DiscoveredMembers stored = DiscoveredMembers.read(config.persistence().dir());
         if (stored == null || !stored.bootstraps()) {
             return false;

@@ -84,7 +84,7 @@ import org.jspecify.annotations.Nullable;
  * Creates the settings of the HTTP server, and provides what its routes need from the rest of the server. Thread-safe.
  */
 final class HttpWiring implements ServerAdmin {
-    private static final List<String> SECTIONS = List.of("server", "memory", "persistence", "stats", "keyspace");
+    private static final List<String> INFO_SECTIONS = List.of("server", "memory", "persistence", "stats", "keyspace");
 
     private final SynapConfig config;
     private final NodeStorage storage;
@@ -99,7 +99,10 @@ final class HttpWiring implements ServerAdmin {
     private final PubSubService pubSub;
     private final RespServer resp;
     private final ReplicationAdmin replication;
+
+    /** Null outside a cluster. */
     private final @Nullable ClusterAdmin cluster;
+
     private final GridWiring grid;
     private final @Nullable ClusterReadiness clusterReadiness;
 
@@ -137,7 +140,7 @@ final class HttpWiring implements ServerAdmin {
             AccountAuthenticator accounts,
             RoomSubscriptionContext rooms,
             CompletionEventPublisher completions,
-            ExtensionHost logs,
+            ExtensionHost extensionHost,
             PerformanceMonitor performance) {
         return new HandlerDependencies(
                 storage.node(),
@@ -160,7 +163,7 @@ final class HttpWiring implements ServerAdmin {
                 performance,
                 new HttpConnectionRegistry(storage.node()),
                 accounts,
-                logs,
+                extensionHost,
                 completions::onCompleted,
                 new CollectionHandlerRegistry.Shared(storage.node(), resp.commandBridge()));
     }
@@ -188,6 +191,7 @@ final class HttpWiring implements ServerAdmin {
                 stallMillis());
     }
 
+    /** Returns the factories of the per-event-loop endpoints: SSE, MCP, WebSocket and the OpenAPI document. */
     private List<SubscriptionTransport.Factory> subscriptionTransports() {
         SseLimits sseLimits = sseLimits(config.sse());
         WebSocketSettings socketSettings = webSocketSettings(config.websocket());
@@ -283,6 +287,7 @@ final class HttpWiring implements ServerAdmin {
         }
     }
 
+    /** Returns the result of the readiness probe. A node that is ready but degraded also reports a reason. */
     @Override
     public Readiness readiness() {
         Throwable failure = storage.node().failure();
@@ -299,6 +304,7 @@ final class HttpWiring implements ServerAdmin {
         if (problem != null) {
             return new Readiness(false, problem);
         }
+        // The node's shard group has not been added to the cluster yet.
         if (grid.isPending()) {
             return new Readiness(false, PendingGroupRule.REASON);
         }
@@ -336,7 +342,7 @@ final class HttpWiring implements ServerAdmin {
             return infoSection(section);
         }
         Map<String, Object> sections = new LinkedHashMap<>();
-        SECTIONS.forEach(name -> sections.put(name, infoSection(name)));
+        INFO_SECTIONS.forEach(name -> sections.put(name, infoSection(name)));
         return sections;
     }
 
@@ -380,7 +386,7 @@ final class HttpWiring implements ServerAdmin {
         }
         ExpositionFormat format = ExpositionFormat.preferred(accept);
         return CompletableFuture.supplyAsync(
-                () -> new Page(format.contentType(), telemetry.scrape(format)), Scrapes.EXECUTOR);
+                () -> new Page(format.contentType(), telemetry.scrape(format)), ScrapeExecutorHolder.EXECUTOR);
     }
 
     @Override
@@ -494,7 +500,7 @@ final class HttpWiring implements ServerAdmin {
     }
 
     /** Scrapes read files, so they have their own thread. It is started by the first scrape. */
-    private static final class Scrapes {
+    private static final class ScrapeExecutorHolder {
         static final Executor EXECUTOR = Executors.newSingleThreadExecutor(
                 Thread.ofPlatform().name("synap-metrics").daemon().factory());
     }

@@ -74,14 +74,27 @@ import org.slf4j.LoggerFactory;
  */
 final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeStorage.class);
+
+    /** The byte limit for log records that are too large to be stored inline in the log's ring buffer. */
     private static final long EXTERNAL_RECORD_BYTES_MAX = 64L << 20;
+
     private static final long SYNC_INTERVAL_MILLIS = 1000;
     private static final int IMAGE_ATTEMPTS = 5;
 
     private final StorageEngine engine;
+
+    /** Null if persistence is disabled, like {@link #storage}, {@link #replicas} and {@link #sealing}. */
     private final @Nullable NodePersistence persistence;
+
     private final DataNode node;
+
+    /** The access to the log and snapshots that replication needs. */
     private final @Nullable ReplicationStorage storage;
+
+    /**
+     * The primary that this node copies, as set by Redis REPLICAOF. Its {@code isPrimary()} means that the node copies
+     * no server, which also holds for a Raft follower.
+     */
     private volatile ReplicaOfState replicaOf;
 
     /** The replicated log; null outside a cluster. */
@@ -126,13 +139,14 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             NodePersistence persistence = persistenceConfig.enabled()
                     ? NodePersistence.open(
                             persistenceConfig.dir(),
-                            options(config, replicaOf),
+                            persistenceOptions(config, replicaOf),
                             new DiskFileStore(),
                             engine,
                             clock,
                             random)
                     : null;
             if (persistence != null && replicaOf.isPrimary() && bootstrapsAfterDataLoss(config, persistence)) {
+                // Promotion starts a separate replication history, like a changed replication ID in Redis.
                 var _ = persistence.promote();
             }
             ReplicatedLog replicatedLog =
@@ -184,6 +198,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             leadership.links().setServesReads(config.cluster().reads() == ReadLocation.MEMBER);
             node.joinCluster(leadership);
         } else if (replicaOf.isPrimary()) {
+            // A standalone server may run on a restored copy of one shard group's data.
             ShardGroupScope.markStandaloneCopy(node);
         }
     }
@@ -194,9 +209,10 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         if (!config.cluster().enabled() || !replicaOf.isPrimary()) {
             return null;
         }
+        // The last argument is the leader lease for linearizable reads; 0 disables leases.
         return new ReplicatedLog(
                 persistence.log(),
-                options(config, replicaOf).log(),
+                persistenceOptions(config, replicaOf).log(),
                 ShardSequenceVector.of(engine::sequence),
                 config.cluster().confirm() == ReadProof.LEASE ? ReplicatedLog.LEASE_NANOS_MAX : 0);
     }
@@ -216,6 +232,10 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                         || !(recovery.endState() instanceof WalEndState.Closed));
     }
 
+    /**
+     * Throws if the data folder does not match the configured role, has a newer data format, or if the log buffers
+     * exceed direct memory.
+     */
     private static void ensureUsable(SynapConfig config) throws IOException {
         PersistenceConfig persistenceConfig = config.persistence();
         if (!config.cluster().enabled() && AppliedIndex.isMember(persistenceConfig.dir())) {
@@ -255,6 +275,10 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         node.featureLevel().raiseAtFirstUse();
     }
 
+    /**
+     * Returns the seed of the engine's key hashes: the stored one, or else a random one. The founding members of a
+     * cluster derive the same seed.
+     */
     private static long hashSeed(SynapConfig config, RandomGenerator random) throws IOException {
         Path dataFolder = config.persistence().dir();
         if (!config.persistence().enabled()) {
@@ -289,7 +313,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                         persistence,
                         config.cluster().enabled()),
                 random);
-        node.limit(TransactionSizeLimit.of(config.limits().transactionBytesMax(), budget.maxBytes()));
+        node.setTransactionLimit(TransactionSizeLimit.of(config.limits().transactionBytesMax(), budget.maxBytes()));
         OffHeapMemberBuffer.raiseLimit(config.limits().transactionBytesMax());
         if (persistence != null) {
             persistence.log().onFailure(node::fault);
@@ -331,6 +355,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             replicaOf.updateMarker(files, folder);
         }
         if (hasConsistentCopy) {
+            // The data that the last full sync replaced is no longer needed.
             FullSyncReceiver.deleteReplaced(files, folder);
         }
     }
@@ -376,14 +401,14 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         return policy.countsFrequency() ? LruLfuMode.LFU : LruLfuMode.LRU;
     }
 
-    private static PersistenceOptions options(SynapConfig config, ReplicaOfState replicaOf) {
+    private static PersistenceOptions persistenceOptions(SynapConfig config, ReplicaOfState replicaOf) {
         PersistenceConfig settings = config.persistence();
         DirectMemory direct = DirectMemory.of(config);
         // A Raft member has already synced each write to the Raft log, so its local log needs only a periodic fsync. A
         // spare, which follows a member without a Raft log, keeps the configured policy.
         boolean wouldSyncTwice =
                 config.cluster().enabled() && replicaOf.isPrimary() && settings.fsync() == FsyncPolicy.ALWAYS;
-        WalOptions log = new WalOptions(
+        WalOptions walOptions = new WalOptions(
                 wouldSyncTwice ? FsyncPolicy.EVERYSEC : settings.fsync(),
                 direct.ringBytes(),
                 DirectMemory.INLINE_RECORD_BYTES_MAX,
@@ -392,7 +417,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 settings.segmentBytes(),
                 SYNC_INTERVAL_MILLIS);
         return new PersistenceOptions(
-                log,
+                walOptions,
                 snapshotOptions(config),
                 Runtime.getRuntime().availableProcessors(),
                 !replicaOf.isPrimary() || config.cluster().enabled());

@@ -38,7 +38,9 @@ import java.util.function.BiConsumer;
 
 /** Creates the settings of the Redis protocol, and provides what its administrative commands need. Thread-safe. */
 final class RespWiring implements RespAdminOperations {
+    /** The limit for a connection's replies that are held back until their writes are durable. */
     private static final int HELD_BYTES_MAX = 1 << 20;
+
     private static final int HELD_BATCHES_MAX = 64;
     private static final int RUN_ID_BYTES = 20;
 
@@ -71,6 +73,10 @@ final class RespWiring implements RespAdminOperations {
         return HexFormat.of().formatHex(bytes);
     }
 
+    /**
+     * Creates the settings of the RESP server. If its port is enabled, this also sets the process-wide connection
+     * limit.
+     */
     static RespSettings settings(SynapConfig config) throws IOException {
         if (config.resp().enabled()) {
             EventLoopFactory.limitClients(config);
@@ -96,7 +102,10 @@ final class RespWiring implements RespAdminOperations {
                 streamLimits(config).eventBytesMax());
     }
 
-    /** The command families, whose administrative commands use this object. */
+    /**
+     * Creates the dependencies of the RESP command handlers. In a cluster, this also starts publishing Sentinel's
+     * {@code +switch-master} on leader changes.
+     */
     RespCommandServices commandServices(SynapConfig config, DataNode node, PubSubService pubSub) {
         ScriptsConfig limits = config.scripts();
         SharedScriptState scripts = new SharedScriptState(node);
@@ -110,7 +119,7 @@ final class RespWiring implements RespAdminOperations {
         return new RespCommandServices(streamLimits(config), queueLimits(config), pubSub, scripts, this);
     }
 
-    /** The limits of rooms, on every transport. */
+    /** Returns the limits of stream rooms, which apply to every transport. */
     static StreamLimits streamLimits(SynapConfig config) {
         return new StreamLimits(
                 Math.toIntExact(config.limits().messageBytesMax()),

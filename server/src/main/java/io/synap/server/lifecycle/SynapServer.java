@@ -82,7 +82,10 @@ public final class SynapServer {
     private final LiveSettings liveSettings;
     private final TlsWiring tls;
     private final TracingWiring tracing;
+
+    /** The Hazelcast directory and message bus, through which nodes discover each other. */
     private final GridWiring grid;
+
     private final MetricSourceRegistry telemetry;
     private final CommandMetrics commandMetrics;
     private final RespMetrics respMetrics = new RespMetrics();
@@ -98,11 +101,14 @@ public final class SynapServer {
     private @Nullable RoomAuditLog audit;
     private @Nullable AccountAuthenticator accounts;
     private @Nullable ReplicationService replication;
+
+    /** The handle that stops the cluster components; null outside a cluster. */
     private @Nullable AutoCloseable membership;
+
     private int respPort;
     private volatile boolean restartRequested;
 
-    /** Guarded by this. */
+    /** The endpoint for in-process clients, created on first use. Guarded by this. */
     private @Nullable EmbeddedEndpoint embedded;
 
     private boolean closed;
@@ -499,6 +505,7 @@ public final class SynapServer {
         return shutdown.run(vertx);
     }
 
+    /** Stops all components. Returns whether the shutdown was clean. */
     private boolean stopAll() {
         boolean clean = !failed();
         if (resp != null) {
@@ -512,9 +519,9 @@ public final class SynapServer {
         clean &= ClusterWiring.leave(membership);
         changeFeed.close();
 
-        boolean stopped = TransportLifecycle.stop("resp", resp == null ? null : resp.stop());
+        boolean transportsStopped = TransportLifecycle.stop("resp", resp == null ? null : resp.stop());
         closeEmbedded();
-        stopped &= TransportLifecycle.stop("http", http == null ? null : http.stop());
+        transportsStopped &= TransportLifecycle.stop("http", http == null ? null : http.stop());
         tls.close();
         accessControlWiring.close();
         performance.stopMonitor();
@@ -528,11 +535,11 @@ public final class SynapServer {
         expiry.close();
         storage.stopSealing();
         // Replication stops after all writers, so that replicas receive every acknowledged write.
-        stopped &= TransportLifecycle.stop("replication", replication == null ? null : replication.stop());
-        clean &= stopped;
+        transportsStopped &= TransportLifecycle.stop("replication", replication == null ? null : replication.stop());
+        clean &= transportsStopped;
         try {
             // Free native memory only if all transports have stopped, because a running thread could still read it.
-            if (stopped) {
+            if (transportsStopped) {
                 storage.close();
             } else {
                 storage.closeFiles();

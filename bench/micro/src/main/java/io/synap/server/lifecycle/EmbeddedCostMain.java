@@ -34,12 +34,12 @@ final class EmbeddedCostMain {
     private static final int KEYS = 1024;
     private static final int ROUNDS = 3;
 
-    private final long nanos;
+    private final long cpuBudgetNanos;
     private final SynapServer server;
     private final SynapClient client;
 
-    private EmbeddedCostMain(long nanos, SynapServer server) {
-        this.nanos = nanos;
+    private EmbeddedCostMain(long cpuBudgetNanos, SynapServer server) {
+        this.cpuBudgetNanos = cpuBudgetNanos;
         this.server = server;
         this.client = SynapClient.over(server.transport(), new ClientOptions());
     }
@@ -85,12 +85,15 @@ final class EmbeddedCostMain {
         client.close();
     }
 
-    /** Returns an operation that sets the key with a given index. Each thread needs its own instance. */
+    /**
+     * Returns an operation that sets the key with a given index. Each thread needs its own instance. Each call is a
+     * batch of its own, from {@code tick()} to {@code endBatch()}.
+     */
     private IntConsumer engineSet(int bytes) {
         ShardAccessor access = server.storage().node().newAccess();
         KvService kvService = new KvService(access);
         NativeByteString value = new NativeByteString().set(new byte[bytes]);
-        NativeByteString[] keys = keys();
+        NativeByteString[] keys = nativeKeys();
         return i -> {
             access.tick();
             var _ = kvService.set(
@@ -101,12 +104,14 @@ final class EmbeddedCostMain {
 
     private IntConsumer engineGet(int bytes) {
         ShardAccessor access = server.storage().node().newAccess();
-        NativeByteString[] keys = keys();
+        NativeByteString[] keys = nativeKeys();
         long[] sum = new long[1];
         return i -> {
             access.tick();
+            // Returns the off-heap address of the entry, which is valid until close().
             long entry = access.openEntry(keys[i].address(), keys[i].length());
             try {
+                // Uses the value, so that the JIT compiler cannot eliminate the read.
                 sum[0] += RawMemory.getUnsignedByte(KeyValueEntry.value(entry));
             } finally {
                 access.close();
@@ -118,18 +123,18 @@ final class EmbeddedCostMain {
     private IntConsumer clientSet(int bytes) {
         Kv<byte[]> kv = client.kv(Codec.bytes());
         byte[] value = new byte[bytes];
-        String[] keys = names();
+        String[] keys = keyNames();
         return i -> Caller.await(kv.set(keys[i], value));
     }
 
     private IntConsumer clientGet(int bytes) {
         Kv<byte[]> kv = client.kv(Codec.bytes());
-        String[] keys = names();
+        String[] keys = keyNames();
         long[] sum = new long[1];
         return i -> sum[0] += Caller.await(kv.get(keys[i])).orElseThrow()[0];
     }
 
-    private static String[] names() {
+    private static String[] keyNames() {
         String[] names = new String[KEYS];
         for (int i = 0; i < KEYS; i++) {
             names[i] = String.format(Locale.ROOT, "key:%012d", i);
@@ -137,9 +142,9 @@ final class EmbeddedCostMain {
         return names;
     }
 
-    private static NativeByteString[] keys() {
+    private static NativeByteString[] nativeKeys() {
         NativeByteString[] keys = new NativeByteString[KEYS];
-        String[] names = names();
+        String[] names = keyNames();
         for (int i = 0; i < KEYS; i++) {
             keys[i] = new NativeByteString().set(names[i].getBytes(StandardCharsets.UTF_8));
         }
@@ -152,7 +157,7 @@ final class EmbeddedCostMain {
             CyclicBarrier start = new CyclicBarrier(threads);
             Loop[] loops = new Loop[threads];
             for (int i = 0; i < threads; i++) {
-                loops[i] = new Loop(operations.apply(bytes), nanos, start);
+                loops[i] = new Loop(operations.apply(bytes), cpuBudgetNanos, start);
                 loops[i].start();
             }
             double nanosPerCall = 0;
@@ -170,14 +175,14 @@ final class EmbeddedCostMain {
     /** Repeats an operation for a fixed CPU time, and records the time and allocation per call. */
     private static final class Loop extends Thread {
         private final IntConsumer operation;
-        private final long nanos;
+        private final long cpuBudgetNanos;
         private final CyclicBarrier start;
         private double nanosPerCall;
         private double bytesPerCall;
 
-        Loop(IntConsumer operation, long nanos, CyclicBarrier start) {
+        Loop(IntConsumer operation, long cpuBudgetNanos, CyclicBarrier start) {
             this.operation = operation;
-            this.nanos = nanos;
+            this.cpuBudgetNanos = cpuBudgetNanos;
             this.start = start;
         }
 
@@ -193,7 +198,7 @@ final class EmbeddedCostMain {
             long startCpuNanos = threads.getCurrentThreadCpuTime();
             long count = 0;
             // Thread CPU time excludes other load on the machine.
-            while (threads.getCurrentThreadCpuTime() - startCpuNanos < nanos) {
+            while (threads.getCurrentThreadCpuTime() - startCpuNanos < cpuBudgetNanos) {
                 for (int i = 0; i < KEYS; i++) {
                     operation.accept(i);
                 }

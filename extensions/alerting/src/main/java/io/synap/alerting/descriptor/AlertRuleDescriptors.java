@@ -34,7 +34,7 @@ public final class AlertRuleDescriptors {
             "type", "The kind of the condition: pattern, rate, absence, anomaly, query, requests or performance.");
     public static final Field PATTERN_ID = string(
             "pattern_id",
-            "Only the records of this pattern. Without it, a rule of the type pattern fires for unseen patterns.");
+            "Restricts the rule to one log pattern. Without it, a pattern rule fires for previously unseen patterns.");
     public static final Field LEVEL = string("level", "Only records of at least this level.");
     public static final Field FILTERS = map(
             "filters",
@@ -45,11 +45,13 @@ public final class AlertRuleDescriptors {
     public static final Field WINDOW_MS = integer("window_ms", "How far the condition looks back.");
     public static final Field THRESHOLD = number(
             "threshold",
-            "A rate fires above it; the other types compare each group with it. For the server's own statistics, 0"
-                    + " stands for the threshold in its settings.");
-    public static final Field SENSITIVITY = string("sensitivity", "For anomaly: low, medium or high.");
-    public static final Field QUERY = string("query", "For query: a metric query in LogQL.");
-    public static final Field OPERATOR = string("operator", "For query and requests: gt, gte, lt, lte, eq or ne.");
+            "The value to compare each group with; a rate rule fires above it. For built-in server metrics, 0"
+                    + " selects the threshold from the server configuration.");
+    public static final Field SENSITIVITY =
+            string("sensitivity", "The sensitivity of an anomaly rule: low, medium or high.");
+    public static final Field QUERY = string("query", "The LogQL metric query of a query rule.");
+    public static final Field OPERATOR =
+            string("operator", "The comparison operator of a query or requests rule: gt, gte, lt, lte, eq or ne.");
     public static final Field METRIC = string(
             "metric",
             "For requests: error_rate, p50, p95, p99 or count. For performance: all, cpu, event_loop, memory, data,"
@@ -65,8 +67,10 @@ public final class AlertRuleDescriptors {
     public static final Field COOLDOWN_MS = integer(
                     "cooldown_ms", "The minimum time between two firing notifications for a group.")
             .range(0, Duration.ofDays(7));
-    public static final Field SEVERITY = string("severity", "For receivers and silences: info, warning or critical.");
-    public static final Field LABELS = map("labels", STRING, "Further labels for receivers and silences.");
+    public static final Field SEVERITY = string(
+            "severity", "The severity, which is sent to receivers and matched by silences: info, warning or critical.");
+    public static final Field LABELS =
+            map("labels", STRING, "Additional labels, which are sent to receivers and matched by silences.");
     public static final Field CHANNELS = array("channels", STRING, "The ids of the channels that are notified.");
     public static final Field ENABLED = flag("enabled", "Whether the rule is evaluated.");
     private static final Field STATE = string("state", "One of ok, pending, firing, failing and disabled.");
@@ -78,9 +82,10 @@ public final class AlertRuleDescriptors {
     static final Field ALERT_SEVERITY = string("severity", "The severity of the rule.");
     static final Field STATUS = string("status", "One of pending, firing and resolved.");
     static final Field SUMMARY = string("summary", "Why the condition holds.");
-    static final Field EXAMPLE = string("example", "The start of a line, or a template; empty if there is none.");
+    static final Field EXAMPLE =
+            string("example", "A truncated example log line or pattern template; empty if there is none.");
     private static final Field STARTED_MS = integer("started_ms", "When the condition started to hold.");
-    static final Field SUPPRESSED = string("suppressed", "Why nobody was notified: silence or cooldown.")
+    static final Field SUPPRESSED = string("suppressed", "Why the notification was suppressed: silence or cooldown.")
             .orNull();
 
     private static final FieldSchema RULE_SETTINGS = optional(
@@ -124,8 +129,8 @@ public final class AlertRuleDescriptors {
     private static final FieldSchema ALERT_CHANGE_TYPE = type(
             "AlertChange",
             STATUS,
-            map("labels", STRING, "The labels of its group."),
-            number("value", "The number that was compared."),
+            map("labels", STRING, "The labels that identify the alert's group."),
+            number("value", "The measured value that the condition was evaluated on."),
             SUMMARY,
             EXAMPLE,
             STARTED_MS,

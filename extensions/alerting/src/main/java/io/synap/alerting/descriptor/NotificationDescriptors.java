@@ -28,13 +28,14 @@ import java.time.Duration;
 public final class NotificationDescriptors {
     public static final Field TYPE = string(
             "type", "The kind of the channel: room, email, webhook, slack, discord, teams, pagerduty or alertmanager.");
-    public static final Field ROOM = string("room", "For room: its name. The caller must be allowed to write to it.");
+    public static final Field ROOM =
+            string("room", "The stream that a room channel publishes to. The caller must be allowed to write to it.");
     public static final Field URL =
             string("url", "The receiver's address, except for room and email. Responses hide the path and the query.");
     public static final Field HEADERS =
-            map("headers", STRING, "With url: further request headers. Responses hide the values.");
+            map("headers", STRING, "Additional request headers for an HTTP channel. Responses hide the values.");
     public static final Field ROUTING_KEY =
-            string("routing_key", "For pagerduty: the integration key. No response shows it.");
+            string("routing_key", "The integration key of a PagerDuty channel. It is never returned.");
     public static final Field TO = array("to", STRING, "For email: the recipients.");
     public static final Field ATTEMPTS_MAX = integer(
                     "attempts_max", "The number of failed attempts after which a notification is dead-lettered.")
@@ -51,19 +52,23 @@ public final class NotificationDescriptors {
     public static final Field COMMENT = string("comment", "The reason for the silence.");
     private static final Field STATE = string("state", "One of pending, active and ended.");
     private static final Field TIME_MS = integer("time_ms", "The time of the change.");
-    private static final Field NOTIFICATION = string("notification", "The id of the notification that had this change.")
+    private static final Field NOTIFICATION = string(
+                    "notification", "The id of the notification that reported this state change.")
             .orNull();
-    private static final Field MESSAGE_ID = string("message_id", "Its id in the queue of the channel.");
+    private static final Field MESSAGE_ID =
+            string("message_id", "The notification's message id in the channel's queue.");
     private static final Field REASON = string(
             "reason",
             "One of max_deliveries, rejected (by the settings or the receiver) and max_length (the queue was full).");
-    private static final Field DIED_MS = integer("died_ms", "When it became a dead letter.");
+    private static final Field DIED_MS = integer("died_ms", "When the notification was dead-lettered.");
     public static final Field SECRET = string(
             "secret",
-            "For webhook: whsec_ and a key in Base64. A secret that the server generates is shown only once.");
+            "The webhook signing secret: whsec_ followed by a Base64 key. A secret that the server generates is shown"
+                    + " only once.");
     private static final Field NOTIFICATION_ID =
             string("id", "In the path the id of the channel; in the response that of the notification.");
-    public static final Field MESSAGE_IDS = array("message_ids", STRING, "Only these dead letters.");
+    public static final Field MESSAGE_IDS =
+            array("message_ids", STRING, "The message ids of the dead letters to redrive; all by default.");
     public static final Field DURATION_MS = integer(
                     "duration_ms", "The duration of the silence, as an alternative to ends_ms.")
             .range(1, Duration.ofDays(366));
@@ -77,7 +82,7 @@ public final class NotificationDescriptors {
             ATTEMPTS_MAX,
             BACKOFF_MS,
             LogCommandFields.CREATED_MS,
-            integer("waiting", "The notifications in its queue."),
+            integer("waiting", "The number of notifications in the channel's queue."),
             integer("dead_letters", "The number of dead-lettered notifications."),
             integer("dead_letters_dropped", "The dead letters that were removed because there were too many."),
             optional(
@@ -129,9 +134,9 @@ public final class NotificationDescriptors {
             .takes(NOTIFICATION_ID)
             .returns(
                     NOTIFICATION_ID,
-                    string("status", "How the attempt has ended within 2 seconds.")
+                    string("status", "The delivery status after waiting up to 2 seconds.")
                             .oneOf("delivered", "failed", "waiting"),
-                    optional(string("error", "Why it has failed or waits.")))
+                    optional(string("error", "Why the delivery failed or was postponed.")))
             .at(CommandRoute.post(PROJECT_PATH + "/alerts/channels/{id}/test"));
     public static final CommandSpec LIST_DEAD_NOTIFICATIONS = ALL.read(
                     "logs.list_dead_notifications", "Lists the dead letters of a channel.")

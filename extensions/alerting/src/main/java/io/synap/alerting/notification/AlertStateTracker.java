@@ -93,6 +93,7 @@ public final class AlertStateTracker {
             }
             Alert next = advanceMatchedAlert(policy, previous, match, silences, nowMillis);
             if (!next.status().equals(previous.status()) || next.notifiedMs() != previous.notifiedMs()) {
+                // The alert has started firing, or its suppressed notification can finally be sent.
                 changes.add(next.toTransition(FIRING));
             }
             alerts.add(next);
@@ -106,6 +107,7 @@ public final class AlertStateTracker {
                 .limit(cooldownAlertsMax)
                 .forEach(alert -> alerts.add(new Alert(
                         RESOLVED,
+                        // Keeps unmatched alerts that are still in their cooldown, with only their labels and times.
                         new AlertMatch(alert.finding().labels(), 0, "", ""),
                         alert.startedMs(),
                         null,

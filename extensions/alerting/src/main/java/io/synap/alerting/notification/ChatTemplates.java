@@ -113,8 +113,8 @@ final class ChatTemplates {
         return Map.of("type", "message", "attachments", List.of(attachment));
     }
 
-    private static Map<String, Object> teamsLine(String spacing, Object run) {
-        return Map.of("type", "RichTextBlock", "spacing", spacing, "inlines", List.of(run));
+    private static Map<String, Object> teamsLine(String spacing, Object textRun) {
+        return Map.of("type", "RichTextBlock", "spacing", spacing, "inlines", List.of(textRun));
     }
 
     /**

@@ -42,8 +42,13 @@ import java.util.regex.Pattern;
 final class NotificationChannelCommands {
     private static final int DEFAULT_ATTEMPTS_MAX = 12;
     private static final int DEFAULT_BACKOFF_MILLIS = 5_000;
+
+    /** The maximum number of channels per project. */
     private static final int CHANNELS_MAX = 20;
+
+    /** The maximum number of channels across all projects. */
     private static final int ALL_CHANNELS_MAX = 1000;
+
     private static final int RECIPIENTS_MAX = 20;
     private static final int ROOM_RETAINED_EVENTS = 10_000;
 
@@ -58,7 +63,10 @@ final class NotificationChannelCommands {
     private static final String REDACTED = "***";
     private static final String PAGERDUTY_URL = "https://events.pagerduty.com/v2/enqueue";
 
-    /** The feature level that custom headers and templated channel types require. */
+    /**
+     * The feature level (a version of the stored format) that custom headers, and channel types with their own payload
+     * format such as Slack, require.
+     */
     private static final int TEMPLATES_LEVEL = 6;
 
     /** The types of channel that take each argument. */
@@ -148,6 +156,10 @@ final class NotificationChannelCommands {
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }
 
+    /**
+     * Applies the request's settings to a channel, validates the result, and stores it. For a create request,
+     * {@code previous} holds the defaults.
+     */
     private NotificationChannel save(NotificationChannel previous, ExtensionRequest request) {
         TYPES_BY_ARGUMENT.forEach((argument, types) -> {
             if (request.arguments().hasNonNull(argument) && !types.contains(previous.type())) {
@@ -171,6 +183,7 @@ final class NotificationChannelCommands {
             throw ExtensionRequest.invalid("a channel needs room, url or to, as its type says");
         }
         if (request.has(SECRET)) {
+            // Decoding the key validates the secret's format.
             var _ = WebhookSignature.key(channel.secret());
         }
         if (!channel.hasSameReceiverAs(previous)) {
@@ -186,7 +199,7 @@ final class NotificationChannelCommands {
             features.use(TEMPLATES_LEVEL);
         }
         if (request.has(ROOM)) {
-            openRoom(request.caller(), channel.room());
+            authorizeAndCreateRoom(request.caller(), channel.room());
         }
         dispatcher.save(channel);
         return channel;
@@ -239,7 +252,7 @@ final class NotificationChannelCommands {
         }
     }
 
-    private void openRoom(ExtensionRequest.Caller caller, String room) {
+    private void authorizeAndCreateRoom(ExtensionRequest.Caller caller, String room) {
         caller.requireTargetRoom(Permission.WRITE, room);
         RoomHandle target = new RoomHandle(store.client(), room);
         if (target.infoIfExists().isEmpty()) {

@@ -69,7 +69,7 @@ final class NotificationDeliveryCommands {
     }
 
     void register(ExtensionHandler.Registry handlers) {
-        handlers.add(NotificationDescriptors.TEST_CHANNEL, request -> test(findChannel(request)));
+        handlers.add(NotificationDescriptors.TEST_CHANNEL, request -> sendTestNotification(findChannel(request)));
         handlers.add(NotificationDescriptors.LIST_DEAD_NOTIFICATIONS, this::list);
         handlers.add(NotificationDescriptors.REDRIVE_NOTIFICATIONS, this::redrive);
         handlers.add(NotificationDescriptors.PURGE_DEAD_NOTIFICATIONS, request -> {
@@ -78,13 +78,14 @@ final class NotificationDeliveryCommands {
         });
     }
 
+    /** Returns the requested channel, and re-creates its queue if that was deleted. */
     private NotificationChannel findChannel(ExtensionRequest request) {
         NotificationChannel channel = dispatcher.find(request.project(), request.text(ID));
         dispatcher.ensureQueue(channel.project(), channel.id());
         return channel;
     }
 
-    private ExtensionReply test(NotificationChannel channel) throws InterruptedIOException {
+    private ExtensionReply sendTestNotification(NotificationChannel channel) throws InterruptedIOException {
         long now = store.nowMillis();
         AlertNotificationPolicy policy = new AlertNotificationPolicy(
                 channel.project(), "test", "Test of " + channel.id(), "info", new TreeMap<>(), List.of(), 0, 0);

@@ -130,6 +130,8 @@ public final class NotificationDispatcher {
         batch.notification().ifPresent(notification -> {
             for (String id : policy.channels()) {
                 ensureQueue(policy.project(), id);
+                // A receiver that tracks individual alerts needs all transitions, split into pages. Other channels get
+                // one summary notification.
                 metadata.find(NotificationChannel.KIND, policy.project(), id)
                         .ifPresent(channel ->
                                 enqueue(channel, channel.tracksAlerts() ? batch.pages() : List.of(notification)));
@@ -190,6 +192,7 @@ public final class NotificationDispatcher {
 
     /** Creates the queue of a channel again if a client has deleted it. */
     void ensureQueue(String project, String id) {
+        // runIgnoring() returns false if the call failed with that error, so this tests whether the queue exists.
         if (!StorageCalls.runIgnoring(
                 ErrorCode.QUEUE_NOT_FOUND, () -> queues.length(NotificationChannel.queueName(project, id)))) {
             metadata.runExclusively(

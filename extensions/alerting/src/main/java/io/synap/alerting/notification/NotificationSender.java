@@ -43,7 +43,7 @@ final class NotificationSender {
     private final Clock clock;
     private final HttpAndMailTransport outboundTransport;
 
-    /** @param roomPublisher publishes an event to a room */
+    /** Creates a sender. @param roomPublisher publishes an event to a room (a stream) */
     NotificationSender(
             BiConsumer<String, NewEvent<byte[]>> roomPublisher,
             NotificationSettings settings,
@@ -119,16 +119,16 @@ final class NotificationSender {
                                 clock.instant().getEpochSecond(),
                                 body),
                         body);
-            case NotificationChannel.SLACK -> post(channel, ChatTemplates.slack(notification));
-            case NotificationChannel.DISCORD -> post(channel, ChatTemplates.discord(notification));
-            case NotificationChannel.TEAMS -> post(channel, ChatTemplates.teams(notification));
+            case NotificationChannel.SLACK -> postJson(channel, ChatTemplates.slack(notification));
+            case NotificationChannel.DISCORD -> postJson(channel, ChatTemplates.discord(notification));
+            case NotificationChannel.TEAMS -> postJson(channel, ChatTemplates.teams(notification));
             case NotificationChannel.ALERTMANAGER ->
-                post(channel, IncidentTemplates.alertmanager(notification, clock.instant()));
+                postJson(channel, IncidentTemplates.alertmanager(notification, clock.instant()));
             case NotificationChannel.PAGERDUTY -> {
                 for (JsonNode event : IncidentTemplates.pagerDuty(notification, channel.secret())) {
                     String digest = SnakeCaseJson.digest(event);
                     if (!progress.done.contains(digest)) {
-                        post(channel, event);
+                        postJson(channel, event);
                         progress.done.add(digest);
                         extendLease.run();
                     }
@@ -138,7 +138,7 @@ final class NotificationSender {
         }
     }
 
-    private void post(NotificationChannel channel, Object payload) throws IOException, InterruptedException {
+    private void postJson(NotificationChannel channel, Object payload) throws IOException, InterruptedException {
         post(channel, Map.of("content-type", "application/json", "user-agent", "Synap"), SnakeCaseJson.write(payload));
     }
 
@@ -146,6 +146,7 @@ final class NotificationSender {
             throws IOException, InterruptedException {
         Map<String, String> headers = new HashMap<>(defaultHeaders);
         headers.putAll(channel.headers());
+        // These values are redacted from the receiver's response.
         List<String> secrets = Stream.concat(Stream.of(channel.secret()), channel.headers().values().stream())
                 .toList();
         WebhookResponse response = webhooks.send(endpoint(channel), headers, body, secrets, TIMEOUT);
@@ -185,7 +186,7 @@ final class NotificationSender {
             Runnable extendLease)
             throws IOException, InterruptedException {
         if (progress.done.isEmpty() && channel.to().size() > 1) {
-            progress.done.addAll(sendMail(channel.to(), notification));
+            progress.done.addAll(sendOneMail(channel.to(), notification));
         }
         DeliveryException retryableFailure = null;
         for (String recipient : channel.to()) {
@@ -194,7 +195,7 @@ final class NotificationSender {
             }
             extendLease.run();
             try {
-                progress.done.addAll(sendMail(List.of(recipient), notification));
+                progress.done.addAll(sendOneMail(List.of(recipient), notification));
             } catch (DeliveryException e) {
                 if (e.isPermanent()) {
                     progress.done.add(recipient);
@@ -217,7 +218,7 @@ final class NotificationSender {
         }
     }
 
-    private List<String> sendMail(List<String> to, AlertNotification notification)
+    private List<String> sendOneMail(List<String> to, AlertNotification notification)
             throws IOException, InterruptedException {
         return WebhookClient.await(
                 outboundTransport.mail(notification.id(), to, notification.subject(), notification.text()), TIMEOUT);

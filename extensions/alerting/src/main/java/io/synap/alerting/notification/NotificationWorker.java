@@ -70,11 +70,14 @@ final class NotificationWorker {
 
     // The delivery thread, or null while idle. This and the following fields are guarded by this.
     private @Nullable Thread thread;
-    private boolean woken;
+    private boolean isWakeUpPending;
     private boolean closed;
     private @Nullable Attempt lastAttempt;
-    private long waiting;
-    private long deadLetters;
+
+    /** This worker's current contribution to the server-wide queue depth gauge. */
+    private long reportedQueueDepth;
+
+    private long reportedDeadLetters;
 
     NotificationWorker(
             LogProjectStore store,
@@ -100,7 +103,7 @@ final class NotificationWorker {
 
     /** Makes the worker check its queue, and starts its thread if necessary. */
     synchronized void wake() {
-        woken = true;
+        isWakeUpPending = true;
         if (thread == null && !closed) {
             thread = Thread.ofVirtual().name("synap-logs-channel").start(this::run);
         }
@@ -137,9 +140,13 @@ final class NotificationWorker {
         }
     }
 
+    /**
+     * Clears the wake-up flag, and returns whether the thread should continue. If not, it marks the worker as idle, so
+     * that the next {@link #wake} starts a thread.
+     */
     private synchronized boolean consumeWakeUp() {
-        boolean shouldContinue = woken && !closed;
-        woken = false;
+        boolean shouldContinue = isWakeUpPending && !closed;
+        isWakeUpPending = false;
         thread = shouldContinue ? thread : null;
         return shouldContinue;
     }
@@ -246,6 +253,7 @@ final class NotificationWorker {
             NotificationChannel channel, Delivery<byte[]> delivery, DeliveryProgress progress, String error) {
         saveProgress(delivery.messageId(), progress);
         int attemptsLeft = delivery.maxDeliveries() - delivery.deliveryCount();
+        // progress.done includes permanently refused recipients, so any surplus has received the email.
         boolean isPartlyMailed =
                 channel.type().equals(NotificationChannel.EMAIL) && progress.done.size() > progress.refusals.size();
         if (isPartlyMailed && attemptsLeft > 0 && delivery.orderingKey().isPresent()) {
@@ -293,14 +301,14 @@ final class NotificationWorker {
         if (!closed) {
             updateGauges(stats.depth(), stats.deadLetters());
         }
-        return waiting > 0;
+        return reportedQueueDepth > 0;
     }
 
     private void updateGauges(long waitingCount, long deadLetterCount) {
-        counters.waiting.addAndGet(waitingCount - waiting);
-        counters.deadLetters.addAndGet(deadLetterCount - deadLetters);
-        waiting = waitingCount;
-        deadLetters = deadLetterCount;
+        counters.waiting.addAndGet(waitingCount - reportedQueueDepth);
+        counters.deadLetters.addAndGet(deadLetterCount - reportedDeadLetters);
+        reportedQueueDepth = waitingCount;
+        reportedDeadLetters = deadLetterCount;
     }
 
     /** Stops the worker. A running attempt is interrupted, and its message is redelivered later. */

@@ -77,6 +77,7 @@ record AlertConditionSpec(
             throw ExtensionRequest.invalid("threshold is missing");
         }
         long minCount = type != AlertRuleType.REQUESTS || metric.equals("count") ? 0 : 1;
+        // "unknown" is the lowest log level, so all records match by default.
         return new AlertConditionSpec(
                 type,
                 "",
@@ -122,7 +123,7 @@ record AlertConditionSpec(
                         ? request.choice(METRIC, metric, RequestAlertCondition.METRICS)
                         : request.line(METRIC, metric),
                 request.integer(MIN_COUNT, minCount, 0, Integer.MAX_VALUE));
-        updated.check();
+        updated.validate();
         return updated;
     }
 
@@ -134,8 +135,9 @@ record AlertConditionSpec(
         return number;
     }
 
-    private void check() {
+    private void validate() {
         if (type != AlertRuleType.REQUESTS && type != AlertRuleType.PERFORMANCE) {
+            // Building the predicate validates the filters.
             var _ = filter();
         }
         groupBy.forEach(label -> AlertArgumentParser.checkLabelName("group_by", label));
@@ -172,7 +174,8 @@ record AlertConditionSpec(
             if (name.startsWith(PATTERN_ID)) {
                 throw ExtensionRequest.invalid("filters cannot name a pattern; use the argument pattern_id");
             }
-            // An explicit operator makes the query reject unknown fields.
+            // Filter names have the form field__operator. Adding an explicit operator makes the query reject unknown
+            // fields.
             arguments.put(name.equals("search") || name.contains("__") ? name : name + "__eq", value);
         });
         return arguments;

@@ -30,12 +30,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the commands that create, list, update, dry-run and delete alert rules, and list active alerts. Thread-safe.
+ *
+ * <p>A rule's {@code trigger()} is its condition, and its {@code origin()} is its notification policy: name, severity,
+ * labels and channels.
  */
 final class AlertRuleCommands {
+    /** The maximum number of rules per project. */
     private static final int RULES_MAX = 1000;
+
     private static final int ALL_RULES_MAX = 5000;
 
-    private record Row(AlertRule rule, AlertRuleState.Status status, String error, int groupsMax) {
+    private record RuleWithStatus(AlertRule rule, AlertRuleState.Status status, String error, int groupsMax) {
         String state() {
             if (!rule.enabled()) {
                 return "disabled";
@@ -59,13 +64,13 @@ final class AlertRuleCommands {
             long startedMs,
             @Nullable String suppressed) {}
 
-    private static final ListQuerySchema<Row> RULE_LIST_SCHEMA = ListQuerySchema.<Row>of(
+    private static final ListQuerySchema<RuleWithStatus> RULE_LIST_SCHEMA = ListQuerySchema.<RuleWithStatus>of(
                     "id", row -> row.rule().id())
             .text("name", row -> row.rule().origin().name())
             .text("type", row -> row.rule().trigger().type().text())
             .text("severity", row -> row.rule().origin().severity())
-            .text("state", Row::state)
-            .text("last_error", Row::error)
+            .text("state", RuleWithStatus::state)
+            .text("last_error", RuleWithStatus::error)
             .time("created_ms", row -> row.rule().createdMs())
             .searching("id", "name");
 
@@ -133,6 +138,7 @@ final class AlertRuleCommands {
                 request, store.nowMillis(), rooms.records().info().nextOffset());
         rule.origin().channels().forEach(id -> dispatcher.requireChannel(request.project(), id));
         if (!rule.trigger().type().readsRecords()) {
+            // Creating the condition validates its settings.
             var _ = alertService.createCondition(rule);
         }
         return rule;
@@ -145,6 +151,7 @@ final class AlertRuleCommands {
             saved = metadata.exclusively(() -> {
                 AlertRule stored = baseRule.get();
                 AlertRule rule = applyRequest(stored, request);
+                // Notifications contain log text, so a change that can reveal more of it requires read permission.
                 if (rule.disclosesMoreThan(stored)) {
                     request.caller().require(Permission.READ, request.project());
                 }
@@ -200,33 +207,34 @@ final class AlertRuleCommands {
         return ALERT_LIST_SCHEMA.query(request, activeAlerts, row -> row);
     }
 
-    private Stream<Row> rows(String project) {
+    private Stream<RuleWithStatus> rows(String project) {
         List<AlertRule> rules =
                 metadata.list(AlertRule.KIND, metadata.project(project).id());
         return rules.stream().map(rowMapper(project, rules.size()));
     }
 
-    private Function<AlertRule, Row> rowMapper(String project, int ruleCount) {
+    private Function<AlertRule, RuleWithStatus> rowMapper(String project, int ruleCount) {
         Map<String, AlertRuleState.Status> statuses = alertService.statuses(project);
         String error = alertService.error(project);
         int groupsMax = AlertService.ruleGroupsMax(alertService.projectGroupsMax(), ruleCount);
         return rule -> {
             AlertRuleState.Status status = statuses.getOrDefault(rule.id(), AlertRuleState.Status.NONE);
-            return new Row(rule, status, error.isEmpty() ? status.error() : error, groupsMax);
+            return new RuleWithStatus(rule, status, error.isEmpty() ? status.error() : error, groupsMax);
         };
     }
 
     private ExtensionReply replyWithRule(ExtensionRequest request, AlertRule rule) {
         String project = rule.origin().project();
-        Row row = rowMapper(project, metadata.list(AlertRule.KIND, project).size())
+        RuleWithStatus row = rowMapper(
+                        project, metadata.list(AlertRule.KIND, project).size())
                 .apply(rule);
         // The rule's state reveals whether the logs match, so it requires read permission.
         boolean mayRead = request.caller().hasPermission(Permission.READ, project);
         return ExtensionReply.of(
-                toJson(mayRead ? row : new Row(rule, AlertRuleState.Status.NONE, "", row.groupsMax())));
+                toJson(mayRead ? row : new RuleWithStatus(rule, AlertRuleState.Status.NONE, "", row.groupsMax())));
     }
 
-    private static ObjectNode toJson(Row row) {
+    private static ObjectNode toJson(RuleWithStatus row) {
         AlertRule rule = row.rule();
         AlertRuleState.Status status = row.status();
         ObjectNode json = SnakeCaseJson.object(rule.origin());

@@ -38,12 +38,18 @@ final class AlertRuleEvaluator {
     /** Null while the rule is disabled or deleted. */
     private @Nullable AlertCondition condition;
 
-    /** Identifies the version of the rule's condition. When it changes, counting starts again. */
-    private long sinceMillis;
+    /**
+     * The time at which the rule's condition took effect. It serves as the condition's version: when it changes,
+     * counting starts again.
+     */
+    private long conditionSinceMillis;
 
     private long intervalMillis;
-    private long offset;
+    private long nextRecordOffset;
+
+    /** The window counters from the checkpoint, held until the condition is created. */
     private List<LogCountAlertCondition.Group> storedGroups = List.of();
+
     private boolean hasLostRecords;
     private volatile AlertRuleState.Status status = AlertRuleState.Status.NONE;
 
@@ -51,7 +57,7 @@ final class AlertRuleEvaluator {
     private long dueMillis;
 
     /** The table offset of the last checkpoint, or -1 if there is none. */
-    private long stateOffset = -1;
+    private long checkpointTableOffset = -1;
 
     private long checkpointMillis;
     private long checkpointRecordOffset;
@@ -70,12 +76,12 @@ final class AlertRuleEvaluator {
 
     /** Resumes from a checkpoint and publishes its pending outbox. */
     void restore(AlertRuleState state, long tableOffset) {
-        sinceMillis = state.sinceMs();
-        offset = state.offset();
+        conditionSinceMillis = state.sinceMs();
+        nextRecordOffset = state.offset();
         storedGroups = state.groups();
         status = state.status();
-        stateOffset = tableOffset;
-        checkpointRecordOffset = offset;
+        checkpointTableOffset = tableOffset;
+        checkpointRecordOffset = nextRecordOffset;
         if (state.outbox() != null) {
             dispatcher.publish(state.outbox());
             checkpoint(null);
@@ -84,6 +90,7 @@ final class AlertRuleEvaluator {
 
     /** Applies the current rule definition. @param rule the rule from the metadata store, or null if it was deleted */
     void syncWithRule(@Nullable AlertRule rule, Function<AlertRule, AlertCondition> conditionFactory) {
+        // origin() is the rule's notification policy. A deleted rule keeps its last policy, to resolve its alerts.
         policy = rule == null ? policy : rule.origin();
         if (rule == null || !rule.enabled()) {
             condition = null;
@@ -95,9 +102,9 @@ final class AlertRuleEvaluator {
                     : 0;
             return;
         }
-        if (sinceMillis != rule.sinceMs()) {
-            sinceMillis = rule.sinceMs();
-            offset = rule.firstOffset();
+        if (conditionSinceMillis != rule.sinceMs()) {
+            conditionSinceMillis = rule.sinceMs();
+            nextRecordOffset = rule.firstOffset();
             storedGroups = List.of();
             condition = null;
         }
@@ -107,7 +114,7 @@ final class AlertRuleEvaluator {
         intervalMillis = rule.intervalMs();
         if (condition == null) {
             condition = rule.trigger().type().readsRecords()
-                    ? new LogCountAlertCondition(rule.trigger(), sinceMillis, storedGroups)
+                    ? new LogCountAlertCondition(rule.trigger(), conditionSinceMillis, storedGroups)
                     : conditionFactory.apply(rule);
             storedGroups = List.of();
         }
@@ -124,26 +131,31 @@ final class AlertRuleEvaluator {
 
     /** Returns the next record offset to consume, or {@code Long.MAX_VALUE} if the rule reads no records. */
     long offset() {
-        return condition instanceof LogCountAlertCondition ? offset : Long.MAX_VALUE;
+        return condition instanceof LogCountAlertCondition ? nextRecordOffset : Long.MAX_VALUE;
     }
 
+    /** Skips records that retention removed before they were read. The next evaluation reports the loss as an error. */
     void skipTo(long firstOffset) {
         if (offset() < firstOffset) {
-            offset = firstOffset;
+            nextRecordOffset = firstOffset;
             hasLostRecords = true;
         }
     }
 
+    /** Counts a batch of log records, unless the rule has already consumed it or reads no records. */
     void add(AlertLogReader.Event event, PatternIdResolver patterns, int groupsMax) {
-        if (condition instanceof LogCountAlertCondition countCondition && event.offset() >= offset) {
+        if (condition instanceof LogCountAlertCondition countCondition && event.offset() >= nextRecordOffset) {
             countCondition.add(event, patterns, groupsMax);
-            offset = event.offset() + 1;
+            nextRecordOffset = event.offset() + 1;
         }
     }
 
     /**
-     * Evaluates the condition and publishes alert transitions. {@link AlertCondition.EvaluationContext} explains the
-     * timestamps.
+     * Evaluates the condition and publishes alert transitions.
+     *
+     * @param watermarkMillis all records received before this time have been processed
+     * @param ingestingSinceMillis the start of uninterrupted ingestion; a lack of records before it proves nothing
+     * @param groupsMax the maximum number of label groups to track
      */
     void evaluate(long watermarkMillis, long ingestingSinceMillis, int groupsMax, List<AlertSilence> silences) {
         long now = store.nowMillis();
@@ -154,7 +166,7 @@ final class AlertRuleEvaluator {
         AlertRuleState.Status previous = status;
         AlertCondition.EvaluationContext context = new AlertCondition.EvaluationContext(
                 watermarkMillis,
-                Math.max(previous.untilMs(), sinceMillis),
+                Math.max(previous.untilMs(), conditionSinceMillis),
                 ingestingSinceMillis,
                 previous.labelsWithStatus(AlertStateTracker.FIRING),
                 groupsMax);
@@ -175,6 +187,7 @@ final class AlertRuleEvaluator {
         }
         (error.isEmpty() ? counters.evaluations : counters.failedEvaluations).increment();
         if (outcome.isEmpty()) {
+            // The evaluation failed or was skipped, so the alerts and the watermark (untilMs) stay unchanged.
             status = new AlertRuleState.Status(
                     previous.alerts(), now, previous.untilMs(), error, previous.groupsOmitted());
             return;
@@ -198,7 +211,7 @@ final class AlertRuleEvaluator {
         } else if (!status.labelsWithStatus(AlertStateTracker.PENDING)
                         .equals(previous.labelsWithStatus(AlertStateTracker.PENDING))
                 || (now - checkpointMillis >= CHECKPOINT_INTERVAL_MILLIS
-                        && (offset != checkpointRecordOffset || offset() == Long.MAX_VALUE))) {
+                        && (nextRecordOffset != checkpointRecordOffset || offset() == Long.MAX_VALUE))) {
             checkpoint(null);
         }
     }
@@ -210,16 +223,17 @@ final class AlertRuleEvaluator {
     private void checkpoint(@Nullable AlertTransitionBatch outbox) {
         List<LogCountAlertCondition.Group> groups =
                 condition instanceof LogCountAlertCondition countCondition ? countCondition.groups() : storedGroups;
-        AlertRuleState state = new AlertRuleState(policy, sinceMillis, offset, groups, status, outbox);
-        stateOffset = (outbox == null ? table : table.durable()).put("state", policy.id(), state);
+        AlertRuleState state =
+                new AlertRuleState(policy, conditionSinceMillis, nextRecordOffset, groups, status, outbox);
+        checkpointTableOffset = (outbox == null ? table : table.durable()).put("state", policy.id(), state);
         checkpointMillis = store.nowMillis();
-        checkpointRecordOffset = offset;
+        checkpointRecordOffset = nextRecordOffset;
     }
 
     /** Removes the state of a deleted rule. */
     void remove() {
-        if (stateOffset >= 0) {
-            table.remove(stateOffset);
+        if (checkpointTableOffset >= 0) {
+            table.remove(checkpointTableOffset);
         }
     }
 }

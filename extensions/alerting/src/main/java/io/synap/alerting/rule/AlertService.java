@@ -40,13 +40,16 @@ public final class AlertService implements ExtensionService {
     private static final int PROJECT_GROUPS_MAX = 10_000;
     private static final int RULE_GROUPS_MIN = 5;
 
-    /** The state of a rule must fit into one event. */
+    /**
+     * The maximum number of label groups per rule. It is bounded because a rule's checkpoint must fit into one stream
+     * event.
+     */
     private static final int RULE_GROUPS_MAX = 200;
 
     private final AlertCounters counters;
     private final LogProjectStore store;
     private final LogSearchIndex index;
-    private final LiveIncidentMonitor incidents;
+    private final LiveIncidentMonitor incidentMonitor;
     private final ServerMetricSource serverMetrics;
     private final NotificationDispatcher dispatcher;
     private final Map<String, ProjectAlertEvaluator> evaluators = new ConcurrentHashMap<>();
@@ -68,7 +71,7 @@ public final class AlertService implements ExtensionService {
         this.counters = counters;
         this.serverMetrics = serverMetrics;
         this.index = index;
-        this.incidents = new LiveIncidentMonitor(store);
+        this.incidentMonitor = new LiveIncidentMonitor(store);
         this.store = store;
         this.dispatcher = new NotificationDispatcher(store, counters, settings, outboundTransport, this::firingAlerts);
     }
@@ -120,7 +123,7 @@ public final class AlertService implements ExtensionService {
             started = false;
             stopped = List.copyOf(evaluators.values());
             evaluators.clear();
-            incidents.clear();
+            incidentMonitor.clear();
             stopped.forEach(ProjectAlertEvaluator::stop);
             if (executor != null) {
                 executor.shutdown();
@@ -152,7 +155,10 @@ public final class AlertService implements ExtensionService {
         }
     }
 
-    /** Called after a rule of a project has changed. */
+    /**
+     * Schedules an immediate evaluation after a project's rules have changed. Creates the thread pool and the project's
+     * evaluator on first use.
+     */
     synchronized void onRulesChanged(String project) {
         if (!started) {
             return;
@@ -204,7 +210,7 @@ public final class AlertService implements ExtensionService {
         }
         return rule.trigger().type() == AlertRuleType.QUERY
                 ? new LogQlAlertCondition(store, index, project, rule.trigger())
-                : new AnomalyAlertCondition(store, incidents, project, rule.trigger());
+                : new AnomalyAlertCondition(store, incidentMonitor, project, rule.trigger());
     }
 
     int projectGroupsMax() {

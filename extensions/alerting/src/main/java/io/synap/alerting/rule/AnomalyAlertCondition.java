@@ -21,10 +21,13 @@ import java.util.stream.Stream;
 
 /**
  * Turns log anomalies into alerts. A <em>finding</em> is one detected anomaly. An <em>incident</em> groups related
- * findings; its first finding is the probable cause.
+ * findings; its first finding is the probable cause. The findings of an incident have a {@code change()}, which
+ * describes the affected service and when the change began. An incident can also <em>explain</em> standalone findings,
+ * which then raise no alert of their own.
  *
  * <p>This raises one alert per incident, and one per kind and pattern for the other findings. An alert keeps its labels
- * for the whole incident, even if the probable cause changes. Confined to one thread at a time.
+ * for the whole incident, even if the probable cause changes. An empty result skips the evaluation, which keeps the
+ * current alerts. Confined to one thread at a time.
  */
 final class AnomalyAlertCondition implements AlertCondition {
     /** Evaluation is skipped above this lag, because unprocessed lines would look like a drop in volume. */
@@ -54,6 +57,8 @@ final class AnomalyAlertCondition implements AlertCondition {
         if (now - context.watermarkMillis() > LAG_MILLIS_MAX) {
             return Optional.empty();
         }
+        // The watermark is the time up to which records are processed. The window reaches back at least to the previous
+        // one, so that no period is missed.
         Duration window = Duration.ofMillis(Math.max(spec.windowMs(), now - context.previousWatermarkMillis()));
         return toOutcome(
                 monitor.evaluate(project, window, AnomalySensitivity.of(spec.sensitivity())),
@@ -61,7 +66,8 @@ final class AnomalyAlertCondition implements AlertCondition {
                 now - window.toMillis());
     }
 
-    private Optional<Outcome> toOutcome(LiveIncidentMonitor.Result result, EvaluationContext context, long fromMillis) {
+    private Optional<Outcome> toOutcome(
+            LiveIncidentMonitor.Result result, EvaluationContext context, long windowStartMillis) {
         Map<Map<String, String>, AnomalyFinding> findingsByLabels = new LinkedHashMap<>();
         List<AnomalyFinding> standaloneFindings = new ArrayList<>(result.others());
         for (LogIncident incident : result.incidents()) {
@@ -77,10 +83,10 @@ final class AnomalyAlertCondition implements AlertCondition {
                 standaloneFindings.removeAll(explainedFindings);
                 AnomalyFinding cause = incident.findings().getFirst();
                 // A lack of records during server downtime must not resolve the alert.
-                boolean isUnobserved = !existingAlerts.isEmpty()
-                        && fromMillis < context.ingestingSinceMillis()
+                boolean isOngoingAcrossOutage = !existingAlerts.isEmpty()
+                        && windowStartMillis < context.ingestingSinceMillis()
                         && incident.isOngoing();
-                if (incident.toMillis() > fromMillis || isUnobserved) {
+                if (incident.toMillis() > windowStartMillis || isOngoingAcrossOutage) {
                     (existingAlerts.isEmpty() ? List.of(labels(cause)) : existingAlerts)
                             .forEach(labels -> findingsByLabels.putIfAbsent(labels, cause));
                 }
@@ -108,22 +114,27 @@ final class AnomalyAlertCondition implements AlertCondition {
      */
     private boolean canBeMissingIncident(
             Map<String, String> labels, Map<Map<String, String>, AnomalyFinding> findingsByLabels) {
-        AnomalyFinding earlier = previousFindings.get(labels);
+        AnomalyFinding previousFinding = previousFindings.get(labels);
         AnomalyFinding current = findingsByLabels.get(labels);
-        return earlier == null
+        // Without a previous finding, as after a failover, any vanished alert qualifies. Otherwise the alert must have
+        // been part of an incident, and no longer be.
+        return previousFinding == null
                 ? current == null
-                : earlier.change() != null && (current == null || current.change() == null);
+                : previousFinding.change() != null && (current == null || current.change() == null);
     }
 
     /** Matches an alert to an incident by its previous finding or, after a failover, by its labels alone. */
     private boolean belongsToIncident(
             Map<String, String> labels, LogIncident incident, List<AnomalyFinding> explainedFindings) {
-        AnomalyFinding earlier = previousFindings.get(labels);
-        if (earlier != null) {
-            return earlier.change() == null
-                    ? incident.explains(earlier, MINUTE_MILLIS)
-                    : Math.abs(earlier.change().beganMs() - incident.fromMillis()) <= MINUTE_MILLIS
-                            || (earlier.fromMs() >= incident.fromMillis() && earlier.fromMs() < incident.toMillis());
+        AnomalyFinding previousFinding = previousFindings.get(labels);
+        if (previousFinding != null) {
+            // A standalone finding must be explained by the incident. Any other must have begun within a minute of the
+            // incident's start, or during the incident.
+            return previousFinding.change() == null
+                    ? incident.explains(previousFinding, MINUTE_MILLIS)
+                    : Math.abs(previousFinding.change().beganMs() - incident.fromMillis()) <= MINUTE_MILLIS
+                            || (previousFinding.fromMs() >= incident.fromMillis()
+                                    && previousFinding.fromMs() < incident.toMillis());
         }
         return incident.hasPattern(labels.getOrDefault(AlertConditionSpec.PATTERN_ID, ""))
                 || Stream.concat(incident.findings().stream(), explainedFindings.stream())
@@ -155,9 +166,10 @@ final class AnomalyAlertCondition implements AlertCondition {
         AnomalyFinding.Change change = finding.change();
         String example = Objects.requireNonNullElse(finding.template(), "");
         if (change != null) {
-            TextRedactor redaction = store.newRedactor();
-            redaction.learn(change.evidence());
-            example = redaction.apply(Objects.requireNonNullElse(
+            TextRedactor redactor = store.newRedactor();
+            // Learns the secrets in the evidence first, so that they are also redacted in the exception text.
+            redactor.learn(change.evidence());
+            example = redactor.apply(Objects.requireNonNullElse(
                     change.exception(), change.evidence().isEmpty() ? example : change.evidence()));
         }
         return new AlertMatch(new TreeMap<>(labels), finding.score(), finding.explanation(), example);

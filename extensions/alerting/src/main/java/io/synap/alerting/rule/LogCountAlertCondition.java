@@ -51,6 +51,8 @@ final class LogCountAlertCondition implements AlertCondition {
     private final List<String> groupBy;
     private final long bucketMillis;
     private final Map<Map<String, String>, Group> groups = new LinkedHashMap<>();
+
+    /** The time at which the condition took effect. An absence is measured from this time at the earliest. */
     private long sinceMillis;
 
     LogCountAlertCondition(AlertConditionSpec spec, long sinceMillis, List<Group> stored) {
@@ -76,15 +78,16 @@ final class LogCountAlertCondition implements AlertCondition {
     }
 
     void add(AlertLogReader.Event event, PatternIdResolver patterns, int groupsMax) {
+        // firstOfPatterns() returns only the records that introduced a previously unseen pattern.
         for (Found record : spec.matchesUnseenPatterns() ? event.firstOfPatterns() : event.records()) {
             if (filter.test(record)
                     && (spec.patternId().isEmpty() || patterns.areSame(record.patternId(), spec.patternId()))) {
-                add(record, event.receivedMillis(), groupOf(record, groupsMax));
+                countRecord(record, event.receivedMillis(), groupOf(record, groupsMax));
             }
         }
     }
 
-    private void add(Found record, long millis, Group group) {
+    private void countRecord(Found record, long millis, Group group) {
         if (group.lastMs != millis) {
             group.example = TextTruncation.line(record.entry().body());
         }
@@ -116,8 +119,9 @@ final class LogCountAlertCondition implements AlertCondition {
         if (group != null) {
             return group;
         }
-        SortedMap<String, String> bounded = AlertMatch.truncateLabels(labels);
-        SortedMap<String, String> key = groups.size() < groupsMax || groups.containsKey(bounded) ? bounded : OVERFLOW;
+        SortedMap<String, String> truncatedLabels = AlertMatch.truncateLabels(labels);
+        SortedMap<String, String> key =
+                groups.size() < groupsMax || groups.containsKey(truncatedLabels) ? truncatedLabels : OVERFLOW;
         return groups.computeIfAbsent(key, absent -> {
             Group created = new Group();
             created.labels = key;
@@ -148,10 +152,14 @@ final class LogCountAlertCondition implements AlertCondition {
         return Optional.of(new Outcome(matches, 0));
     }
 
+    /**
+     * Returns the groups that exceeded the threshold at any time since the last evaluation. It also resets their peaks,
+     * and evicts groups with an empty window.
+     */
     private List<AlertMatch> findGroupsAboveThreshold(EvaluationContext context) {
         List<AlertMatch> matches = new ArrayList<>();
         String noun = spec.matchesUnseenPatterns() ? "unseen pattern" : "record";
-        String limit =
+        String thresholdNote =
                 spec.type() == AlertRuleType.RATE ? ", more than " + AlertCondition.formatNumber(spec.threshold()) : "";
         for (Group group : groups.values()) {
             long count = Math.max(group.peak, countInWindow(group, context.watermarkMillis()));
@@ -159,7 +167,7 @@ final class LogCountAlertCondition implements AlertCondition {
             if (count > spec.threshold()) {
                 String summary = count + " " + noun + (count == 1 ? "" : "s") + " in "
                         + AlertCondition.formatDuration(spec.windowMs());
-                matches.add(toMatch(group, count, summary + limit, context));
+                matches.add(toMatch(group, count, summary + thresholdNote, context));
             }
         }
         groups.values().removeIf(group -> countInWindow(group, context.watermarkMillis()) == 0);
@@ -170,8 +178,10 @@ final class LogCountAlertCondition implements AlertCondition {
         long from = context.watermarkMillis() - spec.windowMs();
         groups.values().removeIf(group -> !group.labels.isEmpty() && group.lastMs < from - GROUP_EXPIRY_MILLIS);
         List<AlertMatch> matches = new ArrayList<>();
+        // If no record has matched, an unlabelled placeholder group lets the absence alert fire.
         for (Group group : groups.isEmpty() ? List.of(new Group()) : groups.values()) {
             long lastSeenMillis = Math.max(group.lastMs, sinceMillis);
+            // An absence does not raise an alert if an ingestion outage could have caused it.
             if (lastSeenMillis <= from && context.isAbsenceReliable(group.labels, from)) {
                 String summary = "no record since " + Instant.ofEpochSecond(lastSeenMillis / 1000);
                 matches.add(toMatch(group, (context.watermarkMillis() - lastSeenMillis) / 1000, summary, context));

@@ -50,14 +50,19 @@ final class LogQlAlertCondition implements AlertCondition {
     private long lookbackMillis;
     private boolean hasTimedOut;
 
-    /** @throws SynapException INVALID_ARGUMENT if the query is invalid */
+    /**
+     * Creates the condition, and runs its query once without data to learn its time ranges.
+     *
+     * @throws SynapException INVALID_ARGUMENT if the query is invalid
+     */
     LogQlAlertCondition(LogProjectStore store, LogSearchIndex index, String project, AlertConditionSpec spec) {
         this.store = store;
         this.index = index;
         this.project = project;
         this.spec = spec;
-        boolean holdsWithoutLines = parseQuery().metrics(this::probe, QueryTimeSteps.at(PROBE_NANOS)).series().stream()
-                .anyMatch(series -> spec.meetsThreshold(series.value(0)));
+        boolean holdsWithoutLines =
+                parseQuery().metrics(this::recordScanRange, QueryTimeSteps.at(PROBE_NANOS)).series().stream()
+                        .anyMatch(series -> spec.meetsThreshold(series.value(0)));
         // Besides the rule's operator, a "<" comparison in the query, outside string literals, can also match low
         // values.
         canFireOnMissingLines = holdsWithoutLines
@@ -74,7 +79,8 @@ final class LogQlAlertCondition implements AlertCondition {
     }
 
     /** A line source that returns no lines, and only records the time ranges that the query scans. */
-    private boolean probe(LogQlLineSource.Scan scan, LogQlLineSource.Order order, Predicate<LabeledLogLine> reader) {
+    private boolean recordScanRange(
+            LogQlLineSource.Scan scan, LogQlLineSource.Order order, Predicate<LabeledLogLine> reader) {
         shortestRangeMillis =
                 Math.min(shortestRangeMillis, Math.ceilDiv(scan.toNanos() - scan.fromNanos(), NANOS_PER_MILLI));
         lookbackMillis = Math.max(lookbackMillis, Math.ceilDiv(PROBE_NANOS - scan.fromNanos(), NANOS_PER_MILLI));
@@ -86,27 +92,30 @@ final class LogQlAlertCondition implements AlertCondition {
         if (index.awaitedLag(project).millis() > spec.delayMs() + INDEX_WAIT_MILLIS) {
             return Optional.empty();
         }
-        long end = context.watermarkMillis() - spec.delayMs();
+        // The watermark is the time up to which received lines have been processed.
+        long endMillis = context.watermarkMillis() - spec.delayMs();
         IndexedLogQlSource source = new IndexedLogQlSource(store, index, project, QUERY_TIMEOUT);
-        long start = System.nanoTime();
+        long startNanos = System.nanoTime();
         // Evaluate only the latest instant (span 0) if missing lines can fire the alert, or if the previous query timed
         // out.
         LogQlMetricResult result = parseQuery()
                 .metrics(
                         source,
                         steps(
-                                end,
+                                endMillis,
                                 canFireOnMissingLines || hasTimedOut
                                         ? 0
                                         : context.watermarkMillis() - context.previousWatermarkMillis()));
-        hasTimedOut = System.nanoTime() - start > QUERY_TIMEOUT.toNanos();
+        hasTimedOut = System.nanoTime() - startNanos > QUERY_TIMEOUT.toNanos();
         if (result.isPartial()) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, String.join(" ", source.warnings()));
         }
         List<AlertMatch> matches = new ArrayList<>();
         for (LogQlSeries series : result.series()) {
             SortedMap<String, String> labels = AlertMatch.truncateLabels(series.labels());
-            if (!canFireOnMissingLines || context.isAbsenceReliable(labels, end - lookbackMillis)) {
+            // Skips a series whose low value may be due to an ingestion outage. Otherwise reports the latest step that
+            // meets the threshold.
+            if (!canFireOnMissingLines || context.isAbsenceReliable(labels, endMillis - lookbackMillis)) {
                 IntStream.range(0, result.steps().count())
                         .filter(step -> series.has(step) && spec.meetsThreshold(series.value(step)))
                         .max()

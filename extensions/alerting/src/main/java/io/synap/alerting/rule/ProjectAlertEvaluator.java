@@ -47,7 +47,10 @@ final class ProjectAlertEvaluator {
     private final LogProjectRooms rooms;
     private final AtomicLong dueMillis = new AtomicLong();
     private final Map<String, AlertRuleEvaluator> evaluators = new ConcurrentHashMap<>();
+
+    /** Whether the rule evaluators have been restored from their checkpoints. Cleared by {@link #unload}. */
     private volatile boolean loaded;
+
     private volatile boolean closed;
     private volatile String error = "";
 
@@ -61,7 +64,7 @@ final class ProjectAlertEvaluator {
      */
     private long ingestingSinceMillis;
 
-    /** @param conditionFactory creates the conditions that do not consume log records */
+    /** Creates an evaluator. @param conditionFactory creates the conditions that do not consume log records */
     ProjectAlertEvaluator(
             LogProjectStore store,
             AlertCounters counters,
@@ -101,7 +104,11 @@ final class ProjectAlertEvaluator {
         return error;
     }
 
-    /** @param groupsMax the limit on alert groups across all rules of the project */
+    /**
+     * Reads pending records and evaluates the due rules, within the time budget.
+     *
+     * @param groupsMax the limit on alert groups across all rules of the project
+     */
     synchronized void runTimeSlice(int groupsMax) {
         long now = store.nowMillis();
         dueMillis.set(now + SLICE_INTERVAL_MILLIS_MAX);
@@ -110,6 +117,7 @@ final class ProjectAlertEvaluator {
                 ingestingSinceMillis =
                         loaded && Math.abs(now - lastSliceMillis) < PAUSE_THRESHOLD_MILLIS ? ingestingSinceMillis : now;
                 lastSliceMillis = now;
+                // Taking the minimum preserves a concurrent markDue().
                 dueMillis.accumulateAndGet(evaluate(now, groupsMax), Math::min);
             } else {
                 unload();
@@ -161,6 +169,7 @@ final class ProjectAlertEvaluator {
         for (Map.Entry<String, AlertRuleEvaluator> entry :
                 Map.copyOf(evaluators).entrySet()) {
             if (!rules.containsKey(entry.getKey()) && entry.getValue().dueMillis(now) == Long.MAX_VALUE) {
+                // The rule was deleted and has no alerts left to resolve.
                 entry.getValue().remove();
                 evaluators.remove(entry.getKey());
             }
@@ -199,7 +208,7 @@ final class ProjectAlertEvaluator {
         closed = true;
     }
 
-    /** Blocks until the running slice has ended. */
+    /** Blocks until the running slice has released this object's monitor, then drops the in-memory state. */
     synchronized void awaitStop() {
         unload();
     }

@@ -30,8 +30,10 @@ final class RequestAlertCondition implements AlertCondition {
 
     private static final List<String> LABELS = List.of("service", "method", "endpoint");
     private static final long MINUTE_MILLIS = 60_000;
+
+    /** The evaluation is skipped, which keeps the current alerts, while the rollups lag by more than this. */
     private static final long LAG_MILLIS_MAX = 10_000;
-    /** After an outage, the middleware resends its buffered records within this time. */
+    /** After an outage, the monitoring middleware in the services resends its buffered records within this time. */
     private static final long RESEND_MILLIS = 60_000;
     /** The maximum number of missed evaluations to run when catching up. */
     private static final int CATCH_UP_STEPS_MAX = 60;
@@ -51,7 +53,11 @@ final class RequestAlertCondition implements AlertCondition {
     /** The last outage, which is evaluated again once the resent records have arrived. */
     private @Nullable Outage outage;
 
-    /** @throws SynapException INVALID_ARGUMENT if the filters, grouping, window or threshold are invalid */
+    /**
+     * Creates the condition.
+     *
+     * @throws SynapException INVALID_ARGUMENT if the filters, grouping, window or threshold are invalid
+     */
     RequestAlertCondition(LogProjectStore store, String project, AlertConditionSpec spec) {
         this.store = store;
         this.project = project;
@@ -75,6 +81,7 @@ final class RequestAlertCondition implements AlertCondition {
             return Optional.empty();
         }
         long now = store.nowMillis();
+        // Such a rule can fire on too few requests, so it uses only complete minutes and does not catch up.
         if (spec.metric().equals("count") && !spec.operator().startsWith("gt")) {
             return Optional.of(Outcome.limited(
                     findLowTrafficGroups(context, floorToMinute(now)).values(), context));
@@ -82,13 +89,15 @@ final class RequestAlertCondition implements AlertCondition {
         Map<SortedMap<String, String>, AlertMatch> matches = matchesAt(newQuery(), floorToMinute(now));
         Outage previousOutage = outage;
         if (previousOutage != null && now - previousOutage.toMillis() >= RESEND_MILLIS) {
+            // The resent records have arrived. Evaluates the outage again, for groups that have not matched since.
             outage = null;
             matchesBetween(previousOutage.fromMillis(), previousOutage.toMillis()).values().stream()
                     .filter(match -> !previousOutage.reportedGroups().contains(match.labels()))
                     .forEach(match -> matches.putIfAbsent(match.labels(), match));
         }
         long lastEvaluationMillis = evaluatedMillis;
-        // On the first evaluation, catch up from the stored watermark only if ingestion was interrupted after it.
+        // The previous watermark is the checkpointed time up to which the rule was evaluated. The first evaluation
+        // catches up from there only if ingestion was interrupted afterwards.
         if (lastEvaluationMillis == 0) {
             lastEvaluationMillis = context.ingestingSinceMillis() > context.previousWatermarkMillis()
                     ? context.previousWatermarkMillis()
@@ -115,13 +124,13 @@ final class RequestAlertCondition implements AlertCondition {
     }
 
     /** The matches at the end of this minute. */
-    private Map<SortedMap<String, String>, AlertMatch> matchesAt(RollupQuery query, long minute) {
-        long from = minute - spec.windowMs();
-        long next = minute + MINUTE_MILLIS;
+    private Map<SortedMap<String, String>, AlertMatch> matchesAt(RollupQuery query, long minuteStartMillis) {
+        long from = minuteStartMillis - spec.windowMs();
+        long next = minuteStartMillis + MINUTE_MILLIS;
         Map<SortedMap<String, String>, AlertMatch> matches = new LinkedHashMap<>();
         if (spec.metric().equals("count")) {
             // A count must not span more than its window, so check it with and without the incomplete current minute.
-            collectMatches(readStatistics(query, from, minute), matches);
+            collectMatches(readStatistics(query, from, minuteStartMillis), matches);
             collectMatches(readStatistics(query, from + MINUTE_MILLIS, next), matches);
         } else {
             collectMatches(readStatistics(query, from, next), matches);
@@ -133,25 +142,27 @@ final class RequestAlertCondition implements AlertCondition {
     private Map<SortedMap<String, String>, AlertMatch> matchesBetween(long fromMillis, long toMillis) {
         long step = Math.max(MINUTE_MILLIS, floorToMinute(spec.windowMs() / CATCH_UP_STEPS_PER_WINDOW));
         long first = floorToMinute(fromMillis);
-        long count = Math.ceilDiv(floorToMinute(toMillis) - first, step);
+        long stepCount = Math.ceilDiv(floorToMinute(toMillis) - first, step);
         RollupQuery query = newQuery();
         Map<SortedMap<String, String>, AlertMatch> matches = new LinkedHashMap<>();
-        long skipped = Math.max(0, count - CATCH_UP_STEPS_MAX);
-        for (long i = 0; i < count - skipped; i++) {
-            long minute = first + (i < CATCH_UP_STEPS_MAX / 2 ? i : i + skipped) * step;
-            String until = ", until " + Instant.ofEpochMilli(minute + MINUTE_MILLIS);
-            matchesAt(query, minute)
+        long skippedSteps = Math.max(0, stepCount - CATCH_UP_STEPS_MAX);
+        for (long i = 0; i < stepCount - skippedSteps; i++) {
+            // The first half of the steps covers the start of the period, and the second half its end.
+            long minuteStartMillis = first + (i < CATCH_UP_STEPS_MAX / 2 ? i : i + skippedSteps) * step;
+            String summarySuffix = ", until " + Instant.ofEpochMilli(minuteStartMillis + MINUTE_MILLIS);
+            matchesAt(query, minuteStartMillis)
                     .forEach((labels, match) -> matches.putIfAbsent(
-                            labels, new AlertMatch(labels, match.value(), match.summary() + until, "")));
+                            labels, new AlertMatch(labels, match.value(), match.summary() + summarySuffix, "")));
         }
         return matches;
     }
 
-    private Map<SortedMap<String, String>, AlertMatch> findLowTrafficGroups(EvaluationContext context, long minute) {
-        long from = minute - spec.windowMs();
+    private Map<SortedMap<String, String>, AlertMatch> findLowTrafficGroups(
+            EvaluationContext context, long minuteStartMillis) {
+        long from = minuteStartMillis - spec.windowMs();
         // Minutes that the retention has removed must not count as a lack of requests.
         Map<SortedMap<String, String>, RequestStatistics> groups =
-                readStatistics(newQuery(), newQuery().widenToRetained(from), minute);
+                readStatistics(newQuery(), newQuery().widenToRetained(from), minuteStartMillis);
         // A group without requests has no series, so take it from the preceding window or from its firing alert.
         readStatistics(newQuery(), from - spec.windowMs(), from)
                 .keySet()
@@ -162,6 +173,7 @@ final class RequestAlertCondition implements AlertCondition {
         if (spec.groupBy().isEmpty()) {
             groups.putIfAbsent(new TreeMap<>(), RequestStatistics.NONE);
         }
+        // Drops groups whose lack of requests may be due to an ingestion outage.
         groups.keySet().removeIf(labels -> !context.isAbsenceReliable(labels, from));
         Map<SortedMap<String, String>, AlertMatch> matches = new LinkedHashMap<>();
         collectMatches(groups, matches);
@@ -205,10 +217,11 @@ final class RequestAlertCondition implements AlertCondition {
                 + (count == 1 ? " request in " : " requests in ")
                 + AlertCondition.formatDuration(spec.windowMs());
         String unit = spec.metric().startsWith("p") ? " ms" : "";
-        String limit = " (" + spec.operator() + " " + AlertCondition.formatNumber(spec.threshold()) + unit + ")";
+        String thresholdNote =
+                " (" + spec.operator() + " " + AlertCondition.formatNumber(spec.threshold()) + unit + ")";
         return spec.metric().equals("count")
-                ? requests + limit
+                ? requests + thresholdNote
                 : spec.metric() + " is " + AlertCondition.formatNumber(RequestStatistics.rounded(value)) + unit
-                        + " for " + requests + limit;
+                        + " for " + requests + thresholdNote;
     }
 }

@@ -26,14 +26,18 @@ import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.PermissionDomain;
 
-/** The commands and fields of request snapshots and their replay. Immutable. */
+/**
+ * The commands and fields of request snapshots and their replay. A capture is an HTTP request and response that a
+ * service reports. A snapshot is a stored capture, in which placeholders replace redacted secrets. Immutable.
+ */
 public final class HttpReplayDescriptors {
     public static final Field ID = string("id", "The id of the snapshot.");
     private static final Field REPLAY_METHOD = string("method", "The method of the request.");
     private static final Field TRUNCATED = flag("truncated", "Whether one of the bodies is truncated.");
     public static final Field METHOD =
             string("method", "The methods to capture, such as POST or POST,PUT; empty for all.");
-    public static final Field REPLAY_PATH = string("path", "A pattern: * is a part of a segment, and ** any text.");
+    public static final Field REPLAY_PATH =
+            string("path", "A path glob: * matches within one segment, and ** across segments.");
     public static final Field STATUS = field(
             "status",
             anyOf(STRING, JsonType.INTEGER),
@@ -48,14 +52,17 @@ public final class HttpReplayDescriptors {
     public static final Field ORDER_BY = string("order_by", "The field by which the snapshots are ordered.");
     public static final Field TARGET = string(
             "target",
-            "A base URL whose host is in replay.allowed_hosts. That of a project is the default of its replays; empty"
+            "A base URL whose host is in replay.allowed_hosts. In project settings, the default replay target; empty"
                     + " for none.");
-    public static final Field HEADERS = map("headers", JsonType.ANY, "Sets headers, and removes those that are null.");
-    public static final Field BODY_ENCODING =
-            string("body_encoding", "How a body that is a string is written.").oneOf("text", "base64");
+    public static final Field HEADERS =
+            map("headers", JsonType.ANY, "Request header overrides. A null value removes the header.");
+    public static final Field BODY_ENCODING = string(
+                    "body_encoding", "The encoding of a body that is given as a string.")
+            .oneOf("text", "base64");
     public static final Field REDACTED = string(
                     "redacted",
-                    "What to do with placeholders. The default is refuse; omit omits headers and parameters.")
+                    "How to handle redacted values: refuse the replay (default), omit the header or parameter, or send"
+                            + " as is.")
             .oneOf("refuse", "omit", "send");
     public static final Field IGNORE =
             array("ignore", STRING, "Up to 50 paths in JSON that are not compared, such as /items/*/updated_at.");
@@ -77,7 +84,7 @@ public final class HttpReplayDescriptors {
             PROJECT,
             RequestRecordDescriptors.TIME_MS,
             REPLAY_METHOD,
-            string("endpoint", "The template of its route."),
+            string("endpoint", "The route template of the request."),
             RequestRecordDescriptors.REQUEST_OUTCOME);
     private static final FieldSchema REQUEST_SNAPSHOT_TYPE =
             type("RequestSnapshot", SNAPSHOT_HEADER, REQUEST_CONTEXT, RequestRecordDescriptors.GEO, TRUNCATED);
@@ -106,7 +113,7 @@ public final class HttpReplayDescriptors {
                     "removed",
                     RESPONSE_DIFFERENCE_TYPE,
                     "Paths that only one response has. A star stands for the elements of an array."),
-            array("type_changed", RESPONSE_DIFFERENCE_TYPE, "Paths with another type."),
+            array("type_changed", RESPONSE_DIFFERENCE_TYPE, "JSON paths whose type differs between the responses."),
             array("changed", RESPONSE_DIFFERENCE_TYPE, "Values that differ."),
             string("compared_as", "How the bodies were compared; truncated and binary ones are not.")
                     .oneOf("json", "text", "truncated", "binary"),
@@ -118,8 +125,8 @@ public final class HttpReplayDescriptors {
             integer("snapshots", "The number of snapshots that are kept."),
             integer("bytes", "The total size of the snapshots."),
             integer("stored", "Captures that have become snapshots."),
-            integer("skipped", "Captures that no rule has chosen, and those of replays."),
-            integer("dropped", "Captures beyond replay.snapshots_per_second."),
+            integer("skipped", "The number of captures that were not sampled or came from a replay."),
+            integer("dropped", "The number of captures dropped by the limit replay.snapshots_per_second."),
             integer("failed", "Captures that could not be stored."),
             string("last_error", "The error of the last failed capture.").orNull());
     private static final FieldSchema RESPONSE = FieldSchema.of(
@@ -130,11 +137,11 @@ public final class HttpReplayDescriptors {
             array(
                     "redacted",
                     STRING,
-                    "The places that have placeholders, such as /headers/cookie or /body/user/password."));
+                    "The locations of redacted values, such as /headers/cookie or /body/user/password."));
     public static final Field RULES = array(
             "rules",
             SNAPSHOT_RULE_TYPE,
-            "Up to 50. The first that matches a request decides; without rules, all captures are kept.");
+            "Up to 50 sampling rules. The first matching rule applies; without rules, all captures are kept.");
     private static final Field STATISTICS = field(
             "statistics",
             SNAPSHOT_STATISTICS_TYPE,

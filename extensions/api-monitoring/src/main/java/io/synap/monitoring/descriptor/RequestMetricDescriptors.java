@@ -24,22 +24,25 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Spelling.Format;
 
-/** The commands and fields of request metrics. Immutable. */
+/**
+ * The commands and fields of request metrics, which are aggregated per endpoint in time windows. {@code canonically}
+ * gives a field's name and format in the canonical API, where they differ. Immutable.
+ */
 public final class RequestMetricDescriptors {
     private static final Field WINDOW_START =
             string("windowStart", "The start of the window.").canonically("start_ms", Format.ISO_8601);
-    private static final Field WINDOW_END = string("windowEnd", "The end of the window, which is not part of it.")
-            .canonically("end_ms", Format.ISO_8601);
+    private static final Field WINDOW_END =
+            string("windowEnd", "The end of the window, exclusive.").canonically("end_ms", Format.ISO_8601);
     public static final Field ENDPOINT = string(
                     "endpoint", "The template of the route; (other) for the endpoints beyond the limit.")
             .orNull();
     private static final Field TRAFFIC_COUNT =
             integer("trafficCount", "The number of requests.").canonically("traffic_count");
-    private static final Field P50LATENCY = number(
+    private static final Field P50_LATENCY = number(
                     "p50Latency", "A percentile of the durations in milliseconds, within 1 %.")
             .canonically("p50_ms")
             .orNull();
-    private static final Field P99LATENCY = P50LATENCY.named("p99Latency").canonically("p99_ms");
+    private static final Field P99_LATENCY = P50_LATENCY.named("p99Latency").canonically("p99_ms");
     private static final Field AVG_LATENCY = number("avgLatency", "The mean duration in milliseconds.")
             .canonically("mean_ms")
             .orNull();
@@ -48,15 +51,17 @@ public final class RequestMetricDescriptors {
             .orNull();
     private static final Field APDEX = number(
                     "apdex",
-                    "The share of the requests up to 200 ms, and half the share of the further ones up to 500 ms.")
+                    "The Apdex score, from 0 to 1: requests up to 200 ms count fully, and those up to 500 ms count"
+                            + " half.")
             .orNull();
     private static final Field QUALITY_SCORE = number(
                     "qualityScore", "100 times apdex times the share of the requests without an error.")
             .canonically("quality_score")
             .orNull();
-    private static final Field COUNTRY = string("country", "The code of ISO 3166-1; null if it is not known.")
+    private static final Field COUNTRY = string("country", "The ISO 3166-1 country code; null if it is not known.")
             .orNull();
-    private static final Field PARTIAL = flag("partial", "Whether a limit or the retention has left windows out.");
+    private static final Field PARTIAL =
+            flag("partial", "Whether windows are missing because of a query limit or retention.");
     private static final Field METRIC_START_DATE =
             string("startDate", "The start of the range that was read.").canonically("from_ms", Format.ISO_8601);
     private static final Field METRIC_END_DATE =
@@ -85,15 +90,15 @@ public final class RequestMetricDescriptors {
             number("errorRate", "The share of the requests with a status of 500 or more, from 0 to 1.")
                     .canonically("error_rate")
                     .orNull(),
-            P50LATENCY,
-            P50LATENCY.named("p95Latency").canonically("p95_ms"),
-            P99LATENCY,
+            P50_LATENCY,
+            P50_LATENCY.named("p95Latency").canonically("p95_ms"),
+            P99_LATENCY,
             AVG_LATENCY,
             MAX_LATENCY,
             APDEX,
             QUALITY_SCORE);
-    private static final FieldSchema PROGRESS = FieldSchema.of(
-            integer("folded", "Records that are counted in windows."),
+    private static final FieldSchema AGGREGATION_PROGRESS = FieldSchema.of(
+            integer("folded", "The number of request records aggregated into windows."),
             integer("late", "Records that were received after the grace time."),
             integer("future", "Records whose time was more than a minute after their receipt."),
             integer("lost_batches", "Batches of records that were removed before they were read, or that are damaged."),
@@ -101,8 +106,11 @@ public final class RequestMetricDescriptors {
     private static final FieldSchema RANGE = FieldSchema.of(METRIC_PROJECT, START_DATE, END_DATE);
     private static final FieldSchema METRIC_SUMS_TYPE =
             type("MetricSums", WINDOW_START, WINDOW_END, ENDPOINT, STATISTICS);
-    private static final FieldSchema COUNTRY_TRAFFIC_TYPE =
-            type("CountryTraffic", COUNTRY, TRAFFIC_COUNT, number("share", "Its share of all requests, from 0 to 1."));
+    private static final FieldSchema COUNTRY_TRAFFIC_TYPE = type(
+            "CountryTraffic",
+            COUNTRY,
+            TRAFFIC_COUNT,
+            number("share", "The country's share of all requests, from 0 to 1."));
     private static final FieldSchema METRIC_PAGE_TYPE =
             type("MetricPage", LogCommandFields.PAGE_POSITION, PARTIAL, optional(METRIC_START_DATE, METRIC_END_DATE));
     private static final FieldSchema METRIC_RANGE_TYPE = type(
@@ -112,11 +120,11 @@ public final class RequestMetricDescriptors {
             PARTIAL,
             integer("windowSize", "The length of a window in seconds.")
                     .canonically("window_ms", Format.SECONDS, "The length of a window."),
-            string("level", "The coarsest windows that were read: minute, hour or day."));
+            string("level", "The coarsest rollup resolution that was read: minute, hour or day."));
     private static final FieldSchema METRIC_WINDOW_TYPE = type(
             "MetricWindow", ExtensionCommandFields.PROJECT, RequestRecordDescriptors.SERVICE, METHOD, METRIC_SUMS_TYPE);
     private static final FieldSchema WINDOW_STATUS_TYPE =
-            type("WindowStatus", ExtensionCommandFields.PROJECT, PROGRESS);
+            type("WindowStatus", ExtensionCommandFields.PROJECT, AGGREGATION_PROGRESS);
     private static final FieldSchema ENDPOINT_FILTERS = filters(RequestRecordDescriptors.SERVICE, METHOD, ENDPOINT);
     private static final FieldSchema METRIC_FILTERS = FieldSchema.of(
             filters(string("id", "The start of the window and the series; it orders rows that are otherwise equal.")),
@@ -167,11 +175,12 @@ public final class RequestMetricDescriptors {
             .returns(array("data", COUNTRY_TRAFFIC_TYPE, "The countries."), ERROR, METRIC_METADATA)
             .at(get("/api/v1/monitor/countries"));
     public static final CommandSpec LIST_STATUS = ALL.read(
-                    "monitor.list_status", "Lists how many records of each project are in its windows.")
-            .takes(optional(METRIC_PROJECT), filters(PROGRESS), METRIC_LIST_OPTIONS)
+                    "monitor.list_status", "Lists the aggregation progress of each project.")
+            .takes(optional(METRIC_PROJECT), filters(AGGREGATION_PROGRESS), METRIC_LIST_OPTIONS)
             .returns(LogCommandFields.pageOf(WINDOW_STATUS_TYPE, "The projects."))
             .at(get("/api/v1/monitor/metrics/status"));
-    public static final CommandSpec SUBSCRIBE = ALL.read("monitor.subscribe", "Subscribes to the windows of requests.")
+    public static final CommandSpec SUBSCRIBE = ALL.read(
+                    "monitor.subscribe", "Subscribes to per-window request metrics.")
             .with(CommandTrait.LEADER_SUBSCRIPTION);
 
     private RequestMetricDescriptors() {}

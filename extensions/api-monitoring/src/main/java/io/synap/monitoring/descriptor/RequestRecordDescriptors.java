@@ -28,7 +28,7 @@ public final class RequestRecordDescriptors {
     static final Field STATUS = integer("status", "The status of the response.");
     static final Field DURATION_MS = number("duration_ms", "The time until the response had ended.");
     static final Field SERVICE =
-            string("service", "The service that has answered.").orNull();
+            string("service", "The service that handled the request.").orNull();
     public static final Field FROM = string(
                     "from", "Only requests from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.")
             .canonically("from_ms", Format.MILLIS_OR_TEXT, "Only requests from this time on.");
@@ -57,13 +57,14 @@ public final class RequestRecordDescriptors {
             PROJECT,
             TIME_MS,
             string("method", "The HTTP method."),
-            string("endpoint", "The template of its route, or its path with :id for each id."),
+            string("endpoint", "The route template, or else the path with each id segment replaced by :id."),
             REQUEST_OUTCOME,
             SERVICE,
             string("id", "The id of the request.").orNull(),
             string("correlation_id", "The id that related requests, events and messages share.")
                     .orNull(),
-            string("causation_id", "The id of what has caused the request.").orNull(),
+            string("causation_id", "The id of the request, event or message that caused this request.")
+                    .orNull(),
             string("trace_id", "The OpenTelemetry trace id.").orNull(),
             string("span_id", "The OpenTelemetry span id.").orNull(),
             string("parent_span_id", "The OpenTelemetry parent span id.").orNull(),
@@ -74,9 +75,10 @@ public final class RequestRecordDescriptors {
             GEO);
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
-    private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
+    private static final CommandGroup PROJECT_COMMANDS = ExtensionDescriptorFactory.onProject(ALL);
 
-    public static final CommandSpec PUSH = SCOPED.write("monitor.push", "Adds records of HTTP requests to a project.")
+    public static final CommandSpec PUSH = PROJECT_COMMANDS
+            .write("monitor.push", "Adds records of HTTP requests to a project.")
             .unnamed()
             .returns(
                     integer("accepted", "The number of records that are stored."),
@@ -119,7 +121,7 @@ public final class RequestRecordDescriptors {
                             any("city", "Only records with this value."),
                             any("geo_source", "Only records with this value."),
                             ExtensionCommandFields.SEARCH.about("Only records that contain all these words."),
-                            string("order_by", "Only received_ms."),
+                            string("order_by", "The sort field. Only received_ms is supported."),
                             ExtensionCommandFields.ORDER,
                             LIMIT,
                             ExtensionCommandFields.OFFSET.about("The number of records to skip."),

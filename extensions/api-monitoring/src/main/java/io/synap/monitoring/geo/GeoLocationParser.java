@@ -18,26 +18,26 @@ import java.util.stream.Stream;
 /** Parses locations from headers, services and databases. Stateless. */
 public final class GeoLocationParser {
     /** The geolocation header names of a CDN or hosting platform. App Engine sends both coordinates in one header. */
-    private record Platform(String country, String region, String city, String lat, String lon) {}
+    private record PlatformHeaders(String country, String region, String city, String lat, String lon) {}
 
     private static final String NETLIFY = "x-nf-geo";
 
     /** CDNs come first, because a hosting platform behind a CDN geolocates the CDN instead of the client. */
-    private static final List<Platform> PLATFORMS = List.of(
-            new Platform("cf-ipcountry", "cf-region", "cf-ipcity", "cf-iplatitude", "cf-iplongitude"),
-            new Platform(
+    private static final List<PlatformHeaders> PLATFORMS = List.of(
+            new PlatformHeaders("cf-ipcountry", "cf-region", "cf-ipcity", "cf-iplatitude", "cf-iplongitude"),
+            new PlatformHeaders(
                     "cloudfront-viewer-country",
                     "cloudfront-viewer-country-region",
                     "cloudfront-viewer-city",
                     "cloudfront-viewer-latitude",
                     "cloudfront-viewer-longitude"),
-            new Platform(
+            new PlatformHeaders(
                     "x-vercel-ip-country",
                     "x-vercel-ip-country-region",
                     "x-vercel-ip-city",
                     "x-vercel-ip-latitude",
                     "x-vercel-ip-longitude"),
-            new Platform(
+            new PlatformHeaders(
                     "x-appengine-country",
                     "x-appengine-region",
                     "x-appengine-city",
@@ -46,7 +46,7 @@ public final class GeoLocationParser {
 
     /** A request carries a platform location only if it has one of these headers. */
     public static final List<String> HEADERS = Stream.concat(
-                    PLATFORMS.stream().map(Platform::country), Stream.of(NETLIFY))
+                    PLATFORMS.stream().map(PlatformHeaders::country), Stream.of(NETLIFY))
             .toList();
 
     private static final int NAME_CHARS_MAX = 100;
@@ -93,7 +93,7 @@ public final class GeoLocationParser {
     }
 
     private static GeoLocation ofPlatform(UnaryOperator<String> headers) {
-        for (Platform platform : PLATFORMS) {
+        for (PlatformHeaders platform : PLATFORMS) {
             String country = headers.apply(platform.country());
             GeoLocation location = country.isEmpty()
                     ? GeoLocation.NONE
@@ -151,7 +151,10 @@ public final class GeoLocationParser {
                 .orElse("");
     }
 
-    /** Some platforms percent-encode names. Others send UTF-8, which servers decode as ISO 8859-1. */
+    /**
+     * Decodes a place name from a header. Some platforms percent-encode names; others send UTF-8, which HTTP servers
+     * misread as ISO 8859-1.
+     */
     private static String decodeName(String name) {
         try {
             if (name.indexOf('%') >= 0) {

@@ -59,13 +59,13 @@ final class OtlpSpanDecoder {
             for (ProtobufFieldReader scopes = spans.fromStart(); scopes.find(2, "scopeSpans"); ) {
                 for (ProtobufFieldReader scope = scopes.message(); scope.find(2, "spans"); ) {
                     ProtobufFieldReader currentScope = scope;
-                    batch.decodeRecord(() -> add(currentScope.message(), resource));
+                    batch.decodeRecord(() -> decodeSpan(currentScope.message(), resource));
                 }
             }
         }
     }
 
-    private void add(ProtobufFieldReader span, LogAttributeCollector resource) {
+    private void decodeSpan(ProtobufFieldReader span, LogAttributeCollector resource) {
         ProtobufFieldReader kind = span.fromStart();
         if (!kind.find(6, "kind") || !List.of("2", "SPAN_KIND_SERVER").contains(kind.enumValue())) {
             return;
@@ -98,6 +98,7 @@ final class OtlpSpanDecoder {
             String text = firstNonEmpty(spanAttributes, attributes);
             record.texts.put(name, text.isEmpty() ? firstNonEmpty(resource, attributes) : text);
         });
+        // A server span without an HTTP method is not an HTTP request.
         if (!record.texts.getOrDefault("method", "").isEmpty()) {
             record.timeMillis = (double) Math.floorDiv(startNanos, 1_000_000);
             record.durationMillis = (endNanos - startNanos) / NANOS_PER_MILLI;
@@ -139,6 +140,7 @@ final class OtlpSpanDecoder {
         Map<String, String> headers = new HashMap<>();
         span.map().forEach((name, values) -> {
             if (name.startsWith(HEADER_ATTRIBUTE_PREFIX)) {
+                // An array attribute arrives as JSON text, such as ["value"], whose brackets and quotes are stripped.
                 boolean isArray = values.startsWith("[\"") && values.endsWith("\"]") && values.length() > 3;
                 headers.put(
                         name.substring(HEADER_ATTRIBUTE_PREFIX.length())

@@ -37,17 +37,22 @@ final class RequestRecordJsonDecoder {
         this.nowMillis = nowMillis;
     }
 
-    /** @throws SynapException MALFORMED if the body is not JSON; in NDJSON, only the malformed line is rejected */
+    /**
+     * Decodes a request body, and adds its records to the batch.
+     *
+     * @throws SynapException MALFORMED if the body is not JSON; in NDJSON, only the malformed line is rejected
+     */
     void read(String contentType, byte[] body) {
         boolean declaresJsonLines = contentType.contains("ndjson") || contentType.contains("jsonl");
         boolean isJsonLines = declaresJsonLines || looksLikeJsonLines(body);
         for (int position = LazyJsonValue.skipBlanks(body, 0, body.length); position < body.length; ) {
             int start = position;
+            // Plain JSON is decoded here while its end is found. An NDJSON line is decoded below.
             int end = isJsonLines
                     ? LazyJsonValue.lineEnd(body, position)
-                    : readValue(LazyJsonValue.first(body, position, body.length));
+                    : decodeTopLevelValue(LazyJsonValue.first(body, position, body.length));
             if (isJsonLines) {
-                batch.decodeRecord(() -> add(LazyJsonValue.object(body, start, end)));
+                batch.decodeRecord(() -> addRecord(LazyJsonValue.object(body, start, end)));
             }
             position = LazyJsonValue.skipBlanks(body, end, body.length);
         }
@@ -62,15 +67,15 @@ final class RequestRecordJsonDecoder {
     }
 
     /** Decodes one top-level JSON value and returns its end position. */
-    private int readValue(LazyJsonValue value) {
+    private int decodeTopLevelValue(LazyJsonValue value) {
         LazyJsonValue records = value.isArray() ? value : value.member("requests");
         for (LazyJsonValue element : records == null ? List.of(value) : records.elements()) {
-            batch.decodeRecord(() -> add(element));
+            batch.decodeRecord(() -> addRecord(element));
         }
         return value.end();
     }
 
-    private void add(LazyJsonValue record) {
+    private void addRecord(LazyJsonValue record) {
         if (!record.isObject()) {
             throw ExtensionRequest.invalid("a record must be an object");
         }
@@ -116,6 +121,7 @@ final class RequestRecordJsonDecoder {
                 GeoLocation.Source.PLATFORM);
     }
 
+    /** Reads the headers and bodies that were captured for replay, and charges their heap size to the batch. */
     private HttpCapture capture(LazyJsonValue capture) {
         // A character takes up to two bytes.
         batch.reserveHeap(CAPTURE_OVERHEAD_BYTES + 2L * capture.length());

@@ -25,7 +25,13 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
 
     private static final Pattern BINARY_TYPE =
             Pattern.compile("(?i)^[^;]*(?:protobuf|grpc|msgpack|cbor|avro|thrift|octet-stream|pdf)");
+
+    /**
+     * Matches characters that indicate binary content: control characters other than whitespace and ESC, and the
+     * replacement character.
+     */
     private static final Pattern CONTROL = Pattern.compile("[\\x00-\\x08\\x0e-\\x1a\\x1c-\\x1f\\x{FFFD}]");
+
     private static final Pattern ENCODED_PART =
             Pattern.compile("(?im)^content-(?:transfer-)?encoding: *(?:base64|quoted-printable|gzip)");
     private static final Pattern EMPTY_LINE = Pattern.compile("\n\r?\n");
@@ -46,7 +52,7 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
     static HttpBodyText of(byte[] rawBody, boolean truncated, String contentType, int bytesMax) {
         ByteArrayOutputStream decompressed = new ByteArrayOutputStream();
         boolean isTruncated = truncated;
-        try (InputStream in = open(rawBody)) {
+        try (InputStream in = openDecompressing(rawBody)) {
             byte[] chunk = new byte[4096];
             for (int count = 0; count >= 0 && decompressed.size() <= bytesMax; count = in.read(chunk)) {
                 decompressed.write(chunk, 0, count);
@@ -74,7 +80,7 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
         return new HttpBodyText(decoded.orElse(""), isTruncated, decoded.isEmpty());
     }
 
-    private static InputStream open(byte[] rawBody) throws IOException {
+    private static InputStream openDecompressing(byte[] rawBody) throws IOException {
         int magic = rawBody.length < 2 ? 0 : ByteBuffer.wrap(rawBody).getChar();
         InputStream in = new ByteArrayInputStream(rawBody);
         return switch (magic) {
@@ -88,6 +94,7 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
     /** Decodes UTF-8, or returns empty for binary content. @param bytes the raw bytes as an ISO 8859-1 string */
     private static Optional<String> decode(String bytes, String contentType, boolean isTruncated) {
         CharBuffer text = CharBuffer.allocate(bytes.length());
+        // A truncated body may end in the middle of a character, which is not treated as an error.
         boolean isInvalid = StandardCharsets.UTF_8
                 .newDecoder()
                 .decode(StandardCharsets.ISO_8859_1.encode(bytes), text, !isTruncated)
@@ -110,6 +117,7 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
                 && body.contains(delimiter)
                 && body.toLowerCase(Locale.ROOT).contains("\ncontent-");
         List<Part> parts = new ArrayList<>();
+        // Splits before each line that starts with the delimiter, without consuming any text.
         for (String part : hasParts ? body.split("(?<=\n)(?=" + Pattern.quote(delimiter) + ")", -1) : new String[0]) {
             Matcher emptyLine = EMPTY_LINE.matcher(part);
             int start = part.startsWith(delimiter) && emptyLine.find() ? emptyLine.end() : 0;

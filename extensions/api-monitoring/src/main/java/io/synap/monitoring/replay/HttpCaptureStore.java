@@ -48,7 +48,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
      * A snapshot costs one extra token per this many bytes. This bounds redaction time, including for compressed
      * bodies.
      */
-    private static final int TOKEN_BYTES = 32 << 10;
+    private static final int BYTES_PER_TOKEN = 32 << 10;
 
     /** A small page size, because a snapshot can be several megabytes. */
     private static final int READ_EVENTS_MAX = 8;
@@ -86,7 +86,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
         }
 
         synchronized void charge(int bytes) {
-            tokens -= Math.floorDiv(bytes, TOKEN_BYTES);
+            tokens -= Math.floorDiv(bytes, BYTES_PER_TOKEN);
         }
 
         void count(Function<HttpReplayCounters.Captures, LongAdder> outcome, int captures) {
@@ -115,7 +115,8 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
             counters.captures.failed.add(captures.size());
             return;
         }
-        int remaining = captures.size();
+        // Counts the captures that are not yet stored, skipped or dropped. After an error, they count as failed.
+        int unsettledCount = captures.size();
         try {
             RequestCapturePolicy policy = RequestCapturePolicy.of(store, project);
             List<NewEvent<byte[]>> events = new ArrayList<>();
@@ -130,20 +131,20 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
                     projectState.charge(events.getLast().data().length);
                 } else {
                     projectState.count(counts -> isSampled ? counts.dropped : counts.skipped, 1);
-                    remaining--;
+                    unsettledCount--;
                 }
                 // Write when the batch is full, or when it holds all captures that remain.
                 if (!events.isEmpty()
-                        && (events.size() == Math.min(remaining, WRITE_EVENTS_MAX) || bytes >= WRITE_BYTES_MAX)) {
+                        && (events.size() == Math.min(unsettledCount, WRITE_EVENTS_MAX) || bytes >= WRITE_BYTES_MAX)) {
                     ensureRoom(project).durable().publishAll(events);
                     projectState.count(counts -> counts.stored, events.size());
-                    remaining -= events.size();
+                    unsettledCount -= events.size();
                     events = new ArrayList<>();
                     bytes = 0;
                 }
             }
         } catch (SynapException | SynapClientException e) {
-            projectState.count(counts -> counts.failed, remaining);
+            projectState.count(counts -> counts.failed, unsettledCount);
             projectState.lastError = String.valueOf(e.getMessage());
         }
     }
@@ -214,7 +215,7 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
         return parts.group(1);
     }
 
-    /** @throws SynapException REQUEST_NOT_FOUND, PROJECT_NOT_FOUND */
+    /** Returns the snapshot with this id. @throws SynapException REQUEST_NOT_FOUND, PROJECT_NOT_FOUND */
     StoredHttpCapture get(String id) {
         LogProjectRooms rooms = store.rooms(projectOf(id));
         String streamId = id.substring(rooms.project().length() + 1);

@@ -88,7 +88,10 @@ final class HttpRedactor {
                 settings.bodyBytesMax());
     }
 
-    /** Returns a pattern for the placeholders of these kinds, and for those of client-side redaction. */
+    /**
+     * Returns a pattern for redaction placeholders, such as {@code [secret]} or {@code [secret-2]}, also with
+     * percent-encoded brackets. It covers the given kinds of secrets, and the placeholders of client-side redaction.
+     */
     static Pattern placeholderPattern(Collection<String> kinds) {
         return Pattern.compile(kinds.stream()
                 .map(kind -> "|" + Pattern.quote(kind))
@@ -143,13 +146,18 @@ final class HttpRedactor {
         return bytesMax + MARGIN_BYTES;
     }
 
-    /** @param prefix the prefix of the location names, such as {@code response_} */
+    /**
+     * Redacts the headers and body of a request or response.
+     *
+     * @param prefix the prefix of the location names, such as {@code response_}
+     */
     RedactedHttpMessage redactMessage(String prefix, Map<String, String> headers, HttpBodyText body) {
         Map<String, String> redactedHeaders = new TreeMap<>();
         headers.entrySet().stream().limit(HEADERS_MAX).forEach(header -> {
             String location = "/" + prefix + "headers/" + header.getKey();
             String value = header.getValue();
-            // JSON with an unpaired surrogate in a field name cannot be parsed.
+            // The header name is sanitized too, because it becomes a JSON field name, in which an unpaired surrogate
+            // cannot be parsed.
             redactedHeaders.put(
                     redactText(
                             location,
@@ -165,6 +173,7 @@ final class HttpRedactor {
                 redactedHeaders, isTruncated ? truncateToLimit(text) : text, isTruncated, body.binary());
     }
 
+    /** Truncates the text to the body limit in UTF-8 bytes, without splitting a character. */
     private String truncateToLimit(String text) {
         CharBuffer rest = CharBuffer.wrap(text);
         var _ = StandardCharsets.UTF_8.newEncoder().encode(rest, ByteBuffer.allocate(bytesMax), true);
@@ -200,7 +209,7 @@ final class HttpRedactor {
                 .collect(Collectors.joining("/"));
     }
 
-    /** Redacts a query string or a URL-encoded form. */
+    /** Redacts a query string or a URL-encoded form. With an empty {@code location}, no locations are recorded. */
     String redactParameters(String location, String text) {
         StringJoiner result = new StringJoiner("&");
         for (String pair : text.split("&", -1)) {
@@ -283,7 +292,11 @@ final class HttpRedactor {
         return recordIfChanged(location, original, text);
     }
 
-    /** @param name the field name, or empty for an unnamed value */
+    /**
+     * Returns the value with its secrets replaced by placeholders.
+     *
+     * @param name the field name, which can mark the whole value as secret; empty for an unnamed value
+     */
     String redactField(String name, String value) {
         if (cache.size() == CACHE_ENTRIES_MAX) {
             cache.clear();

@@ -48,7 +48,7 @@ final class HttpReplayRequest {
             + "|(?:content-|repr-)?digest|via|x-forwarded-.*|x-real-ip|traceparent|tracestate"
             + "|x-(?:request|correlation|causation)-id");
 
-    private static final Pattern TOKEN = Pattern.compile("[\\w!#$%&'*+.^`|~-]{1,256}");
+    private static final Pattern HTTP_TOKEN = Pattern.compile("[\\w!#$%&'*+.^`|~-]{1,256}");
     private static final Pattern HEADER_VALUE = Pattern.compile("[\\t -~\\xa0-\\xff]*+");
 
     final String method;
@@ -72,7 +72,7 @@ final class HttpReplayRequest {
     /** The locations of placeholders that cause the replay to be refused. */
     private final List<String> unresolved = new ArrayList<>();
 
-    /** @throws SynapException INVALID_ARGUMENT, REPLAY_REFUSED */
+    /** Builds and validates the request. @throws SynapException INVALID_ARGUMENT, REPLAY_REFUSED */
     HttpReplayRequest(StoredHttpCapture httpCapture, ExtensionRequest request) {
         this.request = request;
         placeholder = HttpRedactor.placeholderPattern(httpCapture.content().kinds());
@@ -81,7 +81,7 @@ final class HttpReplayRequest {
             throw ExtensionRequest.invalid("redacted must be refuse, omit or send");
         }
         method = httpCapture.text("method");
-        if (!TOKEN.matcher(method).matches() || method.matches("(?i)CONNECT|TRACE")) {
+        if (!HTTP_TOKEN.matcher(method).matches() || method.matches("(?i)CONNECT|TRACE")) {
             throw ReplayTargetAllowlist.refused("the method " + method + " is not replayed");
         }
         path = request.text(PATH, httpCapture.text("path"), PATH_CHARS_MAX);
@@ -124,12 +124,12 @@ final class HttpReplayRequest {
             if (override == null) {
                 pairs.add(pair);
             } else if (appliedNames.add(name) && !override.isNull()) {
-                pairs.add(pair(name, override));
+                pairs.add(encodeParameter(name, override));
             }
         }
         overrides.forEach((name, value) -> {
             if (!appliedNames.contains(name) && !value.isNull()) {
-                pairs.add(pair(name, value));
+                pairs.add(encodeParameter(name, value));
             }
         });
         return pairs.stream()
@@ -144,7 +144,7 @@ final class HttpReplayRequest {
         return PercentEncoding.decodeForm(pair.split("=", 2)[0]);
     }
 
-    private static String pair(String name, JsonNode value) {
+    private static String encodeParameter(String name, JsonNode value) {
         return PercentEncoding.encodeForm(name) + "=" + PercentEncoding.encodeForm(value.asText());
     }
 
@@ -169,14 +169,17 @@ final class HttpReplayRequest {
                 .removeIf(header -> !checkPlaceholders(
                         "/headers/" + header.getKey(), header.getKey() + header.getValue(), /* canBeOmitted= */ true));
         headers.forEach((name, value) -> {
-            if (!TOKEN.matcher(name).matches() || !HEADER_VALUE.matcher(value).matches()) {
+            if (!HTTP_TOKEN.matcher(name).matches()
+                    || !HEADER_VALUE.matcher(value).matches()) {
                 throw ExtensionRequest.invalid("the header " + TextTruncation.abridge(name, 100)
                         + " has a character that HTTP does not allow; change or remove it");
             }
         });
     }
 
-    /** Some servers read an underscore as a hyphen. */
+    /**
+     * Whether a header must not be replayed or set. Underscores count as hyphens, because some servers treat them so.
+     */
     private static boolean isReserved(String name) {
         return RESERVED_HEADERS.matcher(name.replace('_', '-')).matches();
     }
@@ -198,6 +201,7 @@ final class HttpReplayRequest {
         return overrides;
     }
 
+    /** Returns the overriding or recorded body. For a JSON override, it also sets a default Content-Type header. */
     private byte[] buildBody(RedactedHttpMessage recorded) {
         JsonNode json = request.json(BODY);
         String encoding = request.text(BODY_ENCODING, "text");

@@ -53,11 +53,12 @@ public final class RequestReplayCommands {
                         .get(authorizedSnapshotId(request, Permission.READ))
                         .json()));
         handlers.add(HttpReplayDescriptors.DELETE, this::delete);
-        handlers.add(HttpReplayDescriptors.SEND, this::send);
+        handlers.add(HttpReplayDescriptors.SEND, this::replay);
         handlers.add(HttpReplayDescriptors.GET_SETTINGS, request -> replyWithSettings(request.project()));
         handlers.add(HttpReplayDescriptors.CONFIGURE_COMMAND, this::configure);
     }
 
+    /** Returns the id argument after checking the caller's permission on the project that the id starts with. */
     private static String authorizedSnapshotId(ExtensionRequest request, Permission permission) {
         request.caller().require(permission, HttpCaptureStore.projectOf(request.text(ID)));
         return request.text(ID);
@@ -81,6 +82,7 @@ public final class RequestReplayCommands {
 
     /** Charges a list query to the request heap budget: all ids, plus the summaries up to the end of the page. */
     private static final class ListHeapReservation implements AutoCloseable {
+        /** The estimated heap cost of a matching row, without its summary. */
         private static final int ID_BYTES = 128;
 
         private final ExtensionRequest.Heap heap;
@@ -92,6 +94,7 @@ public final class RequestReplayCommands {
             summariesLeft = ListQuerySchema.offset(request) + ListQuerySchema.limit(request);
         }
 
+        /** Reserves heap for the row and returns it without its query, headers and bodies. */
         StoredHttpCapture retain(StoredHttpCapture row) {
             long bytes = ID_BYTES + (summariesLeft-- > 0 ? row.heapBytes() : 0);
             if (!heap.tryReserve(bytes)) {
@@ -116,7 +119,8 @@ public final class RequestReplayCommands {
         return ExtensionReply.deleted(id);
     }
 
-    private ExtensionReply send(ExtensionRequest request) {
+    /** Replays a snapshot against the target server. Counts and audits the outcome, including refusals. */
+    private ExtensionReply replay(ExtensionRequest request) {
         Map<String, String> auditFields = new HashMap<>();
         try {
             String project = HttpCaptureStore.projectOf(request.text(ID));

@@ -23,7 +23,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Replays a snapshot, without retries, and compares the response with the recorded one. Thread-safe. */
+/**
+ * Replays a snapshot (a recorded HTTP request), without retries, and compares the response with the recorded one.
+ * Thread-safe.
+ */
 final class RequestReplayer {
     private final HttpAndMailTransport outboundTransport;
     private final HttpReplaySettings settings;
@@ -82,13 +85,14 @@ final class RequestReplayer {
         if (target.isEmpty()) {
             throw ExtensionRequest.invalid("target is missing, and the project has no default target");
         }
-        List<String> ignored = Stream.concat(
+        List<String> ignoredPaths = Stream.concat(
                         policy.ignore().stream(), RequestCapturePolicy.parseIgnoredPaths(request).stream())
                 .toList();
         URI base = allowlist.checkBaseUrl(target);
         auditFields.put("target", redactor.redactField("", base.toString()));
         HttpReplayRequest replayRequest = new HttpReplayRequest(httpCapture, request);
-        // Learn the secrets that the caller supplied, because the response may echo them.
+        // Collect the secrets that the caller supplied, so that they are also redacted if the response echoes them. The
+        // body is redacted only for this side effect.
         HttpRedactor requestRedactor = redactor.sibling();
         requestRedactor.learnSecrets(replayRequest.headers);
         requestRedactor.redactMessage(
@@ -128,7 +132,8 @@ final class RequestReplayer {
         int status = httpCapture.summary().path("status").asInt();
         return json.set(
                 "comparison",
-                ResponseComparison.of(status, recorded.response(), response.status, replayed, ignored, placeholder));
+                ResponseComparison.of(
+                        status, recorded.response(), response.status, replayed, ignoredPaths, placeholder));
     }
 
     /** @param beforeSend runs before the request is sent, because this server may stop before the response arrives */

@@ -38,7 +38,7 @@ final class ResponseComparison {
             .without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
             .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
-    private final List<PathGlob> ignored;
+    private final List<PathGlob> ignoredPaths;
     private final Pattern placeholder;
     private final ObjectNode result = SnakeCaseJson.object();
 
@@ -47,10 +47,10 @@ final class ResponseComparison {
 
     private boolean isSameStructure = true;
     private boolean isSameValues = true;
-    private int omitted;
+    private int omittedDifferences;
 
-    private ResponseComparison(List<String> ignored, Pattern placeholder) {
-        this.ignored = ignored.stream().map(PathGlob::new).toList();
+    private ResponseComparison(List<String> ignoredPaths, Pattern placeholder) {
+        this.ignoredPaths = ignoredPaths.stream().map(PathGlob::new).toList();
         this.placeholder = placeholder;
     }
 
@@ -60,9 +60,9 @@ final class ResponseComparison {
             RedactedHttpMessage recorded,
             int status,
             RedactedHttpMessage replayed,
-            List<String> ignored,
+            List<String> ignoredPaths,
             Pattern placeholder) {
-        ResponseComparison comparison = new ResponseComparison(ignored, placeholder);
+        ResponseComparison comparison = new ResponseComparison(ignoredPaths, placeholder);
         ObjectNode result = comparison.result.put("same_structure", true).put("same_values", true);
         result.putObject("status").put("recorded", recordedStatus).put("replayed", status);
         result.putObject("content_type").put("recorded", recorded.mediaType()).put("replayed", replayed.mediaType());
@@ -74,9 +74,10 @@ final class ResponseComparison {
         return result.put("same_structure", comparison.isSameStructure && isSameType && recordedStatus == status)
                 .put("same_values", comparison.isSameValues)
                 .put("compared_as", comparedAs)
-                .put("differences_omitted", comparison.omitted);
+                .put("differences_omitted", comparison.omittedDifferences);
     }
 
+    /** Records the differences and returns how the bodies were compared: binary, truncated, text or json. */
     private String compareBodies(RedactedHttpMessage recorded, RedactedHttpMessage replayed) {
         if (recorded.truncated() || replayed.truncated() || recorded.binary() || replayed.binary()) {
             boolean isBinary = recorded.binary() || replayed.binary();
@@ -90,8 +91,8 @@ final class ResponseComparison {
         JsonNode after = parse(replayed.body());
         if (before.isMissingNode() != after.isMissingNode()) {
             addStructuralDifference("type_changed", "")
-                    .put("recorded", before.isMissingNode() ? "text" : types(List.of(before)))
-                    .put("replayed", after.isMissingNode() ? "text" : types(List.of(after)));
+                    .put("recorded", before.isMissingNode() ? "text" : typeNames(List.of(before)))
+                    .put("replayed", after.isMissingNode() ? "text" : typeNames(List.of(after)));
             return "text";
         }
         if (before.isMissingNode()) {
@@ -120,13 +121,13 @@ final class ResponseComparison {
         }
         if (before.isEmpty() || after.isEmpty()) {
             addStructuralDifference(before.isEmpty() ? "added" : "removed", path)
-                    .put(before.isEmpty() ? "replayed" : "recorded", types(before.isEmpty() ? after : before));
+                    .put(before.isEmpty() ? "replayed" : "recorded", typeNames(before.isEmpty() ? after : before));
             return;
         }
-        if (!types(before).equals(types(after))) {
+        if (!typeNames(before).equals(typeNames(after))) {
             addStructuralDifference("type_changed", path)
-                    .put("recorded", types(before))
-                    .put("replayed", types(after));
+                    .put("recorded", typeNames(before))
+                    .put("replayed", typeNames(after));
         }
         if (before.stream().anyMatch(JsonNode::isObject) && after.stream().anyMatch(JsonNode::isObject)) {
             Map<String, List<JsonNode>> fieldsBefore = fields(before);
@@ -192,17 +193,18 @@ final class ResponseComparison {
         return addDifference(listName, path);
     }
 
+    /** Returns the appended entry for the caller to fill in. If the list is full, returns a detached node instead. */
     private ObjectNode addDifference(String listName, String path) {
         ArrayNode differences = result.withArrayProperty(listName);
         if (differences.size() == DIFFERENCES_MAX) {
-            omitted++;
+            omittedDifferences++;
             return result.objectNode();
         }
         return differences.addObject().put("path", path);
     }
 
     private boolean isIgnored(String path) {
-        return ignored.stream().anyMatch(pathGlob -> pathGlob.matches(path));
+        return ignoredPaths.stream().anyMatch(pathGlob -> pathGlob.matches(path));
     }
 
     /** Appends a name to a JSON Pointer, escaped as in RFC 6901. */
@@ -216,7 +218,7 @@ final class ResponseComparison {
         return value.isMissingNode() ? null : TextTruncation.abridge(value.toString(), VALUE_CHARS_MAX);
     }
 
-    private static String types(List<JsonNode> values) {
+    private static String typeNames(List<JsonNode> values) {
         return values.stream()
                 .map(value -> value.getNodeType().name().toLowerCase(Locale.ROOT))
                 .distinct()

@@ -23,12 +23,12 @@ final class StoredHttpCapture {
     private static final int QUERY_CHARS_MAX = 16_384;
     private static final int SUMMARY_OVERHEAD_BYTES = 1536;
 
-    static final ListQuerySchema<StoredHttpCapture> LIST_SCHEMA = fields();
+    static final ListQuerySchema<StoredHttpCapture> LIST_SCHEMA = buildListSchema();
 
     /**
      * The query, headers and bodies of a snapshot.
      *
-     * @param redacted see {@link HttpRedactor#locations}
+     * @param redacted the paths at which values were redacted, from {@link HttpRedactor#locations}
      * @param kinds the kinds of redaction placeholders in the content
      */
     record Content(
@@ -68,7 +68,7 @@ final class StoredHttpCapture {
         };
     }
 
-    private static ListQuerySchema<StoredHttpCapture> fields() {
+    private static ListQuerySchema<StoredHttpCapture> buildListSchema() {
         ListQuerySchema<StoredHttpCapture> fields = ListQuerySchema.of("id", StoredHttpCapture::id)
                 .time("time_ms", row -> row.summary.path("time_ms").asLong())
                 .decimal("duration_ms", row -> row.summary.path("duration_ms").asDouble())
@@ -128,9 +128,10 @@ final class StoredHttpCapture {
     }
 
     private static HttpBodyText decodeBody(
-            HttpRedactor redactor, HttpCapture.Body body, long size, Map<String, String> headers) {
+            HttpRedactor redactor, HttpCapture.Body body, long reportedBytes, Map<String, String> headers) {
         // A body that the sender omitted counts as truncated.
-        boolean truncated = body.truncated() || (size > 0 && body.content().isEmpty());
+        boolean truncated =
+                body.truncated() || (reportedBytes > 0 && body.content().isEmpty());
         try {
             // Keep slightly more text than the read limit, so that the decoder still detects the truncation.
             byte[] bytes = body.base64()

@@ -39,7 +39,7 @@ public final class RequestRecordDecoder {
     private int nextColumn;
 
     /** The total length of the decoded paths and ids, which is limited to reject decompression bombs. */
-    private long chars;
+    private long decodedChars;
 
     private HttpRequestRecord previous = RequestRecordEncoder.DELTA_BASE;
 
@@ -54,16 +54,16 @@ public final class RequestRecordDecoder {
 
     public static List<HttpRequestRecord> records(RoomEvent<byte[]> event) {
         List<HttpRequestRecord> records = new ArrayList<>();
-        read(event, /* includesPathsAndIds= */ true, records::add);
+        decodeEvent(event, /* includesPathsAndIds= */ true, records::add);
         return records;
     }
 
     /** Emits the records with empty paths and ids, which avoids allocating strings for each record. */
     public static void forEachSummary(RoomEvent<byte[]> event, Consumer<HttpRequestRecord> consumer) {
-        read(event, /* includesPathsAndIds= */ false, consumer);
+        decodeEvent(event, /* includesPathsAndIds= */ false, consumer);
     }
 
-    private static void read(
+    private static void decodeEvent(
             RoomEvent<byte[]> event, boolean includesPathsAndIds, Consumer<HttpRequestRecord> consumer) {
         if (event.type().orElse("").equals(RequestRecordEncoder.TYPE)) {
             read(event.data().orElse(new byte[0]), includesPathsAndIds, consumer);
@@ -73,17 +73,18 @@ public final class RequestRecordDecoder {
     static void read(byte[] bytes, boolean includesPathsAndIds, Consumer<HttpRequestRecord> consumer) {
         boolean isColumnar = ColumnBatch.isColumnar(bytes);
         RequestRecordDecoder decoder = new RequestRecordDecoder(
-                isColumnar ? columns(bytes, includesPathsAndIds) : rows(bytes), includesPathsAndIds);
+                isColumnar ? columnarReaders(bytes, includesPathsAndIds) : rowFormatReaders(bytes),
+                includesPathsAndIds);
         for (int count = 1; decoder.columns.getFirst().hasMore(); count++) {
             decoder.previous = decoder.readRecord();
             ColumnReader.require(!isColumnar
                     || (count <= RequestRecordEncoder.BATCH_RECORDS_MAX
-                            && decoder.chars <= RequestRecordEncoder.COLUMN_CHARS_MAX));
+                            && decoder.decodedChars <= RequestRecordEncoder.COLUMN_CHARS_MAX));
             consumer.accept(decoder.previous);
         }
     }
 
-    private static List<ColumnReader> rows(byte[] bytes) {
+    private static List<ColumnReader> rowFormatReaders(byte[] bytes) {
         if (bytes.length == 0 || bytes[0] != RequestRecordEncoder.VERSION) {
             throw new IllegalArgumentException("a batch of requests has an unknown version");
         }
@@ -91,7 +92,7 @@ public final class RequestRecordDecoder {
     }
 
     /** Decompresses column group 0 (the summary fields) and, if requested, group 1 (paths and ids). */
-    private static List<ColumnReader> columns(byte[] bytes, boolean includesPathsAndIds) {
+    private static List<ColumnReader> columnarReaders(byte[] bytes, boolean includesPathsAndIds) {
         ColumnBatch batch = new ColumnBatch(bytes);
         List<ColumnReader> columns =
                 new ArrayList<>(batch.columns(0, SUMMARY_COLUMNS).subList(0, SUMMARY_COLUMNS));
@@ -163,7 +164,7 @@ public final class RequestRecordDecoder {
         }
         int prefixLength = in.readVarintBelow(previousValue.length() + 1);
         String text = prefixLength > 0 ? previousValue.substring(0, prefixLength) + in.readString() : in.readString();
-        chars += text.length();
+        decodedChars += text.length();
         return text;
     }
 

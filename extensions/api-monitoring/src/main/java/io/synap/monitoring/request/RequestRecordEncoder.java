@@ -28,10 +28,10 @@ public final class RequestRecordEncoder {
     static final double UNITS_PER_DEGREE = 10_000;
 
     /** The event fields for the record count and for the earliest and latest record time. */
-    private static final String COUNT = "count";
+    private static final String COUNT_FIELD = "count";
 
-    private static final String FROM = "from";
-    private static final String TO = "to";
+    private static final String MIN_TIME_FIELD = "from";
+    private static final String MAX_TIME_FIELD = "to";
 
     /** Limits the event size, because readers hold a page of events on the heap. */
     private static final int BATCH_BYTES_MAX = 64 << 10;
@@ -96,8 +96,8 @@ public final class RequestRecordEncoder {
     }
 
     /**
-     * Converts a row event from {@link #toEvent} to the columnar format, which needs feature level 7. Returns the
-     * original if that is no larger.
+     * Converts a row event from {@link #toEvent} to the columnar format, which needs feature level (data format
+     * version) 7. Returns the original if it is no larger or exceeds the columnar limits.
      */
     static NewEvent<byte[]> toColumnar(NewEvent<byte[]> rows) {
         RequestRecordEncoder batch = new RequestRecordEncoder(true);
@@ -115,14 +115,14 @@ public final class RequestRecordEncoder {
 
     /** An event's record count. */
     public static int count(RoomEvent<byte[]> event) {
-        return Integer.parseInt(event.fields().getOrDefault(COUNT, "0"));
+        return Integer.parseInt(event.fields().getOrDefault(COUNT_FIELD, "0"));
     }
 
     /** Whether the event's time range overlaps [fromMillis, toMillis). */
     public static boolean canOverlap(RoomEvent<byte[]> event, long fromMillis, long toMillis) {
         return count(event) > 0
-                && Long.parseLong(event.fields().get(FROM)) < toMillis
-                && Long.parseLong(event.fields().get(TO)) >= fromMillis;
+                && Long.parseLong(event.fields().get(MIN_TIME_FIELD)) < toMillis
+                && Long.parseLong(event.fields().get(MAX_TIME_FIELD)) >= fromMillis;
     }
 
     /** Appends a record. Runs on event loops for every request, so the common case does not allocate. */
@@ -142,13 +142,13 @@ public final class RequestRecordEncoder {
         writeNumber(record.status(), previous.status());
         writeNumber(record.requestBytes(), previous.requestBytes());
         writeNumber(record.responseBytes(), previous.responseBytes());
-        writeDictionaryString(record.method(), previous.method());
-        writeDictionaryString(record.endpoint(), previous.endpoint());
-        writeDictionaryString(record.service(), previous.service());
-        writeDictionaryString(record.version(), previous.version());
-        writeDictionaryString(record.stage(), previous.stage());
-        writeDictionaryString(record.user(), previous.user());
-        writeDictionaryString(record.ip(), previous.ip());
+        writeDictionaryField(record.method(), previous.method());
+        writeDictionaryField(record.endpoint(), previous.endpoint());
+        writeDictionaryField(record.service(), previous.service());
+        writeDictionaryField(record.version(), previous.version());
+        writeDictionaryField(record.stage(), previous.stage());
+        writeDictionaryField(record.user(), previous.user());
+        writeDictionaryField(record.ip(), previous.ip());
         if (beginField(record.geo().isKnown() || previous.geo().isKnown())) {
             writeLocation(record.geo());
         }
@@ -197,9 +197,9 @@ public final class RequestRecordEncoder {
     private NewEvent<byte[]> toEvent(byte[] data) {
         return NewEvent.of(data)
                 .type(TYPE)
-                .field(COUNT, Integer.toString(count))
-                .field(FROM, Long.toString(fromMillis))
-                .field(TO, Long.toString(toMillis));
+                .field(COUNT_FIELD, Integer.toString(count))
+                .field(MIN_TIME_FIELD, Long.toString(fromMillis))
+                .field(MAX_TIME_FIELD, Long.toString(toMillis));
     }
 
     /**
@@ -218,7 +218,7 @@ public final class RequestRecordEncoder {
         }
     }
 
-    private void writeDictionaryString(String text, String previousValue) {
+    private void writeDictionaryField(String text, String previousValue) {
         if (beginField(!text.equals(previousValue))) {
             writeDictionaryString(text);
         }

@@ -28,7 +28,11 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The command that shows a trace. Thread-safe. */
+/**
+ * Handles the trace command, which finds the HTTP requests, stream events, job runs, queue messages and log records
+ * that share a correlation id, and returns them as a tree. A gap tells the client which part of the search is
+ * incomplete, and why. Thread-safe.
+ */
 public final class TraceCommands {
     /** The maximum number of related ids that a search follows. */
     static final int IDS_MAX = 16;
@@ -108,6 +112,7 @@ public final class TraceCommands {
         return response.set("incomplete", SnakeCaseJson.tree(searchState.gaps));
     }
 
+    /** Searches every source for the ids and adds the matches to {@code searchState}. */
     private void search(TraceSearchState searchState, Set<String> ids) {
         searchState.run(
                 TraceTreeNode.Kind.REQUEST,

@@ -16,9 +16,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Lists and aggregates the rollup windows of one project, or of all projects that the caller may read. Thread-safe. */
+/**
+ * Lists and aggregates the rollup windows (HTTP request metrics per minute, hour and day) of one project, or of all
+ * projects that the caller may read. Where retention has removed the finer windows, a range is widened to whole hours
+ * or days. Thread-safe.
+ */
 public final class RequestMetricCommands {
-    public static final String METRICS = "/api/v1/monitor/metrics";
+    public static final String METRICS_PATH = "/api/v1/monitor/metrics";
 
     /** Bounds the rows that a list query holds on the heap. */
     private static final int ROWS_MAX = 20_000;
@@ -73,6 +77,7 @@ public final class RequestMetricCommands {
         return new RollupQuery(store, projects(request), EndpointKey.filterIgnoringOtherFields(request.arguments()));
     }
 
+    /** Returns the requested time range, which is one hour long by default. */
     private QueryTimeRange range(ExtensionRequest request) {
         return QueryTimeRange.of(request, store.nowMillis(), RollupResolution.HOUR.millis);
     }
@@ -82,7 +87,7 @@ public final class RequestMetricCommands {
         RollupResolution resolution = RollupResolution.coarsestDividing(windowMillis);
         if (windowMillis != resolution.millis) {
             throw ExtensionRequest.invalid(
-                    "the windowSize of a list is 1m, 1h or 1d; " + METRICS + "/aggregate takes others");
+                    "the windowSize of a list is 1m, 1h or 1d; " + METRICS_PATH + "/aggregate takes others");
         }
         QueryTimeRange range = QueryTimeRange.parseUnboundedByDefault(request);
         RollupQuery query = newQuery(request);
@@ -98,8 +103,10 @@ public final class RequestMetricCommands {
         return reply;
     }
 
+    /** Returns a time series with one point per window, and the total over the range. */
     private ExtensionReply aggregate(ExtensionRequest request) {
         RollupQuery query = new RollupQuery(store, projects(request), EndpointKey.filter(request.arguments()));
+        // The size is 0 if the request has no windowSize.
         long requestedWindowMillis = QueryTimeRange.parseWindowSize(request);
         QueryTimeRange range = range(request)
                 .widenToRetained(
@@ -108,11 +115,11 @@ public final class RequestMetricCommands {
                                 ? RollupResolution.DAY
                                 : RollupResolution.coarsestDividing(requestedWindowMillis));
         long windowMillis = requestedWindowMillis == 0 ? defaultWindowMillis(range) : requestedWindowMillis;
-        long first = range.fromMillis() / windowMillis;
-        long end = Math.ceilDiv(range.toMillis(), windowMillis);
-        if (end - first > POINTS_MAX) {
+        long firstPoint = range.fromMillis() / windowMillis;
+        long endPoint = Math.ceilDiv(range.toMillis(), windowMillis);
+        if (endPoint - firstPoint > POINTS_MAX) {
             throw ExtensionRequest.invalid("a series has at most " + POINTS_MAX + " windows, and this one would have "
-                    + (end - first) + "; use a greater windowSize or a shorter range");
+                    + (endPoint - firstPoint) + "; use a greater windowSize or a shorter range");
         }
         RollupResolution resolution = RollupResolution.coarsestDividing(windowMillis);
         Map<Long, RequestAggregate> sums = query.aggregateByGroup(
@@ -125,7 +132,7 @@ public final class RequestMetricCommands {
         ArrayNode data = json.putArray("data");
         RequestAggregate total = new RequestAggregate();
         String endpoint = request.json(ENDPOINT).textValue();
-        for (long point = first; point < end; point++) {
+        for (long point = firstPoint; point < endPoint; point++) {
             RequestAggregate aggregate = sums.getOrDefault(point, new RequestAggregate());
             total.add(aggregate.encode());
             ObjectNode window = EndpointMetricsRow.rangeJson(

@@ -53,13 +53,18 @@ public final class RequestRollupWorker {
     private final RollupCounters counters;
     private final RollupSettings settings;
     private final LogProjectStore store;
+
+    /** The time that decides when windows close. It follows the wall clock, but not its sudden forward jumps. */
     private final RollupWatermark watermark;
+
     private final ReentrantLock stepLock = new ReentrantLock(true);
 
     /** The time at which each project needs its next step. 0 means immediately. */
     private final Map<String, Long> dueMillisByProject = new ConcurrentHashMap<>();
 
+    /** The projects whose last step failed and has been logged. */
     private final Set<String> failingProjects = ConcurrentHashMap.newKeySet();
+
     private final AtomicInteger roundsUntilScan = new AtomicInteger();
 
     private volatile boolean started;
@@ -230,7 +235,7 @@ public final class RequestRollupWorker {
         RollupStore rollupStore = new RollupStore(store, project);
         // Steps repeat while another is due immediately, but stop at this offset so that continuous ingestion cannot
         // prolong the call.
-        long end = rollupStore.requestRoomInfo().map(RoomInfo::nextOffset).orElse(0L);
+        long endOffset = rollupStore.requestRoomInfo().map(RoomInfo::nextOffset).orElse(0L);
         long records = 0;
         long sealed = 0;
         RollupTransaction.Outcome outcome;
@@ -239,7 +244,7 @@ public final class RequestRollupWorker {
             records += outcome.aggregatedRecords();
             sealed += outcome.sealedWindows();
         } while (outcome.dueMillis() == 0
-                && (!outcome.hasBacklog() || rollupStore.checkpoint().offset() < end));
+                && (!outcome.hasBacklog() || rollupStore.checkpoint().offset() < endOffset));
         wake(project);
         return new Processed(
                 1,

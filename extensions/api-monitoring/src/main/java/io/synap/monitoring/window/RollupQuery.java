@@ -22,8 +22,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * One query over the rollup windows of one or more projects, with time and heap limits. Confined to one thread, which
- * may block.
+ * One query over the rollup windows of one or more projects, with time and heap limits. A window covers a minute, hour
+ * or day (its resolution) and holds one series of request metrics per endpoint. Confined to one thread, which may
+ * block.
  */
 public final class RollupQuery {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -151,6 +152,7 @@ public final class RollupQuery {
         }
     }
 
+    /** Reads a consistent view of the windows that overlap the range and are not final yet. */
     private static RollupStore.Snapshot snapshot(RollupStore rollupStore, long fromMillis, long toMillis) {
         return rollupStore.snapshot(
                 open -> open.span().endMs() > fromMillis && open.span().startMs() < toMillis);
@@ -177,6 +179,9 @@ public final class RollupQuery {
                         coveringWindows(rollupStore, snapshot, resolution.finer(), end, to)));
     }
 
+    /**
+     * Returns the window's series that match the endpoint filter. Throws LIMIT_REACHED once the query has timed out.
+     */
     private Stream<RollupWindow.Series> series(RollupWindow window) {
         if (System.nanoTime() - deadlineNanos > 0) {
             throw new SynapException(
@@ -196,14 +201,14 @@ public final class RollupQuery {
         List<EndpointMetricsRow> rows = new ArrayList<>();
         for (int i = 0; i < projects.size(); i++) {
             RollupStore rollupStore = new RollupStore(store, projects.get(i));
-            int end = rows.size() + (rowsMax - rows.size()) / (projects.size() - i);
+            int rowLimit = rows.size() + (rowsMax - rows.size()) / (projects.size() - i);
             // anyMatch collects rows as a side effect, and stops with true at the first row beyond this project's
             // share.
             isPartial |= rollupStore
                     .windows(snapshot(rollupStore, fromMillis, toMillis), resolution, fromMillis, toMillis)
                     .flatMap(window -> series(window).map(series -> EndpointMetricsRow.of(window.interval(), series)))
                     .filter(rowFilter)
-                    .anyMatch(row -> rows.size() == end || !rows.add(row));
+                    .anyMatch(row -> rows.size() == rowLimit || !rows.add(row));
         }
         return rows;
     }

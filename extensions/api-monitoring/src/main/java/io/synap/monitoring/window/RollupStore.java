@@ -83,6 +83,7 @@ final class RollupStore {
         return new RoomHandle(store.client(), LogProjectRooms.REQUESTS + project).infoIfExists();
     }
 
+    /** Returns the rollup's progress: its input offset, its commit number and the offsets of the open windows. */
     RollupCheckpoint checkpoint() {
         return snapshot(_ -> false).checkpoint();
     }
@@ -140,13 +141,14 @@ final class RollupStore {
         for (int i = 0; i < events.size(); i++) {
             events.set(i, events.get(i).streamId(next.commit() + "-" + i));
         }
-        long offset = openRoom.publishAll(events).getLast().offset();
+        long checkpointOffset = openRoom.publishAll(events).getLast().offset();
         if (next.sealedMs() != previous.sealedMs()) {
-            removeSealed(previous, next.withAbsoluteOffsets(offset), offset);
+            removeSealed(previous, next.withAbsoluteOffsets(checkpointOffset), checkpointOffset);
         }
     }
 
-    private void removeSealed(RollupCheckpoint previous, RollupCheckpoint next, long offset) {
+    /** Removes the windows that this commit has sealed from the room of open windows. */
+    private void removeSealed(RollupCheckpoint previous, RollupCheckpoint next, long checkpointOffset) {
         for (RollupCheckpoint.Open window : previous.open()) {
             if (window.span().endMs() <= next.sealedMs()) {
                 openRoom.removeIfPresent(window.offset());
@@ -156,7 +158,7 @@ final class RollupStore {
         long first = next.open().stream()
                 .mapToLong(RollupCheckpoint.Open::offset)
                 .min()
-                .orElse(offset);
+                .orElse(checkpointOffset);
         var _ = openRoom.trim(new Trim.BeforeOffset(first));
     }
 
@@ -168,13 +170,14 @@ final class RollupStore {
                 .type("window")
                 .field(
                         PREVIOUS_END_FIELD,
-                        Long.toString(endMillis(resolution, room(resolution).info())))
+                        Long.toString(
+                                lastWindowEndMillis(resolution, room(resolution).info())))
                 .streamId(window.interval().startMs() + "-1");
         StorageCalls.runIgnoring(
                 ErrorCode.EVENT_ID_TOO_SMALL, () -> room(resolution).publish(event));
     }
 
-    private static long endMillis(RollupResolution resolution, RoomInfo room) {
+    private static long lastWindowEndMillis(RollupResolution resolution, RoomInfo room) {
         return room.entriesAdded() == 0 ? 0 : StreamIds.millis(room.lastStreamId()) + resolution.millis;
     }
 
@@ -209,7 +212,7 @@ final class RollupStore {
                 .map(room -> room(resolution)
                         .first(From.first())
                         .map(first -> Long.parseLong(first.fields().getOrDefault(PREVIOUS_END_FIELD, "0")))
-                        .orElse(endMillis(resolution, room)))
+                        .orElse(lastWindowEndMillis(resolution, room)))
                 .orElse(0L);
     }
 

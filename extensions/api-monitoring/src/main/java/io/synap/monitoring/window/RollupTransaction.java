@@ -35,17 +35,17 @@ final class RollupTransaction {
     private static final Logger LOG = LoggerFactory.getLogger(RollupTransaction.class);
 
     /** Limits the input per transaction, so that other projects are not starved. */
-    private static final int BATCH_BYTES_MAX = 16 << 20;
+    private static final int INPUT_BYTES_MAX = 16 << 20;
 
     private static final int BATCHES_MAX = 4096;
 
     /** The soft heap limit for aggregates, checked between batches. */
     private static final int HEAP_BYTES_MAX = 8 << 20;
 
-    /** A window, including its overflow series, must fit into one event. */
+    /** A window must fit into one event, including the overflow series into which excess endpoints are merged. */
     private static final long WINDOW_BYTES_MAX = 900 << 10;
 
-    /** All open minutes must fit into one command. */
+    /** All open minute windows must fit into the single publish command that commits them. */
     private static final long OPEN_MINUTES_BYTES_MAX = 6 << 20;
 
     private final RollupCounters counters;
@@ -55,14 +55,21 @@ final class RollupTransaction {
     private final RollupSettings settings;
     private final long graceMillis;
     private final long watermarkMillis;
-    private final RollupCheckpoint previous;
+    private final RollupCheckpoint previousCheckpoint;
 
-    private final Map<RollupInterval, RollupCheckpoint.Open> unchanged = new HashMap<>();
-    private final Map<RollupInterval, RollupWindow> changed = new LinkedHashMap<>();
+    private final Map<RollupInterval, RollupCheckpoint.Open> unchangedWindows = new HashMap<>();
+    private final Map<RollupInterval, RollupWindow> changedWindows = new LinkedHashMap<>();
     private final Map<Long, Map<EndpointKey, RequestAggregate>> aggregatesByMinute = new HashMap<>();
 
-    private long epoch;
-    private long offset;
+    /**
+     * Identifies the incarnation of the request record stream. If the stream is recreated, reading restarts at offset
+     * 0.
+     */
+    private long inputEpoch;
+
+    /** The offset of the next batch to read from the request record stream. */
+    private long inputOffset;
+
     private long heapBytes;
     private long aggregatedRecords;
     private long lateRecords;
@@ -81,7 +88,12 @@ final class RollupTransaction {
                 /* aggregatedRecords= */ 0, /* sealedWindows= */ 0, /* hasBacklog= */ false, Long.MAX_VALUE);
     }
 
-    /** @param watermarkMillis see {@link RollupWatermark} */
+    /**
+     * Reads the project's last checkpoint.
+     *
+     * @param watermarkMillis the current time according to {@link RollupWatermark}, which guards against clock
+     *     jumps
+     */
     RollupTransaction(
             LogProjectStore store,
             RollupSettings settings,
@@ -95,14 +107,17 @@ final class RollupTransaction {
         rollupStore = new RollupStore(store, project);
         graceMillis = settings.grace().toMillis();
         this.watermarkMillis = watermarkMillis;
-        previous = rollupStore.checkpoint();
-        previous.open().forEach(openWindow -> unchanged.put(openWindow.span(), openWindow));
-        epoch = previous.epoch();
-        offset = previous.offset();
+        previousCheckpoint = rollupStore.checkpoint();
+        previousCheckpoint.open().forEach(openWindow -> unchangedWindows.put(openWindow.span(), openWindow));
+        inputEpoch = previousCheckpoint.epoch();
+        inputOffset = previousCheckpoint.offset();
     }
 
+    /**
+     * Seals the windows that the previous commit closed, aggregates pending records, and commits if anything changed.
+     */
     Outcome run() {
-        Stream.of(RollupResolution.values()).forEach(this::seal);
+        Stream.of(RollupResolution.values()).forEach(this::sealClosedWindows);
         OptionalLong backlogStartMillis =
                 rollupStore.requestRoomInfo().map(this::aggregateBatches).orElse(OptionalLong.empty());
         aggregatesByMinute.forEach((start, series) -> {
@@ -118,13 +133,13 @@ final class RollupTransaction {
         // The result never decreases. It is capped at the end of the last open window, to limit the effect of a
         // temporary clock jump.
         long closedMillis = Math.max(
-                previous.closedMs(),
+                previousCheckpoint.closedMs(),
                 Math.min(
                         RollupResolution.MINUTE.floor(
                                 Math.min(backlogStartMillis.orElse(watermarkMillis), watermarkMillis) - graceMillis),
                         windowEnds.getMax()));
         boolean closesWindow = windowEnds.getMin() <= closedMillis;
-        if (closesWindow || sealedWindows > 0 || offset != previous.offset()) {
+        if (closesWindow || sealedWindows > 0 || inputOffset != previousCheckpoint.offset()) {
             commit(closedMillis);
         }
         long due = windowEnds.getCount() == 0 ? Long.MAX_VALUE : windowEnds.getMin() + graceMillis;
@@ -137,16 +152,17 @@ final class RollupTransaction {
 
     /** The number of this commit. */
     private long commitNumber() {
-        return previous.commit() + 1;
+        return previousCheckpoint.commit() + 1;
     }
 
     private Stream<RollupInterval> openIntervals() {
-        return Stream.concat(unchanged.keySet().stream(), changed.keySet().stream());
+        return Stream.concat(unchangedWindows.keySet().stream(), changedWindows.keySet().stream());
     }
 
+    /** Loads or creates the open window and marks it as changed, so that the commit writes it. */
     private RollupWindow windowForUpdate(RollupInterval interval) {
-        RollupCheckpoint.Open stored = unchanged.remove(interval);
-        return changed.computeIfAbsent(
+        RollupCheckpoint.Open stored = unchangedWindows.remove(interval);
+        return changedWindows.computeIfAbsent(
                 interval, _ -> stored == null ? new RollupWindow(project, interval) : rollupStore.read(stored));
     }
 
@@ -160,14 +176,14 @@ final class RollupTransaction {
         window.limit(settings.endpointsMax(), bytesMax, commitNumber());
     }
 
-    private void seal(RollupResolution resolution) {
+    private void sealClosedWindows(RollupResolution resolution) {
         List<RollupInterval> due = openIntervals()
-                .filter(interval -> interval.level() == resolution && interval.endMs() <= previous.closedMs())
+                .filter(interval -> interval.level() == resolution && interval.endMs() <= previousCheckpoint.closedMs())
                 .sorted(Comparator.comparingLong(RollupInterval::startMs))
                 .toList();
         for (RollupInterval interval : due) {
             RollupWindow window = windowForUpdate(interval);
-            changed.remove(interval);
+            changedWindows.remove(interval);
             rollupStore.seal(window, settings);
             sealedWindows++;
             if (resolution != RollupResolution.DAY) {
@@ -183,15 +199,15 @@ final class RollupTransaction {
      * is no backlog.
      */
     private OptionalLong aggregateBatches(RoomInfo input) {
-        if (input.epoch() != epoch) {
-            epoch = input.epoch();
-            offset = 0;
+        if (input.epoch() != inputEpoch) {
+            inputEpoch = input.epoch();
+            inputOffset = 0;
         }
         RequestRecordStore recordStore = new RequestRecordStore(store, project);
         long firstMillis = Long.MAX_VALUE;
         long bytes = 0;
-        for (int batches = 0; offset < input.nextOffset(); ) {
-            List<RoomEvent<byte[]>> page = recordStore.read(From.offset(offset));
+        for (int batches = 0; inputOffset < input.nextOffset(); ) {
+            List<RoomEvent<byte[]>> page = recordStore.read(From.offset(inputOffset));
             if (page.isEmpty()) {
                 skipTo(input.nextOffset());
             }
@@ -202,14 +218,14 @@ final class RollupTransaction {
                 // Reading at most one minute of input bounds the number of open windows.
                 if (received - firstMillis > RollupResolution.MINUTE.millis
                         || ++batches > BATCHES_MAX
-                        || bytes > BATCH_BYTES_MAX
+                        || bytes > INPUT_BYTES_MAX
                         || heapBytes > HEAP_BYTES_MAX) {
                     return OptionalLong.of(received);
                 }
                 skipTo(event.offset());
                 aggregateBatch(event, received);
                 bytes += event.data().map(data -> data.length).orElse(0);
-                offset++;
+                inputOffset++;
             }
         }
         return OptionalLong.empty();
@@ -218,13 +234,13 @@ final class RollupTransaction {
     private void skipTo(long next) {
         // After a crash, a room's offsets jump by a multiple of 2^32. Only the low 32 bits of the gap are therefore
         // lost batches.
-        lostBatches += Integer.toUnsignedLong((int) (next - offset));
-        offset = next;
+        lostBatches += Integer.toUnsignedLong((int) (next - inputOffset));
+        inputOffset = next;
     }
 
     /** Lateness is measured against ingestion time, so a processing backlog does not make records late. */
     private void aggregateBatch(RoomEvent<byte[]> event, long receivedMillis) {
-        long earliest = Math.max(previous.closedMs(), receivedMillis - graceMillis);
+        long earliest = Math.max(previousCheckpoint.closedMs(), receivedMillis - graceMillis);
         try {
             RequestRecordDecoder.forEachSummary(event, record -> {
                 if (record.timeMillis() < earliest) {
@@ -255,19 +271,27 @@ final class RollupTransaction {
     }
 
     private void commit(long closedMillis) {
-        List<RollupCheckpoint.Open> open = new ArrayList<>(unchanged.values());
+        List<RollupCheckpoint.Open> open = new ArrayList<>(unchangedWindows.values());
         // The changed windows are appended directly before the checkpoint, which refers to them by negative relative
         // offsets.
-        long distance = changed.size();
-        for (RollupInterval interval : changed.keySet()) {
+        long distance = changedWindows.size();
+        for (RollupInterval interval : changedWindows.keySet()) {
             open.add(new RollupCheckpoint.Open(interval, commitNumber(), -distance--));
         }
-        RollupCheckpoint.Counts counts = previous.counts()
+        RollupCheckpoint.Counts counts = previousCheckpoint
+                .counts()
                 .plus(new RollupCheckpoint.Counts(aggregatedRecords, lateRecords, futureRecords, lostBatches));
         rollupStore.commit(
-                previous,
-                changed.values(),
-                new RollupCheckpoint(commitNumber(), epoch, offset, closedMillis, previous.closedMs(), open, counts));
+                previousCheckpoint,
+                changedWindows.values(),
+                new RollupCheckpoint(
+                        commitNumber(),
+                        inputEpoch,
+                        inputOffset,
+                        closedMillis,
+                        previousCheckpoint.closedMs(),
+                        open,
+                        counts));
         counters.aggregated.add(aggregatedRecords);
         counters.late.add(lateRecords);
         counters.future.add(futureRecords);

@@ -89,8 +89,8 @@ public record ExtensionRequest(
         }
 
         /**
-         * Whether the client has disconnected. Tracked only for public commands and those that
-         * {@link CommandSpec#waits} applies to.
+         * Whether the client has disconnected. Tracked only for public commands and for blocking commands
+         * ({@link CommandSpec#waits}).
          */
         default boolean isDisconnected() {
             return false;
@@ -104,6 +104,7 @@ public record ExtensionRequest(
          */
         default void audit(String type, Map<String, String> details) {}
 
+        /** Returns the recipient of completion notifications for this caller's long-running operations. */
         default CompletionNotifier.Recipient recipient() {
             return CompletionNotifier.Recipient.NOBODY;
         }

@@ -23,6 +23,7 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
         TEXT,
         /** A string that range filters compare numerically if their operand is a number. */
         ATTRIBUTE,
+        /** One of a fixed, ordered list of strings, such as log levels. */
         RANKED,
         INTEGER,
         /** A non-negative double, held as its IEEE 754 bits in a Long, which preserves the order. */
@@ -61,6 +62,7 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
         return value == null ? "" : value.toString();
     }
 
+    /** Returns the value that filters and sorting compare: a String, a Long (the rank for a RANKED field), or null. */
     private @Nullable Object comparable(T row) {
         return switch (type) {
             case RANKED -> (long) values.indexOf(text(row));
@@ -100,6 +102,7 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
         };
     }
 
+    /** Returns a range filter. {@code acceptsOrder} tests the result of comparing the row's value with the operand. */
     private Predicate<T> comparison(String text, IntPredicate acceptsOrder) {
         if (type == Type.ATTRIBUTE && NUMBER.matcher(text).matches()) {
             double bound = Double.parseDouble(text);

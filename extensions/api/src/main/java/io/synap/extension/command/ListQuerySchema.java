@@ -57,6 +57,10 @@ public final class ListQuerySchema<T> {
 
     private record Row<T>(SortPosition position, T value) {}
 
+    /**
+     * The keyset pagination cursor: the sort order, and the last row's sort key (in {@code number} or {@code text}) and
+     * id.
+     */
     private record Cursor(
             Order order,
             @Nullable Long number,
@@ -89,38 +93,38 @@ public final class ListQuerySchema<T> {
     }
 
     public ListQuerySchema<T> text(String name, Function<T, ? extends @Nullable String> reader) {
-        return with(new FilterableField<>(name, FilterableField.Type.TEXT, List.of(), reader));
+        return withField(new FilterableField<>(name, FilterableField.Type.TEXT, List.of(), reader));
     }
 
     /** Adds an enum-like field that sorts in the order of the lower-case {@code values}. */
     public ListQuerySchema<T> ranked(String name, List<String> values, Function<T, String> reader) {
-        return with(new FilterableField<>(name, FilterableField.Type.RANKED, values, reader));
+        return withField(new FilterableField<>(name, FilterableField.Type.RANKED, values, reader));
     }
 
     public ListQuerySchema<T> integer(String name, Function<T, ? extends @Nullable Long> reader) {
-        return with(new FilterableField<>(name, FilterableField.Type.INTEGER, List.of(), reader));
+        return withField(new FilterableField<>(name, FilterableField.Type.INTEGER, List.of(), reader));
     }
 
     /** Adds a non-negative floating-point field. */
     public ListQuerySchema<T> decimal(String name, Function<T, Double> reader) {
-        return with(new FilterableField<>(
+        return withField(new FilterableField<>(
                 name, FilterableField.Type.DECIMAL, List.of(), reader.andThen(Double::doubleToLongBits)));
     }
 
     /** Adds a ratio field from 0 to 1 with up to three decimals. */
     public ListQuerySchema<T> share(String name, Function<T, Double> reader) {
-        return with(new FilterableField<>(
+        return withField(new FilterableField<>(
                 name, FilterableField.Type.ATTRIBUTE, List.of(), reader.andThen(String::valueOf)));
     }
 
     /** Adds an epoch-millisecond field in which 0 means no value. Filters also accept ISO 8601. */
     public ListQuerySchema<T> time(String name, Function<T, Long> reader) {
         Function<T, @Nullable Long> orNone = row -> reader.apply(row) == 0 ? null : reader.apply(row);
-        return with(new FilterableField<>(name, FilterableField.Type.TIME, List.of(), orNone));
+        return withField(new FilterableField<>(name, FilterableField.Type.TIME, List.of(), orNone));
     }
 
     public ListQuerySchema<T> flag(String name, Predicate<T> reader) {
-        return with(
+        return withField(
                 new FilterableField<T>(name, FilterableField.Type.FLAG, List.of(), row -> reader.test(row) ? 1L : 0L));
     }
 
@@ -146,13 +150,16 @@ public final class ListQuerySchema<T> {
                 id, fields, searchFields, new Order(field(name).name(), descending), attributes);
     }
 
-    private ListQuerySchema<T> with(FilterableField<T> field) {
+    private ListQuerySchema<T> withField(FilterableField<T> field) {
         Map<String, FilterableField<T>> extendedFields = new LinkedHashMap<>(fields);
         extendedFields.put(field.name(), field);
         return new ListQuerySchema<>(id, extendedFields, searchFields, order, attributes);
     }
 
-    /** Builds a thread-safe predicate from {@code search} and the filter arguments. Ignores other arguments. */
+    /**
+     * Builds a thread-safe predicate from {@code search} and the filter arguments, which have the form
+     * {@code field=value} or {@code field__operator=value}. Ignores other arguments.
+     */
     public Predicate<T> filter(ObjectNode arguments) {
         List<Predicate<T>> predicates = new ArrayList<>();
         for (Map.Entry<String, JsonNode> argument : arguments.properties()) {
@@ -297,6 +304,7 @@ public final class ListQuerySchema<T> {
                 .put("offset", offset(request))
                 .put("total", total)
                 .put("cursor", cursor);
+        // Status 0 selects the route's default HTTP status.
         return new ExtensionReply.Value(0, json);
     }
 

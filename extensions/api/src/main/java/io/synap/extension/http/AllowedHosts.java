@@ -27,6 +27,7 @@ public final class AllowedHosts {
     /** {@link URI} cannot parse the host and port of a name with an underscore, which is common for containers. */
     private static final Pattern NAME_WITH_UNDERSCORE = Pattern.compile("(?=.*_)([\\w.-]{1,253})(?::(\\d{1,5}))?");
 
+    /** A CIDR block whose prefix has at most 32 bits. */
     private record Range(InetAddress first, int bits) {
         static List<Range> parseAll(String ranges) {
             return Stream.of(ranges.split(" ", -1))

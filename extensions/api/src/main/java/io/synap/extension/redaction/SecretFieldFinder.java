@@ -14,8 +14,9 @@ public final class SecretFieldFinder {
     private static final String QUOTE = "\\\\{0,7}[\"']";
 
     /**
-     * Matches a field name and the separator before its value. The first alternative handles {@code {"name":
-     * "PASSWORD", "value": …}}.
+     * Matches a field name (group 1) and the separator before its value (group 2). The alternatives handle, in order:
+     * {@code {"name": "PASSWORD", "value": …}}, assignments such as {@code name=} or {@code "name":}, tuples such as
+     * {@code ('name', 'value')}, XML tags, and spaces.
      */
     private static final Pattern FIELD = Pattern.compile("([\\w.-]++)("
             + (QUOTE + ", ?" + QUOTE + "value" + QUOTE + ": ?")
@@ -69,6 +70,7 @@ public final class SecretFieldFinder {
                 && !(name.endsWith("PWD") && value.startsWith("/"));
     }
 
+    /** Adds the position of each secret value in the text to {@code spans}. */
     static void find(String text, List<RedactionSpan> spans) {
         Matcher field = FIELD.matcher(text).useTransparentBounds(true);
         int position = 0;
@@ -126,6 +128,10 @@ public final class SecretFieldFinder {
         return !isLogger && isSecret(name);
     }
 
+    /**
+     * Locates the value after a {@link #FIELD} match: a quoted string, XML content, a bracketed structure, a header
+     * line or a word.
+     */
     private static RedactionSpan valueSpan(String text, Matcher field) {
         int start = field.end();
         int quote = start;

@@ -17,10 +17,12 @@ import java.util.stream.Stream;
  * @param pattern its capture group, if any, is the value to redact
  */
 record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, Predicate<String> validator) {
+    private static final int IBAN_CHARS_MIN = 15;
 
     /** Matches a word boundary, including after a backslash escape or percent escape. */
     private static final String WORD_START = "(?<![A-Za-z0-9](?<!\\\\[nrt]|%[23][0-9A-F]))";
 
+    /** Matches a position that does not continue a word or a number. */
     private static final String STANDALONE_START = "(?<![\\w.+-])";
 
     /** Captures a quoted or unquoted command-line argument. */
@@ -141,13 +143,16 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
         return new SensitiveValuePattern(kind, List.of(hints.split("\\|")), Pattern.compile(regex), validator);
     }
 
+    /** Creates a secret pattern that ignores harmless values such as placeholders. */
     private static SensitiveValuePattern secret(String hints, String regex) {
         return of(RedactionSpan.SECRET, hints, regex, value -> SecretFieldFinder.shouldRedact("", value));
     }
 
-    private static SensitiveValuePattern prefixedKey(String prefixes, String rest) {
+    /** Creates a pattern for API keys that start with one of the {@code |}-separated literal prefixes. */
+    private static SensitiveValuePattern prefixedKey(String prefixes, String suffixRegex) {
         return secret(
-                prefixes.toLowerCase(Locale.ROOT), WORD_START + "(?:" + prefixes.replace(".", "\\.") + ")" + rest);
+                prefixes.toLowerCase(Locale.ROOT),
+                WORD_START + "(?:" + prefixes.replace(".", "\\.") + ")" + suffixRegex);
     }
 
     /**
@@ -157,20 +162,22 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
      */
     static String prefilterText(String text) {
         char[] charClasses = text.toCharArray();
-        int base64 = 0;
+        int base64RunLength = 0;
         int colons = 0;
-        boolean isLong = false;
+        boolean hasLongBase64Run = false;
         boolean hasColons = false;
         for (int i = 0; i < charClasses.length; i++) {
             char character = charClasses[i];
-            base64 = Character.isLetterOrDigit(character) || character == '+' || character == '/' ? base64 + 1 : 0;
+            base64RunLength = Character.isLetterOrDigit(character) || character == '+' || character == '/'
+                    ? base64RunLength + 1
+                    : 0;
             colons = character == ':' ? colons + 1 : HexFormat.isHexDigit(character) ? colons : 0;
-            isLong |= base64 == 64;
+            hasLongBase64Run |= base64RunLength == 64;
             hasColons |= colons == 7;
             charClasses[i] =
                     character >= '0' && character <= '9' ? 'D' : character >= 'A' && character <= 'Z' ? 'U' : character;
         }
-        return text.toLowerCase(Locale.ROOT) + "\n" + String.valueOf(charClasses) + (isLong ? "LONG" : "")
+        return text.toLowerCase(Locale.ROOT) + "\n" + String.valueOf(charClasses) + (hasLongBase64Run ? "LONG" : "")
                 + (hasColons ? "COLONS" : "");
     }
 
@@ -238,7 +245,7 @@ record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, P
         for (char character : (plain.substring(4) + plain.substring(0, 4)).toCharArray()) {
             remainder = (remainder * (character > '9' ? 100 : 10) + Character.digit(character, 36)) % 97;
         }
-        return plain.length() >= 15
+        return plain.length() >= IBAN_CHARS_MIN
                 && (remainder == 1 || (value.contains(" ") && isIban(value.substring(0, value.lastIndexOf(' ')))));
     }
 }

@@ -41,7 +41,13 @@ public final class TextRedactor {
         this.settings = settings;
     }
 
-    /** @throws IllegalArgumentException if a regular expression is invalid */
+    /**
+     * Compiles redaction settings.
+     *
+     * @param personal whether to redact personal data as well as secrets
+     * @param regexes custom patterns by placeholder name
+     * @throws IllegalArgumentException if a regular expression is invalid
+     */
     public static RedactionSettings settings(boolean personal, Map<String, String> regexes) {
         Map<String, com.google.re2j.Pattern> patterns = new TreeMap<>();
         regexes.forEach((name, regex) -> patterns.put(name, new BoundedRegexCompiler().compile(regex)));
@@ -59,7 +65,7 @@ public final class TextRedactor {
         if (settings.personal()) {
             SensitiveValuePattern.PERSONAL.forEach(valuePattern -> valuePattern.find(text, prefilterText, spans));
         }
-        settings.patterns().forEach((kind, pattern) -> find(kind, pattern, text, spans));
+        settings.patterns().forEach((kind, pattern) -> findCustomPattern(kind, pattern, text, spans));
         return spans.isEmpty() ? text : replace(text, spans);
     }
 
@@ -143,7 +149,8 @@ public final class TextRedactor {
         }
     }
 
-    private static void find(String kind, com.google.re2j.Pattern pattern, String text, List<RedactionSpan> spans) {
+    private static void findCustomPattern(
+            String kind, com.google.re2j.Pattern pattern, String text, List<RedactionSpan> spans) {
         int group = Math.min(1, pattern.groupCount());
         try {
             var _ = new BoundedRegexCompiler().forEachMatch(pattern, text, match -> {
@@ -179,6 +186,10 @@ public final class TextRedactor {
         return result.append(text, copied, text.length()).toString();
     }
 
+    /**
+     * Returns the value's placeholder. An unseen value gets the next number and is remembered, so that later
+     * occurrences are recognized.
+     */
     private String placeholder(String kind, String value) {
         String key = kind + ' ' + value;
         if (value.length() > VALUE_CHARS_MAX || (placeholders.size() >= VALUES_MAX && !placeholders.containsKey(key))) {

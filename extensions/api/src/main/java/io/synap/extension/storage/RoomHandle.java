@@ -23,7 +23,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** A blocking client for one room. Its methods throw ROOM_NOT_FOUND unless they say otherwise. Immutable, thread-safe. */
+/**
+ * A blocking client for one room (an event stream). Its methods throw ROOM_NOT_FOUND unless they say otherwise.
+ * Immutable, thread-safe.
+ */
 public sealed class RoomHandle permits CompactedTable {
     private static final int PAGE_EVENTS = 200;
 
@@ -103,7 +106,9 @@ public sealed class RoomHandle permits CompactedTable {
         return read(ReadOptions.from(from).limit(1)).events().stream().findFirst();
     }
 
-    /** Like {@link #first}, but skips sealed events whose file is corrupt or missing, using exponential search. */
+    /**
+     * Like {@link #first}, but skips events whose history file on disk is corrupt or missing, using exponential search.
+     */
     public Optional<RoomEvent<byte[]>> firstReadable(long offset) {
         long unreadable = offset - 1;
         long step = 1;

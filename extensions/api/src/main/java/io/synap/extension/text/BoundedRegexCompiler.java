@@ -30,6 +30,7 @@ public final class BoundedRegexCompiler {
     private static final int LITERALS_MAX = 16;
     private static final String METACHARACTERS = "\\.+*?()|[]{}^$";
 
+    /** The estimated compiled size of all expressions so far. */
     private long totalSize;
 
     public Pattern compile(String regex) {
@@ -91,10 +92,10 @@ public final class BoundedRegexCompiler {
         Pattern pattern = compile(regex);
         Predicate<String> regexMatch = text -> matcher(pattern, text).find();
         // A fast path for the case-insensitive literal searches that Grafana sends.
-        List<String> folded =
+        List<String> caseInsensitiveLiterals =
                 regex.startsWith("(?i)") && isAscii(regex) ? literalAlternatives(regex.substring(4)) : List.of();
-        if (folded.size() == 1) {
-            String literal = folded.getFirst().toLowerCase(Locale.ROOT);
+        if (caseInsensitiveLiterals.size() == 1) {
+            String literal = caseInsensitiveLiterals.getFirst().toLowerCase(Locale.ROOT);
             return text -> isAscii(text) ? text.toLowerCase(Locale.ROOT).contains(literal) : regexMatch.test(text);
         }
         return regexMatch;

@@ -38,7 +38,7 @@ final class RegexComplexityCheck {
         int index = IGNORES_CASE.matcher(regex).find() ? 0 : regex.length();
         while (index < regex.length()) {
             int end = Math.min(itemEnd(regex, index), regex.length());
-            String item = unescaped(regex.substring(index, end));
+            String item = unescape(regex.substring(index, end));
             if (LETTER_WITHOUT_FOLD.matcher(item).find()
                     || RANGE_WITHOUT_FOLD.matcher(item).find()) {
                 throw new IllegalArgumentException(
@@ -49,7 +49,7 @@ final class RegexComplexityCheck {
         }
     }
 
-    private static String unescaped(String item) {
+    private static String unescape(String item) {
         StringBuilder text = new StringBuilder();
         Matcher escape = ESCAPE.matcher(item);
         int index = 0;

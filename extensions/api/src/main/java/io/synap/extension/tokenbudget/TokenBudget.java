@@ -64,7 +64,7 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
      *     the budget is too small
      */
     public static TokenBudget of(
-            ObjectNode result, OutputDetailLevel tier, int budget, String subject, @Nullable String cursor) {
+            ObjectNode result, OutputDetailLevel detailLevel, int budget, String subject, @Nullable String cursor) {
         List<Row> rows = rows(result);
         // The cursor contains a checksum of the rows, to detect a result that changes between calls.
         CRC32 checksum = new CRC32();
@@ -84,7 +84,7 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
         return fit(
                 result,
                 rows.subList(from, rows.size()),
-                tier,
+                detailLevel,
                 budget,
                 includedRows -> skipped + includedRows < rows.size() ? cursorPrefix + (skipped + includedRows) : null);
     }
@@ -93,11 +93,12 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
      * Fits one page of an already paginated list. Unless it {@link #isWhole}, the chunk has no cursor; fetch the page
      * again with {@link #rows} as the limit.
      *
-     * @param next the next page's cursor, or null on the last page
+     * @param nextPageCursor the next page's cursor, or null on the last page
      */
-    public static TokenBudget ofPage(ObjectNode result, OutputDetailLevel tier, @Nullable String next) {
+    public static TokenBudget ofPage(
+            ObjectNode result, OutputDetailLevel detailLevel, @Nullable String nextPageCursor) {
         List<Row> rows = rows(result);
-        TokenBudget page = fit(result, rows, tier, tier.tokensMax(), includedRows -> next);
+        TokenBudget page = fit(result, rows, detailLevel, detailLevel.tokensMax(), includedRows -> nextPageCursor);
         if (!page.isWhole) {
             page.json.remove(List.of("cursor", "more"));
         }
@@ -108,18 +109,19 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
      * Fits one page of a list that has per-row cursors.
      *
      * @param cursors the cursor after each row
-     * @param next the next page's cursor, or null on the last page
+     * @param nextPageCursor the next page's cursor, or null on the last page
      */
     public static TokenBudget ofPage(
-            ObjectNode result, OutputDetailLevel tier, List<String> cursors, @Nullable String next) {
+            ObjectNode result, OutputDetailLevel detailLevel, List<String> cursors, @Nullable String nextPageCursor) {
         TokenBudget page = fit(
                 result,
                 rows(result),
-                tier,
-                tier.tokensMax(),
-                includedRows ->
-                        includedRows == 0 || includedRows == cursors.size() ? next : cursors.get(includedRows - 1));
-        if (next != null) {
+                detailLevel,
+                detailLevel.tokensMax(),
+                includedRows -> includedRows == 0 || includedRows == cursors.size()
+                        ? nextPageCursor
+                        : cursors.get(includedRows - 1));
+        if (nextPageCursor != null) {
             // The omitted count would cover only this page.
             page.json.remove("omitted");
         }
@@ -147,14 +149,14 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
     /**
      * Builds a chunk from the repeated members and as many rows as fit.
      *
-     * @param cursors maps a number of included rows to the cursor after them
+     * @param cursorAfterRows maps a number of included rows to the cursor after them
      */
     private static TokenBudget fit(
             ObjectNode result,
             List<Row> rows,
-            OutputDetailLevel tier,
+            OutputDetailLevel detailLevel,
             int budget,
-            IntFunction<@Nullable String> cursors) {
+            IntFunction<@Nullable String> cursorAfterRows) {
         if (budget < BUDGET_MIN) {
             throw ExtensionRequest.invalid(
                     "a budget of " + budget + " tokens is too small; give at least " + BUDGET_MIN);
@@ -165,26 +167,31 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
         for (String name : SERVER_MEMBERS) {
             JsonNode value = withoutRows.remove(name);
             if (value != null && LlmTokenEstimator.count(value.toString()) <= budget / 4) {
+                // A link or advice is kept only if it takes at most a quarter of the budget.
                 serverMembers.set(name, value);
             }
         }
         // Reserve tokens for the largest possible envelope: the longest cursor, with all rows omitted.
         String longestCursor = IntStream.rangeClosed(0, rows.size())
-                .mapToObj(cursors)
+                .mapToObj(cursorAfterRows)
                 .filter(Objects::nonNull)
                 .max(Comparator.comparingInt(LlmTokenEstimator::count))
                 .orElse(null);
-        ObjectNode emptyEnvelope =
-                envelope(withoutRows.objectNode(), rows, longestCursor, tier).setAll(serverMembers);
+        ObjectNode emptyEnvelope = envelope(withoutRows.objectNode(), rows, longestCursor, detailLevel)
+                .setAll(serverMembers);
         int remainingTokens = budget - LlmTokenEstimator.count(emptyEnvelope.toString()) - SPARE_TOKENS;
         // The repeated members must leave a third of the remaining budget for rows.
         ObjectNode data = (ObjectNode) shrinkToFit(
-                withoutRows, tier, rows.isEmpty() ? remainingTokens : remainingTokens * 2 / 3, withoutRows.size());
+                withoutRows,
+                detailLevel,
+                rows.isEmpty() ? remainingTokens : remainingTokens * 2 / 3,
+                withoutRows.size());
         remainingTokens -= LlmTokenEstimator.count(data.toString());
         int includedRows = 0;
         for (Row row : rows) {
             // Only the first row is shrunk to the remaining budget, which guarantees progress.
-            JsonNode value = shrinkToFit(row.value(), tier, includedRows == 0 ? remainingTokens - 1 : budget, 0);
+            JsonNode value = shrinkToFit(row.value(), detailLevel, includedRows == 0 ? remainingTokens - 1 : budget, 0);
+            // The extra token is the comma between rows.
             remainingTokens -= LlmTokenEstimator.count(value.toString()) + 1;
             if (remainingTokens < 0 && includedRows > 0) {
                 break;
@@ -192,7 +199,8 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
             data.withArrayProperty(row.list()).add(value);
             includedRows++;
         }
-        ObjectNode json = envelope(data, rows.subList(includedRows, rows.size()), cursors.apply(includedRows), tier)
+        ObjectNode json = envelope(
+                        data, rows.subList(includedRows, rows.size()), cursorAfterRows.apply(includedRows), detailLevel)
                 .setAll(serverMembers);
         return new TokenBudget(
                 json.put("tokens", LlmTokenEstimator.count(json.toString())),
@@ -201,7 +209,7 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
     }
 
     private static ObjectNode envelope(
-            ObjectNode data, List<Row> omittedRows, @Nullable String cursor, OutputDetailLevel tier) {
+            ObjectNode data, List<Row> omittedRows, @Nullable String cursor, OutputDetailLevel detailLevel) {
         ObjectNode json = SnakeCaseJson.object().put("notice", NOTICE).set("data", data);
         for (Row row : omittedRows) {
             ObjectNode omitted = json.withObjectProperty("omitted");
@@ -212,10 +220,12 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
                     .put(
                             "more",
                             "Repeat the call with this cursor for the rest"
-                                    + (tier == OutputDetailLevel.FULL ? "." : ", or start again with a higher tier."));
+                                    + (detailLevel == OutputDetailLevel.FULL
+                                            ? "."
+                                            : ", or start again with a higher tier."));
         }
         // The token count is a placeholder, which fit replaces.
-        return json.put("tier", tier.text()).put("tokens", tier.tokensMax());
+        return json.put("tier", detailLevel.text()).put("tokens", detailLevel.tokensMax());
     }
 
     /**
@@ -223,9 +233,9 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
      *
      * @param membersMin the number of top-level members that are always retained
      */
-    private static JsonNode shrinkToFit(JsonNode value, OutputDetailLevel tier, int tokensMax, int membersMin) {
-        int membersMax = 2 * tier.rowsMax();
-        for (int textTokensMax = tier.textTokensMax();
+    private static JsonNode shrinkToFit(JsonNode value, OutputDetailLevel detailLevel, int tokensMax, int membersMin) {
+        int membersMax = 2 * detailLevel.rowsMax();
+        for (int textTokensMax = detailLevel.textTokensMax();
                 ;
                 textTokensMax = textTokensMax * 2 / 3, membersMax = membersMax * 3 / 4) {
             JsonNode truncated = truncate(
@@ -240,6 +250,10 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
         }
     }
 
+    /**
+     * Returns a copy with shortened strings and at most {@code membersMax} members per array or object. Containers
+     * below {@code depth} levels keep only a truncation marker.
+     */
     private static JsonNode truncate(JsonNode value, int textTokensMax, int membersMax, int depth, int membersMin) {
         if (!value.isContainerNode()) {
             String text = LlmTokenEstimator.truncate(value.asText(), textTokensMax);

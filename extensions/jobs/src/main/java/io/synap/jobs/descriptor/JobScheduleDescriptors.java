@@ -21,27 +21,32 @@ import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Spelling.Format;
 import java.time.Duration;
 
-/** The commands and fields of job schedules. Immutable. */
+/** The commands and fields of job schedules. A tick is a firing time of a schedule's cron expression. Immutable. */
 public final class JobScheduleDescriptors {
-    public static final Field CRON = string("cron", "Five fields, six with seconds first, or a name such as @daily.");
+    public static final Field CRON =
+            string("cron", "The cron expression: five fields, six with seconds first, or a macro such as @daily.");
     public static final Field TIME_ZONE = string("time_zone", "The zone of the expression, such as Europe/Berlin.");
-    public static final Field JITTER_MS =
-            integer("jitter_ms", "The longest delay that is added to a tick.").range(0, Duration.ofDays(1));
+    public static final Field JITTER_MS = integer(
+                    "jitter_ms", "The maximum jitter that is added to a tick (a cron firing time).")
+            .range(0, Duration.ofDays(1));
     public static final Field MISSED = string("missed", "Which missed ticks are published: skip, one or all.");
     public static final Field MISSED_MAX = integer(
                     "missed_max",
                     "With missed=all, the maximum number of missed ticks to publish; the latest are kept.")
             .range(1, 1000);
-    public static final Field LATE_MS_MAX =
-            integer("late_ms_max", "A tick that is later than this is missed.").range(1000, Duration.ofDays(1));
-    private static final Field NEXT_MS = integer("next_ms", "The next tick.");
+    public static final Field LATE_MS_MAX = integer(
+                    "late_ms_max", "A tick that is overdue by more than this counts as missed.")
+            .range(1000, Duration.ofDays(1));
+    private static final Field NEXT_MS = integer("next_ms", "The next firing time.");
     private static final Field LAST_TICK_MS = integer("last_tick_ms", "The last tick that was published.");
     private static final Field LAST_MISSED_MS = integer("last_missed_ms", "The last tick that was skipped.");
     public static final Field FROM = field(
-                    "from", anyOf(INTEGER, STRING), "The ticks after this time; by default the next ones.")
+                    "from",
+                    anyOf(INTEGER, STRING),
+                    "Lists the firing times after this time; by default the upcoming ones.")
             .canonically("from_ms", Format.MILLIS_OR_TEXT);
-    public static final Field COUNT =
-            integer("count", "How many ticks; 5 by default.").range(1, 100);
+    public static final Field COUNT = integer("count", "The number of firing times to return; 5 by default.")
+            .range(1, 100);
 
     private static final FieldSchema JOB_SCHEDULE_TYPE = type(
             "JobSchedule",
@@ -60,8 +65,8 @@ public final class JobScheduleDescriptors {
     private static final FieldSchema JOB_TICK_TYPE = type(
             "JobTick",
             JobRunDescriptors.TICK_MS,
-            string("local", "The tick in its time zone."),
-            integer("due_ms", "The tick with its jitter."));
+            string("local", "The firing time as ISO 8601 text in the schedule's time zone."),
+            integer("due_ms", "The firing time plus jitter, at which the job becomes due."));
     private static final FieldSchema SCHEDULE_SETTINGS =
             optional(TIME_ZONE, JobRunDescriptors.PAYLOAD, JITTER_MS, MISSED, MISSED_MAX, LATE_MS_MAX);
     private static final FieldSchema CHANGED_SCHEDULE =

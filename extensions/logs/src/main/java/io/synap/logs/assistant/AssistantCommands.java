@@ -29,14 +29,20 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that explain and chat. Model output is only forwarded; nothing reads or executes it. Thread-safe. */
+/**
+ * Handles the log assistant's explain and chat commands. An LLM answers if one is available, and otherwise built-in
+ * rules do. Model output is only forwarded; nothing reads or executes it. Thread-safe.
+ */
 public final class AssistantCommands {
     /** Receives the server-sent events of a streamed answer. */
     private interface EventSink {
         void send(String type, JsonNode data) throws IOException;
     }
 
-    /** @param mode one of the choices of {@link AssistantDescriptors#AI} */
+    /**
+     * @param mode {@code auto} falls back to rules if the model fails, {@code required} returns the failure, and
+     *     {@code off} uses only rules
+     */
     private record ParsedRequest(AssistantQuery query, String mode, AiGateway.Options options) {}
 
     private static final int ANSWER_TOKENS = 2048;
@@ -90,6 +96,7 @@ public final class AssistantCommands {
             return ExtensionReply.of(
                     prepared.sources().deepCopy().<ObjectNode>set("prompt", SnakeCaseJson.tree(prepared.prompt())));
         }
+        // Only requests that arrive through an HTTP route can be streamed.
         if (!request.isRouted() || !request.flag(STREAM, streamsByDefault)) {
             return ExtensionReply.of(answer(parsedRequest, null));
         }
@@ -150,6 +157,7 @@ public final class AssistantCommands {
                 throw e;
             }
             if (sink != null && hasText.get()) {
+                // Tell the client to discard the model's partial text.
                 sink.send("reset", object());
             }
             String reason = e.code() == ErrorCode.AI_NOT_CONFIGURED

@@ -40,8 +40,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Selects the log patterns, findings and knowledge base entries that the assistant needs to answer one query. Keyword
  * regexes detect the question's intent, such as most frequent or earliest. The remaining words are its subject, which
- * is looked up by semantic search. Without a subject, the evidence is an overview of the worst problems. Confined to
- * one thread, which may block.
+ * is looked up by semantic search. Without a subject, the evidence is an overview of the worst problems (patterns
+ * classified as errors). Confined to one thread, which may block.
+ *
+ * <p>{@link AssistantEvidence.Choice} tells the user how the patterns were selected: as requested (ASKED), by a good or
+ * a weak search match (FITTING, LOOSE), or as a fallback (NOTHING_FITS).
  */
 final class AssistantEvidenceCollector {
 
@@ -50,8 +53,11 @@ final class AssistantEvidenceCollector {
     private static final int MATCHES_MAX = 3;
     private static final int CANDIDATES_MAX = 20;
     private static final int FINDINGS_MAX = 3;
-    private static final int ENTRIES_MAX = 2;
+    private static final int KNOWLEDGE_ENTRIES_MAX = 2;
+
+    /** The number of recent user messages that are searched for a subject. */
     private static final int QUESTIONS_MAX = 3;
+
     private static final int SEARCH_CHARS_MAX = 1000;
 
     /** A candidate needs at least this fraction of the best match's similarity. */
@@ -104,10 +110,11 @@ final class AssistantEvidenceCollector {
     }
 
     AssistantEvidence evidence() {
+        // A narrow query is about one pattern id or one pasted log entry.
         if (query.isNarrow()) {
             TopPattern focusPattern = query.text().isEmpty() && query.analysis().isEmpty()
                     ? storedPattern(query.patternId())
-                    : query.text().isEmpty() ? pattern(query.patternId()) : pastedPattern();
+                    : query.text().isEmpty() ? patternById(query.patternId()) : pastedPattern();
             return evidenceAbout(List.of(focusPattern), "", AssistantEvidence.Choice.ASKED);
         }
         // A follow-up such as "how do I fix it?" inherits the subject of an earlier question.
@@ -133,7 +140,7 @@ final class AssistantEvidenceCollector {
                 .toList();
         if (!ids.isEmpty()) {
             return Optional.of(
-                    evidenceAbout(ids.stream().map(this::pattern).toList(), "", AssistantEvidence.Choice.ASKED));
+                    evidenceAbout(ids.stream().map(this::patternById).toList(), "", AssistantEvidence.Choice.ASKED));
         }
         String subject = question;
         for (Pattern words : List.of(FREQUENT, HEALTH, GENERIC_WORDS, UNUSUAL, RELATED)) {
@@ -159,16 +166,16 @@ final class AssistantEvidenceCollector {
                 && !context.incident().isEmpty()) {
             return Optional.of(overview(AssistantEvidence.Choice.ASKED));
         }
-        boolean isLoose =
+        boolean isWeakMatch =
                 !patterns.isEmpty() && patterns.stream().noneMatch(candidate -> containsMostWords(terms, candidate));
         AssistantEvidence evidence = evidenceAbout(
-                patterns, question, isLoose ? AssistantEvidence.Choice.LOOSE : AssistantEvidence.Choice.FITTING);
+                patterns, question, isWeakMatch ? AssistantEvidence.Choice.LOOSE : AssistantEvidence.Choice.FITTING);
         if (Stream.of(evidence.focus(), evidence.anomalies(), evidence.correlations(), evidence.bottlenecks())
                 .allMatch(List::isEmpty)) {
-            boolean asks = terms.size() > 0
+            boolean hasSpecificSubject = terms.size() > 0
                     || UNUSUAL.matcher(question).find()
                     || RELATED.matcher(question).find();
-            return asks ? Optional.of(overview(AssistantEvidence.Choice.NOTHING_FITS)) : Optional.empty();
+            return hasSpecificSubject ? Optional.of(overview(AssistantEvidence.Choice.NOTHING_FITS)) : Optional.empty();
         }
         return Optional.of(evidence);
     }
@@ -201,7 +208,7 @@ final class AssistantEvidenceCollector {
         return matches.stream()
                 .filter(candidate -> candidate.similarity() >= similarityMin)
                 .limit(wantsSuccess ? CANDIDATES_MAX : 2L * MATCHES_MAX)
-                .map(candidate -> pattern(candidate.id()))
+                .map(candidate -> patternById(candidate.id()))
                 .filter(candidate -> !wantsSuccess || candidate.category() == LogErrorCategory.NONE)
                 .sorted(order)
                 .limit(MATCHES_MAX)
@@ -226,6 +233,7 @@ final class AssistantEvidenceCollector {
                 .toList();
     }
 
+    /** Creates a minimal pattern summary, without name, timestamps or user edits. */
     private static PatternSummary summary(String id, String template, long count, LogEntryLevel level) {
         return new PatternSummary(
                 id, template, null, count, null, null, level.text(), Map.of(), false, false, null, null);
@@ -237,6 +245,7 @@ final class AssistantEvidenceCollector {
         return evidenceAbout(first, "", first.isEmpty() ? AssistantEvidence.Choice.ASKED : choice);
     }
 
+    /** Returns the findings of the largest incident, if any, followed by the most severe and most frequent problems. */
     private AssistantEvidence overview(AssistantEvidence.Choice choice) {
         List<TopPattern> problems = context.problems();
         // Include the most frequent problems too, because a flood of warnings matters as much as another single error.
@@ -258,7 +267,10 @@ final class AssistantEvidenceCollector {
                 .map(candidate -> withKnowledge(candidate, null));
         return new AssistantEvidence(
                 context,
-                Stream.concat(incident.stream().map(candidate -> withKnowledge(pattern(candidate), candidate)), others)
+                Stream.concat(
+                                incident.stream()
+                                        .map(candidate -> withKnowledge(patternOfFinding(candidate), candidate)),
+                                others)
                         .limit(PROBLEMS_MAX)
                         .toList(),
                 findings(
@@ -277,18 +289,24 @@ final class AssistantEvidenceCollector {
             List<TopPattern> patterns, @Nullable String question, AssistantEvidence.Choice choice) {
         List<String> ids =
                 patterns.stream().map(TopPattern::patternId).collect(Collectors.toCollection(ArrayList::new));
-        Predicate<Pattern> asks =
+        Predicate<Pattern> questionMatches =
                 words -> question == null || words.matcher(question).find();
         return new AssistantEvidence(
                 context,
                 patterns.stream().map(item -> withKnowledge(item, null)).toList(),
-                findings(AnalysisReport::anomalies, asks.test(UNUSUAL), item -> ids.contains(item.patternId())),
+                findings(
+                        AnalysisReport::anomalies,
+                        questionMatches.test(UNUSUAL),
+                        item -> ids.contains(item.patternId())),
                 findings(
                         AnalysisReport::correlations,
-                        asks.test(RELATED),
+                        questionMatches.test(RELATED),
                         item -> ids.contains(item.first().patternId())
                                 || ids.contains(item.second().patternId())),
-                findings(AnalysisReport::bottlenecks, asks.test(SLOW), item -> ids.contains(item.patternId())),
+                findings(
+                        AnalysisReport::bottlenecks,
+                        questionMatches.test(SLOW),
+                        item -> ids.contains(item.patternId())),
                 choice);
     }
 
@@ -305,12 +323,14 @@ final class AssistantEvidenceCollector {
                 pattern.example().isBlank() ? pattern.template() : pattern.example(), SEARCH_CHARS_MAX);
         return new AssistantEvidence.Item(
                 pattern,
-                text.isBlank() ? List.of() : knowledge.suggest(query.project(), pattern.patternId(), text, ENTRIES_MAX),
+                text.isBlank()
+                        ? List.of()
+                        : knowledge.suggest(query.project(), pattern.patternId(), text, KNOWLEDGE_ENTRIES_MAX),
                 finding);
     }
 
     /** Classifies the records of a change, which may differ in category from the rest of their pattern. */
-    private TopPattern pattern(AnomalyFinding finding) {
+    private TopPattern patternOfFinding(AnomalyFinding finding) {
         AnomalyFinding.Change change = Objects.requireNonNull(finding.change());
         String id = Objects.requireNonNullElse(finding.patternId(), "");
         String template = Objects.requireNonNullElse(finding.template(), "");
@@ -325,7 +345,7 @@ final class AssistantEvidenceCollector {
     }
 
     /** Looks up a pattern in the analysis, falling back to the project's current patterns. */
-    private TopPattern pattern(String id) {
+    private TopPattern patternById(String id) {
         return context.analysis()
                 .flatMap(analysis -> analysis.report().patterns().stream()
                         .filter(candidate -> candidate.patternId().equals(id))

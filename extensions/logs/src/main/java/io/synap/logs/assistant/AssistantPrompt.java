@@ -34,15 +34,15 @@ import java.util.regex.Pattern;
 record AssistantPrompt(String system, String message, int tokens, Map<String, Integer> redacted) {
 
     private static final String SYSTEM = resource("system.txt");
-    private static final String PATTERN = resource("pattern.txt");
-    private static final String ANALYSIS = resource("analysis.txt");
-    private static final String CHAT = resource("chat.txt");
+    private static final String EXPLAIN_PATTERN_TASK = resource("pattern.txt");
+    private static final String EXPLAIN_ANALYSIS_TASK = resource("analysis.txt");
+    private static final String CHAT_TASK = resource("chat.txt");
     private static final int SYSTEM_TOKENS = LlmTokenEstimator.count(SYSTEM);
 
     /** Tokens reserved for the delimiters, section names and omission counts. */
     private static final int FRAME_TOKENS = 150;
 
-    /** The minimum budget for one focus pattern. */
+    /** The minimum budget for one focus pattern, which is a log pattern that the query is about. */
     private static final int FOCUS_TOKENS_MIN = 250;
 
     /** Matches text that some inference servers interpret as control tokens, even inside a message. */
@@ -59,6 +59,7 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
      */
     static int evidenceTokens(AssistantQuery query, TextRedactor redactor) {
         int fixed = SYSTEM_TOKENS + LlmTokenEstimator.count(task(query, redactor)) + FRAME_TOKENS;
+        // A narrow query is about one pattern or pasted entry, and needs no budget for the analysis section.
         int budgetMin = fixed + FOCUS_TOKENS_MIN + (query.isNarrow() ? 0 : TokenBudget.BUDGET_MIN);
         if (query.budget() < budgetMin) {
             throw ExtensionRequest.invalid(
@@ -69,12 +70,12 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
 
     private static String task(AssistantQuery query, TextRedactor redactor) {
         if (query.messages().isEmpty()) {
-            return query.isNarrow() ? PATTERN : ANALYSIS;
+            return query.isNarrow() ? EXPLAIN_PATTERN_TASK : EXPLAIN_ANALYSIS_TASK;
         }
-        return CHAT + "\n" + escapeControlTokens(redactor.apply(query.question()));
+        return CHAT_TASK + "\n" + escapeControlTokens(redactor.apply(query.question()));
     }
 
-    /** @param evidenceTokens from {@link #evidenceTokens} */
+    /** Builds the prompt. @param evidenceTokens the token budget of the data block, from {@link #evidenceTokens} */
     static AssistantPrompt of(
             AssistantQuery query, AssistantEvidence evidence, int evidenceTokens, TextRedactor redactor) {
         DataBlock data = new DataBlock(evidenceTokens, redactor);
@@ -92,27 +93,29 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
                 : query.messages().subList(0, query.messages().size() - 1);
         data.remainingTokens -= Math.max(
                 0, SYSTEM_TOKENS + LlmTokenEstimator.count(task) + FRAME_TOKENS + evidenceTokens - query.budget());
+        // Live patterns come from the project's current counts rather than from a stored analysis.
         boolean isLive = evidence.context().analysis().isEmpty()
                 || (query.isNarrow() && query.analysis().isEmpty());
         // The focus patterns, which the query is about, get half of the remaining budget, or a third if there is chat
         // history.
-        data.add("focus", evidence.focus(), earlier.isEmpty() ? 2 : 3, item -> focus(item.pattern(), isLive));
+        data.addSection("focus", evidence.focus(), earlier.isEmpty() ? 2 : 3, item -> focus(item.pattern(), isLive));
         // Add the newest messages first, so that the oldest are omitted, and then restore chronological order.
-        data.add(
+        data.addSection(
                 "earlier_messages",
                 earlier.reversed(),
                 2,
                 item -> object().put("role", item.fromUser() ? "user" : "assistant")
                         .put("content", item.text()));
         data.reverse("earlier_messages");
-        data.add(
+        data.addSection(
                 "knowledge",
                 evidence.knowledge(),
                 1,
                 item -> SnakeCaseJson.object(item).retain("title", "cause", "solution", "links"));
         if (query.isNarrow()) {
-            data.add("anomalies", evidence.anomalies(), 1, item -> object().put("explanation", item.explanation()));
-            data.add(
+            data.addSection(
+                    "anomalies", evidence.anomalies(), 1, item -> object().put("explanation", item.explanation()));
+            data.addSection(
                     "correlations",
                     evidence.correlations(),
                     1,
@@ -169,7 +172,7 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
          * Adds the leading items that fit into {@code 1/divisor} of the remaining budget, and records how many were
          * omitted.
          */
-        <T> void add(String name, List<T> items, int divisor, Function<T, ObjectNode> view) {
+        <T> void addSection(String name, List<T> items, int divisor, Function<T, ObjectNode> view) {
             int sectionTokens = Math.max(remainingTokens / divisor, Math.min(remainingTokens, FOCUS_TOKENS_MIN));
             for (int i = 0; i < items.size(); i++) {
                 JsonNode untruncated = redactor.apply(view.apply(items.get(i)));

@@ -22,7 +22,12 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Builds a redacted answer from the rules and the knowledge base, without an LLM. Confined to one thread. */
+/**
+ * Builds a redacted answer from the classification rules and the knowledge base, without an LLM. It lists the
+ * evidence's focus items: the log patterns or incident findings that the query is about. An incident is a group of
+ * concurrent anomalies; number 1 is the largest. A narrow query concerns a single pattern or pasted entry, and gets no
+ * summary. Confined to one thread.
+ */
 final class RuleBasedAnswer {
     private static final int OTHER_INCIDENTS_MAX = 3;
 
@@ -62,14 +67,19 @@ final class RuleBasedAnswer {
 
     private void appendIncidents() {
         List<AnomalyFinding> incident = evidence.context().incident();
-        long listed =
+        long incidentItemCount =
                 evidence.focus().stream().filter(item -> item.finding() != null).count();
-        if (listed > 0 || (!incident.isEmpty() && evidence.choice() == AssistantEvidence.Choice.EARLIEST)) {
+        if (incidentItemCount > 0 || (!incident.isEmpty() && evidence.choice() == AssistantEvidence.Choice.EARLIEST)) {
             text.append("An incident " + describeTimeSpan(incident) + ".")
-                    .append(listed > 0 ? " What changed comes first, from the probable cause to its symptoms." : "")
                     .append(
-                            listed > 0 && listed < evidence.focus().size()
-                                    ? " Other problems follow from item " + (listed + 1) + " on.\n"
+                            incidentItemCount > 0
+                                    ? " What changed comes first, from the probable cause to its symptoms."
+                                    : "")
+                    .append(
+                            incidentItemCount > 0
+                                            && incidentItemCount
+                                                    < evidence.focus().size()
+                                    ? " Other problems follow from item " + (incidentItemCount + 1) + " on.\n"
                                     : "\n");
             appendOtherIncidents();
         }
@@ -139,7 +149,8 @@ final class RuleBasedAnswer {
         change.precededBy().forEach(element -> appendDetail("Just before: " + redactedLine(element)));
         TopPattern pattern = item.pattern();
         if (finding.kind() != Kind.SILENCE && finding.kind() != Kind.LATENCY && pattern.confidence() > 0) {
-            appendAdvice(TroubleshootingAdvice.of(pattern), number, basis(pattern, redactor.apply(pattern.example())));
+            appendAdvice(
+                    TroubleshootingAdvice.of(pattern), number, citeRule(pattern, redactor.apply(pattern.example())));
         }
         item.knowledge().forEach(entry -> appendKnowledge(entry, number));
     }
@@ -223,12 +234,12 @@ final class RuleBasedAnswer {
                 .ifPresent(line -> appendDetail(truncateToLine(line)));
         TroubleshootingAdvice advice = TroubleshootingAdvice.of(pattern);
         if (isProblem || number == 0) {
-            appendAdvice(advice, number, basis(pattern, template + example));
+            appendAdvice(advice, number, citeRule(pattern, template + example));
         }
         item.knowledge().forEach(entry -> appendKnowledge(entry, number));
     }
 
-    private void appendAdvice(TroubleshootingAdvice advice, int number, String basis) {
+    private void appendAdvice(TroubleshootingAdvice advice, int number, String ruleCitation) {
         Integer earlier = alreadyPrinted.putIfAbsent(advice, number);
         if (earlier != null) {
             text.append("Likely cause and what to check: as for ")
@@ -236,15 +247,19 @@ final class RuleBasedAnswer {
                     .append(".\n");
             return;
         }
-        text.append("Likely cause: ").append(advice.cause()).append(basis).append("\nWhat to check:\n");
+        text.append("Likely cause: ")
+                .append(advice.cause())
+                .append(ruleCitation)
+                .append("\nWhat to check:\n");
         advice.checks().forEach(check -> appendDetail("- " + check));
     }
 
     /** Cites the rule and the words that determined the category, omitting words that were redacted. */
-    private static String basis(TopPattern pattern, String redactedText) {
+    private static String citeRule(TopPattern pattern, String redactedText) {
         if (pattern.category() == LogErrorCategory.NONE) {
             return "";
         }
+        // Only evidence from a user's correction has a colon in its rule id.
         return pattern.evidence().stream()
                 .filter(reason -> reason.category() == pattern.category())
                 .findFirst()

@@ -21,12 +21,17 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 
-/** The commands and fields of pattern classification. Immutable. */
+/**
+ * Declares the commands and schemas for classifying log patterns by error category and severity. Rules match phrases; a
+ * correction is a user's override for one pattern. Commands marked {@code unnamed} are reachable only through their
+ * HTTP route. Immutable.
+ */
 public final class ClassificationDescriptors {
     private static final Field CORRECTED_MS = integer("corrected_ms", "The time of the correction.");
     public static final Field BUILT_IN = flag("built_in", "Show the built-in rules instead of the project's.");
     public static final Field TEXT = string("text", "The rules as YAML or JSON.");
-    public static final Field RULES = array("rules", ANY, "The rules, as the YAML has them. Send these or text.");
+    public static final Field RULES = array(
+            "rules", ANY, "The rules as an array, with the same structure as in YAML. Send either rules or text.");
     public static final Field MESSAGE =
             string("message", "An entry of a log, with its header and its stack trace if it has them.");
     public static final Field CLASSIFICATION_CATEGORY =
@@ -53,12 +58,12 @@ public final class ClassificationDescriptors {
                     string("category", "The category that the rule assigns."),
                     string("severity", "The severity that the rule assigns.")),
             integer("weight", "The weight of the rule, from 1 to 100."),
-            flag("failure", "Whether its phrases show that a message without a level reports a failure."),
+            flag("failure", "Whether a match marks a message without a log level as an error."),
             flag("enabled", "False switches off the built-in rule with this id."),
             optional(
-                    array("any", STRING, "Phrases of which one must be in the entry."),
-                    array("with", STRING, "Phrases of which one must be there too."),
-                    array("unless", STRING, "Phrases of which none may be there.")));
+                    array("any", STRING, "The entry must contain at least one of these phrases."),
+                    array("with", STRING, "The entry must also contain at least one of these phrases."),
+                    array("unless", STRING, "The entry must contain none of these phrases.")));
     private static final Field CLASSIFICATION_RULES = array("rules", CLASS_RULE_TYPE, "The rules.");
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
@@ -89,7 +94,7 @@ public final class ClassificationDescriptors {
             .at(CommandRoute.post(PROJECT_PATH + "/classes/test"));
     public static final CommandSpec CORRECT_PATTERN = ALL.configure(
                     "logs.correct_pattern",
-                    "Sets the category or the severity of a pattern. Similar patterns learn from it.")
+                    "Sets the category or the severity of a pattern. The correction also influences similar patterns.")
             .takes(ID, optional(CLASSIFICATION_CATEGORY, CLASSIFICATION_SEVERITY))
             .returns(CLASSIFICATION)
             .at(CommandRoute.put(PROJECT_PATH + "/patterns/{id}/correction"));

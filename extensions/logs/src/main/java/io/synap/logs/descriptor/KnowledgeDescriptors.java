@@ -20,15 +20,20 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 
-/** The commands and fields of the knowledge base. Immutable. */
+/**
+ * Declares the commands and schemas of the knowledge base, whose entries document a known problem with its cause and
+ * solution. Immutable.
+ */
 public final class KnowledgeDescriptors {
     public static final Field ID = string("id", "The id of the entry; for other projects, its public id.");
     private static final Field TITLE = string("title", "A one-line summary of the problem.");
-    public static final Field PATTERN_IDS =
-            array("pattern_ids", STRING, "The patterns that it is about. Other projects do not see them.");
+    public static final Field PATTERN_IDS = array(
+            "pattern_ids",
+            STRING,
+            "The ids of the log patterns that the entry describes. Other projects do not see them.");
     public static final Field TEMPLATE =
-            string("template", "The message that it is about, with <*> for its variables.");
-    private static final Field EXAMPLE = string("example", "A message that it is about.");
+            string("template", "The message template that the entry describes, with <*> for its variables.");
+    private static final Field EXAMPLE = string("example", "An example log message of the problem.");
     private static final Field CAUSE = string("cause", "The cause of the problem.");
     private static final Field SOLUTION = string("solution", "The solution to the problem.");
     private static final Field TAGS = array("tags", STRING, "Tags for filtering lists.");
@@ -39,11 +44,11 @@ public final class KnowledgeDescriptors {
             string("updated_by", "The user name of the author of this version; empty without accounts.");
     public static final Field TAG = string("tag", "Only entries with this tag.");
     public static final Field VERSION =
-            integer("version", "A version that the entry still has.").atLeast(1);
+            integer("version", "The number of a retained version of the entry.").atLeast(1);
     public static final Field EXPECTED_VERSION = integer(
                     "expected_version", "The request is refused if the entry has another version.")
             .atLeast(1);
-    public static final Field HELPFUL = flag("helpful", "Whether it has helped.");
+    public static final Field HELPFUL = flag("helpful", "Whether the entry was helpful.");
     public static final Field PATTERN_ID = string("pattern_id", "The pattern for which entries are wanted.");
     public static final Field TEXT = string("text", "A message or a question. Its first 4,000 characters count.");
     public static final Field KNOWLEDGE_LIMIT =
@@ -73,20 +78,23 @@ public final class KnowledgeDescriptors {
                     UPDATED_BY,
                     LogCommandFields.CREATED_MS,
                     LogCommandFields.DELETED_MS,
-                    flag("own_vote", "Whether it has helped the caller; absent without a vote, and in lists.")));
+                    flag("own_vote", "The caller's vote, true for helpful; absent without a vote, and in lists.")));
     private static final FieldSchema CONTENT = optional(PATTERN_IDS, TEXTS, LINKS, VISIBILITY);
     private static final FieldSchema KNOWLEDGE_CONTENT_TYPE = type("KnowledgeContent", ID, TITLE, CONTENT);
     private static final FieldSchema KNOWLEDGE_REASON_TYPE = type(
             "KnowledgeReason",
             string("kind", "The type of the match.").oneOf("pattern", "template", "words", "meaning", "feedback"),
-            number("score", "The score that this alone gives; for feedback, what it adds."),
+            number("score", "The score of this match alone; for feedback, the adjustment from votes."),
             string("detail", "The id of the pattern, the shared words, or a remark."));
     private static final FieldSchema KNOWLEDGE_SUGGESTION_TYPE = type(
             "KnowledgeSuggestion",
             ID,
             flag("own", "False for a public entry of another project."),
-            number("score", "How well it fits, from 0 to 1."),
-            array("reasons", KNOWLEDGE_REASON_TYPE, "Why it fits, the strongest first, and then the feedback."),
+            number("score", "The relevance of the entry, from 0 to 1."),
+            array(
+                    "reasons",
+                    KNOWLEDGE_REASON_TYPE,
+                    "The reasons for the match, strongest first, followed by the vote adjustment."),
             TITLE,
             CAUSE,
             SOLUTION,
@@ -129,7 +137,7 @@ public final class KnowledgeDescriptors {
             .returns(KNOWLEDGE_ENTRY_TYPE)
             .at(CommandRoute.put(PROJECT_PATH + "/knowledge/{id}"));
     public static final CommandSpec DELETE = SCOPED.configure(
-                    "logs.knowledge.delete", "Hides an entry, or removes it with its versions.")
+                    "logs.knowledge.delete", "Soft-deletes an entry, or permanently removes it with its versions.")
             .takes(ID, optional(LogCommandFields.HARD, EXPECTED_VERSION))
             .returns(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
             .at(CommandRoute.delete(PROJECT_PATH + "/knowledge/{id}"));

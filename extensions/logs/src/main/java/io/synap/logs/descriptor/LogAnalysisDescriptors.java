@@ -31,11 +31,16 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 
-/** The commands and fields of analyses. Immutable. */
+/**
+ * Declares the commands, HTTP routes and schemas of analyses. An analysis is a background job that reads a file, a room
+ * (stream) or a project's log records, and stores a report. A pattern is a mined message template, and its class is its
+ * error category. Immutable.
+ */
 public final class LogAnalysisDescriptors {
     private static final Field STATUS = string("status", "The status of the analysis.")
             .oneOf("queued", "running", "completed", "failed", "cancelled");
-    private static final Field ERROR = string("error", "Why it has failed.").orNull();
+    private static final Field ERROR =
+            string("error", "The reason why the analysis failed.").orNull();
     private static final Field ANALYSIS_ERRORS =
             integer("errors", "The number of records with the level error or fatal.");
     private static final Field FIRST_MS =
@@ -50,7 +55,7 @@ public final class LogAnalysisDescriptors {
     public static final Field ROOM =
             string("room", "The room whose events are analysed. The caller must be allowed to read it.");
     public static final Field REFRESH = flag("refresh", "Run the analysis even if a cached result exists.");
-    public static final Field WAIT = flag("wait", "Reply when it has ended, or with 202 after 20 seconds.");
+    public static final Field WAIT = flag("wait", "Wait for the analysis to end; after 20 seconds, reply with 202.");
     public static final Field COUNT = flag("count", "Read all analyses, to find the total.");
     public static final Field CANCEL_ONLY =
             flag("cancel_only", "Only cancel; do not delete an analysis that has ended.");
@@ -96,7 +101,7 @@ public final class LogAnalysisDescriptors {
             string("example", "The start of a record."),
             string("category", "The class of the pattern; none if it reports no error."),
             string("severity", "How urgent the error is."),
-            number("confidence", "The share of the evidence that is for the class."),
+            number("confidence", "The confidence of the classification, from 0 to 1."),
             array("evidence", LogCommandFields.CLASS_EVIDENCE_TYPE, "The evidence for the classification."),
             optional(integer("problem_count", "How many of its records report a problem.")
                     .orNull()));
@@ -117,12 +122,12 @@ public final class LogAnalysisDescriptors {
             ANALYSIS_ERRORS);
     private static final FieldSchema ANALYSIS_RESULT_TYPE = type(
             "AnalysisResult",
-            field("summary", ANALYSIS_SUMMARY_TYPE, "The counts."),
+            field("summary", ANALYSIS_SUMMARY_TYPE, "The record and finding counts."),
             field("quality", ANALYSIS_QUALITY_TYPE, "How far the result can be trusted."),
             array(
                     "patterns",
                     ANALYSIS_PATTERN_TYPE,
-                    "The 25 most frequent patterns, and as many of those that report errors and of the critical ones."),
+                    "Up to 25 each of the most frequent patterns, error patterns and critical patterns."),
             array(
                     "anomalies",
                     LogFindingDescriptors.ANOMALY_FINDING_TYPE,
@@ -152,7 +157,7 @@ public final class LogAnalysisDescriptors {
             integer("records", "The number of records that it has read.").orNull(),
             integer("errors", "How many of them have the level error or fatal.").orNull(),
             integer("anomalies", "The number of anomalies.").orNull(),
-            number("score", "The score of its quality.").orNull(),
+            number("score", "The quality score of the result.").orNull(),
             optional(field("result", ANALYSIS_RESULT_TYPE, "The analysis report.")));
     private static final FieldSchema KEPT_ANALYSES_TYPE = type(
             "KeptAnalyses",
@@ -168,7 +173,7 @@ public final class LogAnalysisDescriptors {
             "AnalysisPerformance",
             integer("queued_ms", "The time spent queued or waiting for input."),
             integer("running_ms", "How long its last attempt has taken."),
-            integer("attempts", "How often it was started."),
+            integer("attempts", "The number of attempts."),
             integer("records_per_second", "The speed of its last attempt.").orNull(),
             integer("stored_bytes", "The size of its compressed result.").orNull());
     private static final FieldSchema BEFORE_AND_AFTER_TYPE = type("BeforeAndAfter", BEFORE, AFTER);
@@ -192,7 +197,9 @@ public final class LogAnalysisDescriptors {
             FACTOR);
     public static final FieldSchema PROGRESS_QUERY = optional(
             PROJECT,
-            string("analysis_id", "Only this analysis. Its end is sent also if that was long ago."),
+            string(
+                    "analysis_id",
+                    "Only events of this analysis. Its final status is sent even if it has already ended."),
             string("cursor", "Continue after the event with this cursor."));
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
@@ -262,9 +269,18 @@ public final class LogAnalysisDescriptors {
                     ID,
                     PROJECT,
                     STATUS,
-                    field("summary", anyOf(ANALYSIS_SUMMARY_TYPE, NULL), "Its counts; null unless it is completed."),
-                    field("quality", anyOf(ANALYSIS_QUALITY_TYPE, NULL), "Its quality; null unless it is completed."),
-                    field("performance", ANALYSIS_PERFORMANCE_TYPE, "Its times and its size."))
+                    field(
+                            "summary",
+                            anyOf(ANALYSIS_SUMMARY_TYPE, NULL),
+                            "The record and finding counts; null unless the analysis is completed."),
+                    field(
+                            "quality",
+                            anyOf(ANALYSIS_QUALITY_TYPE, NULL),
+                            "The quality scores; null unless the analysis is completed."),
+                    field(
+                            "performance",
+                            ANALYSIS_PERFORMANCE_TYPE,
+                            "The queue time, run time and result size of the analysis."))
             .at(CommandRoute.get("/api/v1/analyses/{id}/metrics"))
             .at(CommandRoute.get("/api/v1/analyses/{id}/performance-metrics").superseded());
     public static final CommandSpec SUBSCRIBE_ANALYSES = ALL.read(

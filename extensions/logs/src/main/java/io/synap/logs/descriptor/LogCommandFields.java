@@ -33,10 +33,10 @@ public final class LogCommandFields {
     static final Field EVICTED_PATTERNS = integer("evicted_patterns", "The number of patterns that were evicted.");
     static final Field PAGE_ROW_CURSORS =
             array("row_cursors", JsonType.STRING, "For each row, the cursor that continues after it.");
-    public static final Field ID = string("id", "Its id.");
-    public static final Field NAME = string("name", "Its name.");
-    public static final Field CREATED_MS = integer("created_ms", "The time of its creation.");
-    public static final Field UPDATED_MS = integer("updated_ms", "The time of its last change.");
+    public static final Field ID = string("id", "The id of the resource.");
+    public static final Field NAME = string("name", "The name of the resource.");
+    public static final Field CREATED_MS = integer("created_ms", "The creation time.");
+    public static final Field UPDATED_MS = integer("updated_ms", "The time of the last update.");
     static final Field DELETED_MS = integer("deleted_ms", "When it was soft-deleted.");
     static final Field BYTES = integer("bytes", "The size in bytes.");
     public static final Field SOURCE =
@@ -47,14 +47,14 @@ public final class LogCommandFields {
     static final Field PROBLEMS = map(
             "problems",
             JsonType.INTEGER,
-            "The number of lines that were cut, rejected, dropped, unparsed, had a wrong_time, or failed.");
+            "Line counts by ingestion problem: cut (truncated), rejected, dropped, unparsed, wrong_time or failed.");
     public static final Field ERROR_TEXT = string("error", "The reason, as a sentence.");
     static final Field TEMPLATE = string("template", "The message, with <*> for each variable.");
     public static final Field ENTRY_COUNT = integer("count", "The number of entries.");
-    static final Field TIME_MS = integer("time_ms", "The time in the entry, or that of its receipt if it has none.");
+    static final Field TIME_MS = integer("time_ms", "The entry's timestamp, or its ingestion time if it has none.");
     static final Field PATTERN_ID =
-            string("pattern_id", "The id of its pattern.").orNull();
-    static final Field RECEIVED_MS = integer("received_ms", "The time of its receipt.");
+            string("pattern_id", "The id of the log pattern.").orNull();
+    static final Field RECEIVED_MS = integer("received_ms", "The ingestion time.");
     public static final Field LEVEL = string("level", "The level of the entry.")
             .oneOf("unknown", "trace", "debug", "info", "warn", "error", "fatal");
     static final Field MESSAGE = string("message", "The text of the entry, without its header and its further lines.");
@@ -66,17 +66,24 @@ public final class LogCommandFields {
     static final Field SPAN_ID =
             string("span_id", "The span id of the log entry.").orNull();
     static final Field FORMAT = string("format", "The format in which it was parsed.");
-    public static final Field DELETED = flag("deleted", "List those that are soft-deleted.");
+    public static final Field DELETED = flag("deleted", "List only soft-deleted items.");
+
+    /** The error member of a list reply's envelope, which is null because the request succeeded. */
     public static final Field ERROR = field("error", JsonType.NULL, "Always null.");
-    public static final Field HARD = flag("hard", "Remove it with its data, instead of hiding it.");
-    public static final Field WAS_DELETED = flag("deleted", "Whether it was deleted.");
-    static final Field REMOVED = flag("removed", "Whether its data is removed.");
+
+    public static final Field HARD =
+            flag("hard", "Remove the resource and its data permanently, instead of soft-deleting it.");
+    public static final Field WAS_DELETED = flag("deleted", "Whether the resource was deleted.");
+    static final Field REMOVED = flag("removed", "Whether the data was removed permanently.");
     public static final Field COUNT = flag("count", "Continue the scan after a full page to compute the total.");
 
     /** One reason why the error classifier assigned a category or severity to a pattern. */
     static final FieldSchema CLASS_EVIDENCE_TYPE = type(
             "ClassEvidence",
-            string("rule", "The id of a rule, level, or correction: or similar: and the id of a corrected pattern."),
+            string(
+                    "rule",
+                    "The origin of the evidence: a rule id, 'level' for the log level, or 'correction:ID' or"
+                            + " 'similar:ID' for a user's correction of this or a similar pattern."),
             CATEGORY,
             SEVERITY,
             string("matched", "The words that have matched."),
@@ -95,13 +102,16 @@ public final class LogCommandFields {
             optional(
                     flag("timed_out", "Whether the search has stopped after 2 seconds. The cursor continues it."),
                     EVICTED_PATTERNS,
-                    integer("remined_until_ms", "How far the records have been remined.")
+                    integer(
+                                    "remined_until_ms",
+                                    "The ingestion time up to which patterns have been rebuilt; null unless remining"
+                                            + " is running.")
                             .orNull(),
                     PAGE_ROW_CURSORS));
     private static final FieldSchema REJECTED_LINE_TYPE = type(
             "RejectedLine",
             integer("index", "The position of the line, from 0."),
-            string("message", "Why it is refused."));
+            string("message", "The reason why the line was rejected."));
     static final FieldSchema PAGING =
             optional(ORDER_BY, ORDER, ExtensionCommandFields.LIMIT, OFFSET, ExtensionCommandFields.CURSOR);
     public static final FieldSchema LIST_OPTIONS =
@@ -133,7 +143,8 @@ public final class LogCommandFields {
 
     static final FieldSchema RECORD_SELECTION =
             FieldSchema.of(filters(ExtensionCommandFields.FROM, TO, ID), RECORD_FILTERS);
-    public static final Field ERRORS = array("errors", REJECTED_LINE_TYPE, "The first ten reasons.");
+    public static final Field ERRORS =
+            array("errors", REJECTED_LINE_TYPE, "The first ten rejected items, with the reasons.");
 
     private LogCommandFields() {}
 

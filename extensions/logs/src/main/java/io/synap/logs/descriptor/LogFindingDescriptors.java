@@ -37,14 +37,15 @@ import java.time.Duration;
  * mined message template. An episode is a burst of records, counted once.
  */
 public final class LogFindingDescriptors {
-    private static final Field SCORE =
-            number("score", "The evidence as a multiple of what the sensitivity demands; at least 1.");
+    private static final Field SCORE = number(
+            "score", "The strength of the finding, where 1 is the detection threshold of the chosen sensitivity.");
     private static final Field EXPLANATION = string("explanation", "The reason, in words.");
     private static final Field FINDING_LEVEL = LEVEL.about("The most severe level of the pattern or the source.");
     private static final Field FINDING_TEMPLATE =
             string("template", "The template of the pattern.").orNull();
-    private static final Field FINDING_SOURCE =
-            string("source", "The source, if all its records have the same.").orNull();
+    private static final Field FINDING_SOURCE = string(
+                    "source", "The log source; null if the records come from several.")
+            .orNull();
     private static final Field RECORDS = integer("records", "The number of its records.");
     public static final Field FINDING_LIMIT = integer("limit", "The maximum number of bottlenecks; 20 by default.")
             .range(1, 500);
@@ -59,15 +60,18 @@ public final class LogFindingDescriptors {
                     "Counts are compared in windows of at least this length. By default the range decides.")
             .range(1000, Duration.ofDays(1));
     public static final Field HISTORY_MS = integer(
-                    "history_ms", "The time before from that serves as the baseline; 28 days by default.")
+                    "history_ms",
+                    "The length of the baseline period that precedes the requested range; 28 days by default.")
             .range(0, Duration.ofDays(366));
-    public static final Field SESSION =
-            string("session", "What names a session: trace_id, which is the default, thread, or an attribute.");
+    public static final Field SESSION = string(
+            "session",
+            "The field that groups records into sessions: trace_id (the default), thread, or an attribute name.");
     public static final Field LIMIT = integer(
                     "limit", "The maximum number of findings, pairs or entries; 100 by default.")
             .range(1, 1000);
     public static final Field TIMEOUT_MS = integer(
-                    "timeout_ms", "After this time the reply is made from the latest records; 10,000 by default.")
+                    "timeout_ms",
+                    "The time limit, after which the result covers only the newest records; 10,000 by default.")
             .range(1, 60_000);
     public static final Field FINDING_FROM = field(
                     "from",
@@ -86,13 +90,15 @@ public final class LogFindingDescriptors {
     public static final Field LAG_MS = integer(
                     "lag_ms", "The longest time between two records that belong together; 60,000 by default.")
             .range(1, 3_600_000);
-    public static final Field SUPPORT_MIN = integer("support_min", "The minimum support of a pair; 3 by default.")
+    public static final Field SUPPORT_MIN = integer(
+                    "support_min", "The minimum number of co-occurrences of a pair; 3 by default.")
             .range(2, 1_000_000);
     public static final Field REFERENCE =
             string("reference", "The source or file whose clock is right; by default the one with the most records.");
     public static final Field APPLY_SKEW = flag("apply_skew", "Correct all times by the estimated skews.");
     public static final Field SKEW_MAX_MS = integer(
-                    "skew_max_ms", "The largest skew that is sought without shared ids; 600,000 by default.")
+                    "skew_max_ms",
+                    "The maximum clock skew to search for if the sources share no request ids; 600,000 by default.")
             .range(1000, Duration.ofDays(2));
     public static final Field ID_ATTRIBUTE =
             string("id_attribute", "The attribute with the id of a request, if it is not in a usual place.");
@@ -106,7 +112,7 @@ public final class LogFindingDescriptors {
             "IncidentChange",
             integer("incident", "The number of the incident; 1 is the largest."),
             integer("began_ms", "The start of the incident."),
-            integer("resolution_ms", "How exactly the start of the finding is known."),
+            integer("resolution_ms", "The precision of the finding's start time."),
             flag("ongoing", "Whether it lasts until the end of the records."),
             SERVICE,
             string("route", "The method and the path, if only one route has changed.")
@@ -114,7 +120,10 @@ public final class LogFindingDescriptors {
             string("exception", "The type and the message of its exception.").orNull(),
             ORIGIN,
             RECORDS,
-            string("evidence", "An excerpt of its first record; for a silence, of the last one or empty."),
+            string(
+                    "evidence",
+                    "An excerpt of the finding's first record. For a silence, the last record before the gap, or"
+                            + " empty."),
             array("preceded_by", STRING, "Up to three rare records of the service just before it."));
     static final FieldSchema ANOMALY_FINDING_TYPE = type(
             "AnomalyFinding",
@@ -136,14 +145,14 @@ public final class LogFindingDescriptors {
             number("expected", "The baseline value."),
             number("threshold", "The threshold that was crossed."),
             EXPLANATION,
-            string("record_id", "An example; for a silence, a record before it.")
+            string("record_id", "The id of an example record; for a silence, of a record before the gap.")
                     .orNull(),
             FINDING_LEVEL,
             PATTERN_ID,
             FINDING_TEMPLATE,
             FINDING_SOURCE,
             string("session", "The name of the session.").orNull(),
-            array("related_pattern_ids", STRING, "Up to 100 further patterns that did the same at the same time."),
+            array("related_pattern_ids", STRING, "Up to 100 further patterns with the same anomaly at the same time."),
             optional(field("change", anyOf(CHANGE_TYPE, JsonType.NULL), "The incident details of the finding.")));
     static final FieldSchema PERCENTILES = FieldSchema.of(
             number("p50_ms", "A percentile, within 1 %."),
@@ -172,7 +181,7 @@ public final class LogFindingDescriptors {
             LogCommandFields.NAME,
             LogCommandFields.ENTRY_COUNT,
             number("total_ms", "The sum of the durations."),
-            number("share", "The total as a share of that of all durations."),
+            number("share", "The fraction of all logged time that total_ms accounts for."),
             PERCENTILES,
             number("max_ms", "The longest duration."),
             field("trend", TREND_TYPE, "The trend of the duration."),
@@ -192,30 +201,36 @@ public final class LogFindingDescriptors {
 
     static final FieldSchema LOG_CORRELATION_TYPE = type(
             "LogCorrelation",
-            field("first", CORRELATION_PARTY_TYPE, "The second follows the first."),
-            field("second", CORRELATION_PARTY_TYPE, "The second follows the first."),
+            field(
+                    "first",
+                    CORRELATION_PARTY_TYPE,
+                    "One side of the pair. Records of the second side follow those of the first."),
+            field(
+                    "second",
+                    CORRELATION_PARTY_TYPE,
+                    "One side of the pair. Records of the second side follow those of the first."),
             integer("support", "How many episodes of the first were followed by the second."),
-            integer("episodes", "The episodes of the first: its records after a pause of more than within_ms."),
+            integer("episodes", "The number of bursts of the first side, separated by gaps longer than within_ms."),
             number("confidence", "The support as a share of the episodes."),
             number("expected", "The support that chance would give."),
             number("lift", "The support divided by the expected support."),
             integer("lag_ms", "The median time from the first to the second."),
-            integer("within_ms", "The longest such time that was counted."),
+            integer("within_ms", "The maximum delay that counted as a co-occurrence."),
             string("direction", "Whether the order is nearly always the same.").oneOf("first_leads", "unclear"),
             SCORE,
-            integer("example_ms", "The time of the last episode that was followed."),
+            integer("example_ms", "The time of the latest co-occurrence."),
             EXPLANATION);
     private static final FieldSchema TIMELINE_ENTRY_TYPE = type(
             "TimelineEntry",
-            integer("time_ms", "Its time on the timeline."),
-            integer("logged_ms", "Its time by the clock of its source."),
+            integer("time_ms", "The entry's time, corrected for clock skew if requested."),
+            integer("logged_ms", "The entry's original timestamp."),
             PROJECT,
             LogCommandFields.SOURCE,
             string("record_id", "The id of the record."),
             LEVEL,
             PATTERN_ID,
             LogCommandFields.MESSAGE,
-            integer("count", "The number of records of its pattern that it stands for."));
+            integer("count", "The number of records of the same pattern that this entry represents."));
     private static final FieldSchema TIMELINE_SOURCE_TYPE = type(
             "TimelineSource",
             PROJECT,
@@ -225,7 +240,7 @@ public final class LogFindingDescriptors {
             integer("first_ms", "The times of its first and its last record on the timeline."),
             integer("last_ms", "The times of its first and its last record on the timeline."),
             field("skew", CLOCK_SKEW_TYPE, "How far its clock is ahead of the reference."),
-            array("counts", INTEGER, "Its records in each bucket."),
+            array("counts", INTEGER, "The source's record count in each bucket."),
             array("errors", INTEGER, "The number of records with the level error or fatal."));
     static final Field BOTTLENECKS =
             array("bottlenecks", BOTTLENECK_TYPE, "The durations of each pattern and name, the greatest total first.");
@@ -291,7 +306,10 @@ public final class LogFindingDescriptors {
                     integer("bucket_ms", "The length of a bucket."),
                     flag("skew_applied", "Whether the times are corrected."),
                     array("sources", TIMELINE_SOURCE_TYPE, "The sources and files, the reference first."),
-                    array("entries", TIMELINE_ENTRY_TYPE, "The important entries of all, in the order of time."),
+                    array(
+                            "entries",
+                            TIMELINE_ENTRY_TYPE,
+                            "Errors, warnings and rare messages from all sources, in chronological order."),
                     COMPLETENESS)
             .at(CommandRoute.post(PROJECT_PATH + "/multi-log"));
 

@@ -42,9 +42,8 @@ public final class LogPatternDescriptors {
     static final Field DISTINCT = integer("distinct", "The number of different values.");
     static final Field SUMMARY_CATEGORY = string("category", "The kind of cause; none if the pattern reports no error.")
             .oneOf("none", "code", "infrastructure", "configuration", "external");
-    static final Field CONFIDENCE =
-            number("confidence", "The share of the evidence that is for the category, from 0 to 1.");
-    public static final Field QUESTION = string("question", "What to look for, in any words.");
+    static final Field CONFIDENCE = number("confidence", "The confidence of the category, from 0 to 1.");
+    public static final Field QUESTION = string("question", "The search query, in natural language.");
     public static final Field PATTERN_LIMIT =
             integer("limit", "The maximum number of patterns; 10 by default.").range(1, 200);
     private static final Field APPLIED = flag("applied", "False if the worker has not applied the change yet.");
@@ -52,14 +51,16 @@ public final class LogPatternDescriptors {
             array("ids", JsonType.STRING, "From 2 to 50 patterns. The result has the id and the name of the first.");
     public static final Field VARIABLE = integer(
                     "variable",
-                    "The variable whose values get patterns of their own, from 1. Without it, a merge is undone.")
+                    "The 1-based index of the variable to split on; its values become separate patterns. Without it, a"
+                            + " merge is undone.")
             .atLeast(1);
 
     private static final FieldSchema EDITS = FieldSchema.of(
             IGNORED,
             flag("merged", "Whether a user has merged it."),
             integer("split_variable", "The variable at which it is split.").orNull(),
-            string("split_from", "The pattern whose split has made it.").orNull());
+            string("split_from", "The id of the pattern from which this one was split.")
+                    .orNull());
     private static final FieldSchema OCCURRENCES = FieldSchema.of(
             ENTRY_COUNT,
             integer("first_seen_ms", "The time of its first entry.").orNull(),
@@ -108,10 +109,10 @@ public final class LogPatternDescriptors {
     private static final FieldSchema PATTERN_TYPE = type(
             "Pattern",
             PATTERN_HEADER,
-            array("timeline", PATTERN_BUCKET_TYPE, "Its entries over time."),
+            array("timeline", PATTERN_BUCKET_TYPE, "The pattern's entry count per time bucket."),
             array("examples", PATTERN_EXAMPLE_TYPE, "Its first entry, and two later ones."),
             VARIABLES,
-            array("parts", PATTERN_PART_TYPE, "The patterns of which a merged one consists."),
+            array("parts", PATTERN_PART_TYPE, "The components of a merged pattern."),
             array("former_ids", JsonType.STRING, "The ids of the patterns that were merged into it."),
             CLASSIFICATION,
             EVIDENCE);
@@ -122,7 +123,7 @@ public final class LogPatternDescriptors {
             string("name", "The name that a user has given to it.").orNull(),
             ENTRY_COUNT,
             PATTERN_SEVERITY,
-            number("score", "The two ranks as one number; 1 for the first of both."),
+            number("score", "The fused keyword and semantic rank; 1 if the pattern ranks first in both."),
             integer("words_rank", "Its rank by BM25; null if it is not among the first 200.")
                     .orNull(),
             integer("meaning_rank", "Its rank by similarity; null if it is not among the first 200.")
@@ -184,7 +185,7 @@ public final class LogPatternDescriptors {
             .returns(APPLIED, optional(PATTERN_TYPE))
             .at(CommandRoute.post(PROJECT_PATH + "/patterns/{id}/split"));
     public static final CommandSpec UNDO_SPLIT = ALL.configure(
-                    "logs.undo_split", "Joins the patterns that a split at a variable has made.")
+                    "logs.undo_split", "Undoes the split of a pattern by a variable.")
             .takes(ID)
             .returns(APPLIED, optional(PATTERN_TYPE))
             .at(CommandRoute.delete(PROJECT_PATH + "/patterns/{id}/split"));

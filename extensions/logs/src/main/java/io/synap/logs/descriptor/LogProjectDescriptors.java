@@ -27,7 +27,7 @@ public final class LogProjectDescriptors {
     public static final Field DESCRIPTION =
             string("description", "What the project is for.").range(0, 1000);
     public static final Field TIME_ZONE =
-            string("time_zone", "The zone of times in the logs that have none, such as Europe/Berlin.");
+            string("time_zone", "The time zone for log timestamps without an offset, such as Europe/Berlin.");
     public static final Field RETENTION_MS = integer("retention_ms", "How long records are kept; 0 for no limit.")
             .range(0, Duration.ofDays(36_500));
     public static final Field RETENTION_BYTES = integer(
@@ -51,7 +51,9 @@ public final class LogProjectDescriptors {
             LogCommandFields.CREATED_MS,
             LogCommandFields.UPDATED_MS,
             optional(LogCommandFields.DELETED_MS),
-            optional(integer("evicted_ms", "When logs.history_bytes_max last cut its retention short, to the hour.")));
+            optional(integer(
+                    "evicted_ms",
+                    "When records were last evicted early because of logs.history_bytes_max, to the hour.")));
     private static final FieldSchema BACKLOG_TYPE = type(
             "Backlog",
             EVENTS,
@@ -66,7 +68,7 @@ public final class LogProjectDescriptors {
             FIRST_MS,
             LAST_MS,
             string("position", "How far the source has read."),
-            flag("ended", "Whether it has no further lines."),
+            flag("ended", "Whether the source has reached its end."),
             LogCommandFields.FORMATS,
             LogCommandFields.PROBLEMS);
     private static final FieldSchema STORED_RECORDS_TYPE = type(
@@ -101,7 +103,7 @@ public final class LogProjectDescriptors {
             .returns(PROJECT_TYPE)
             .at(CommandRoute.put(PROJECT_PATH));
     public static final CommandSpec DELETE_PROJECT = SCOPED.configure(
-                    "logs.delete_project", "Hides a project, or removes it with all its logs.")
+                    "logs.delete_project", "Soft-deletes a project, or permanently removes it with all its logs.")
             .takes(optional(LogCommandFields.HARD))
             .returns(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
             .at(CommandRoute.delete(PROJECT_PATH));

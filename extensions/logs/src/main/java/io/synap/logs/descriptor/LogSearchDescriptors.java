@@ -37,7 +37,10 @@ import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.RedisCommandFlag;
 
-/** The commands and fields of records, searches and the live tail. Immutable. */
+/**
+ * Declares the commands, HTTP routes and schemas for listing, searching and tailing log records. A semantic search
+ * first finds the patterns (message templates) that match a question, and then their records. Immutable.
+ */
 public final class LogSearchDescriptors {
     public static final Field DESCRIPTION =
             string("description", "A description of the saved search.").range(0, 1000);
@@ -46,16 +49,18 @@ public final class LogSearchDescriptors {
                     "q", "Words, phrases in quotes, start*, field:value, OR, NOT and parentheses; or a question.")
             .range(0, 2000);
     public static final Field MODE = string(
-                    "mode", "Whether q is a text to find, a question about patterns, or both; text by default.")
+                    "mode", "The search mode for q: full-text (text), semantic (meaning) or both; text by default.")
             .oneOf("text", "meaning", "both");
-    public static final Field PATTERNS = integer("patterns", "How many patterns a question finds; 5 by default.")
+    public static final Field PATTERNS = integer(
+                    "patterns", "The maximum number of patterns that a semantic search selects; 5 by default.")
             .range(1, 16);
     public static final Field LAST_MS = integer("last_ms", "Only entries of the last N milliseconds, instead of from.");
     private static final Field SEARCH_COUNT = flag("count", "Count all records that match, for total.");
     public static final Field STEP_MS =
-            integer("step_ms", "The width of a step; by default one that gives at most 100 steps.");
+            integer("step_ms", "The width of a histogram bucket; by default chosen to give at most 100 buckets.");
     public static final Field BY = string("by", "The field by whose values the records are grouped; level by default.");
-    public static final Field GROUPS = integer("groups", "How many values have counts of their own; 10 by default.")
+    public static final Field GROUPS = integer(
+                    "groups", "The number of most frequent values that are counted separately; 10 by default.")
             .range(1, 50);
     private static final Field TOTAL = integer("total", "The number of records.");
     public static final Field FIELD =
@@ -70,7 +75,7 @@ public final class LogSearchDescriptors {
             string("state", "The state of this node's index.").oneOf("starting", "ready", "rebuilding", "paused"),
             string("reason", "Why it is not ready.").orNull(),
             integer("behind_batches", "Batches of up to 500 records that are not indexed."),
-            integer("behind_ms", "For how long the oldest of them has waited."));
+            integer("behind_ms", "The age of the oldest unindexed batch."));
     private static final FieldSchema HISTOGRAM_BUCKET_TYPE = type(
             "HistogramBucket",
             integer("start_ms", "The start of the step."),
@@ -99,8 +104,8 @@ public final class LogSearchDescriptors {
     private static final FieldSchema SEARCHED_PATTERN_TYPE = type(
             "SearchedPattern",
             ID,
-            string("template", "Its template."),
-            number("score", "1 for a pattern that is the first by its words and by its meaning."));
+            string("template", "The message template of the pattern."),
+            number("score", "The fused keyword and semantic rank; 1 if the pattern ranks first in both."));
     private static final FieldSchema SEARCH_STATUS = FieldSchema.of(
             flag("timed_out", "Whether the search has reached its time limit."),
             flag(
@@ -150,7 +155,7 @@ public final class LogSearchDescriptors {
                     STEP_MS,
                     TOTAL,
                     array("groups", LogPatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
-                    array("buckets", HISTOGRAM_BUCKET_TYPE, "The steps, also the empty ones."),
+                    array("buckets", HISTOGRAM_BUCKET_TYPE, "The time buckets, including empty ones."),
                     SEARCH_STATUS)
             .at(CommandRoute.get(PROJECT_PATH + "/search/histogram"));
     public static final CommandSpec TOP_VALUES = SCOPED.read(
@@ -159,13 +164,13 @@ public final class LogSearchDescriptors {
             .returns(
                     FIELD,
                     TOTAL,
-                    integer("missing", "How many of them have no value."),
+                    integer("missing", "The number of matching records without a value."),
                     LogPatternDescriptors.DISTINCT,
                     array("values", LogPatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
                     SEARCH_STATUS)
             .at(CommandRoute.get(PROJECT_PATH + "/search/values"));
     public static final CommandSpec INDEX_STATUS = SCOPED.read(
-                    "logs.index_status", "Shows how much of a project the search index of this node has.")
+                    "logs.index_status", "Shows the state and lag of this node's search index for a project.")
             .returns(
                     INDEX_LAG_TYPE,
                     integer("records", "The records of the project that a search can find."),

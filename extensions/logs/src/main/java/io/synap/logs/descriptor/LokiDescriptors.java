@@ -19,8 +19,8 @@ import io.synap.protocol.command.FieldSchema;
 public final class LokiDescriptors {
     public static final String ROOT = "/loki/api/v1";
 
-    private static final Field PROJECT =
-            string("project", "The project. The default is that of the header X-Scope-OrgID, or else default.");
+    private static final Field PROJECT = string(
+            "project", "The project id. Defaults to the X-Scope-OrgID header, or else to the project 'default'.");
     private static final Field QUERY =
             string("query", "A LogQL query; for the routes about labels, sizes and patterns only a selector.");
     private static final Field START = string(
@@ -88,11 +88,11 @@ public final class LokiDescriptors {
                     "logs.loki_field_values", "/detected_field/{name}/values", "Returns the values of a field")
             .takes(NAME, SELECTOR, optional(LIMIT, LINE_LIMIT));
     public static final CommandSpec LOKI_BUILD_INFO =
-            read("logs.loki_build_info", "/status/buildinfo", "Returns the version of the API");
+            getCommand("logs.loki_build_info", "/status/buildinfo", "Returns the version of the API");
 
     private LokiDescriptors() {}
 
-    private static CommandSpec read(String name, String path, String summary) {
+    private static CommandSpec getCommand(String name, String path, String summary) {
         return withProjectAndGlobalRoutes(
                 ALL.read(name, summary + ", as Loki does.")
                         .unnamed()
@@ -105,9 +105,10 @@ public final class LokiDescriptors {
 
     private static CommandSpec getAndPostCommand(String name, String path, String summary) {
         return withProjectAndGlobalRoutes(
-                read(name, path, summary), CommandRoute.post(ROOT + path).body(CommandRoute.Body.BYTES));
+                getCommand(name, path, summary), CommandRoute.post(ROOT + path).body(CommandRoute.Body.BYTES));
     }
 
+    /** Registers the route both under the project's path and at Loki's own path. */
     private static CommandSpec withProjectAndGlobalRoutes(CommandSpec command, CommandRoute route) {
         CommandRoute global = route.produces("application/json", "text/plain").superseded();
         return command.at(global.at(PROJECT_PATH + route.template())).at(global);

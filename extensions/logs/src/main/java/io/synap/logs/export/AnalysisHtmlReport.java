@@ -29,9 +29,9 @@ final class AnalysisHtmlReport {
             + "; img-src data:; base-uri 'none'; form-action 'none'";
 
     /** The number of items shown before the rest of a long list is collapsed. */
-    private static final int OPEN_ITEMS = 6;
+    private static final int EXPANDED_ITEMS = 6;
 
-    private static final int LEADING_CHANGES = 3;
+    private static final int INCIDENT_FINDINGS_MAX = 3;
 
     private final JsonNode document;
     private final AnalysisReport report;
@@ -88,7 +88,7 @@ final class AnalysisHtmlReport {
                 .toString();
     }
 
-    private List<JsonNode> list(String name) {
+    private List<JsonNode> resultItems(String name) {
         return document.path("result").path(name).valueStream().toList();
     }
 
@@ -115,9 +115,9 @@ final class AnalysisHtmlReport {
 
     private void renderIncident() {
         // Incidents are numbered by size, so incident 1 is the largest.
-        List<JsonNode> changes = list("anomalies").stream()
+        List<JsonNode> changes = resultItems("anomalies").stream()
                 .filter(row -> row.at("/change/incident").asInt() == 1)
-                .limit(LEADING_CHANGES)
+                .limit(INCIDENT_FINDINGS_MAX)
                 .toList();
         if (!changes.isEmpty()) {
             renderSection(
@@ -136,7 +136,7 @@ final class AnalysisHtmlReport {
                 .renderAnomaly(
                         anomaly,
                         report.anomalies()
-                                .get(list("anomalies").indexOf(anomaly))
+                                .get(resultItems("anomalies").indexOf(anomaly))
                                 .title());
     }
 
@@ -187,7 +187,7 @@ final class AnalysisHtmlReport {
 
     /** Returns the error patterns, ordered by severity and then by frequency. */
     private List<JsonNode> problems() {
-        return list("patterns").stream()
+        return resultItems("patterns").stream()
                 .filter(row -> !text(row, "category").equals("none"))
                 .sorted(Comparator.comparingInt(row -> -LogErrorSeverity.TEXTS.indexOf(text(row, "severity"))))
                 .toList();
@@ -212,7 +212,7 @@ final class AnalysisHtmlReport {
                                 "{}, with {} severity.</dd>",
                                 count(ReportItemRenderer.problemCount(row), "time"),
                                 text(row, "severity")));
-        list("bottlenecks").stream()
+        resultItems("bottlenecks").stream()
                 .limit(1)
                 .forEach(row -> html.add("<dt>Most time</dt><dd>")
                         .code(text(row, "template"))
@@ -225,7 +225,7 @@ final class AnalysisHtmlReport {
 
     private void renderFindings() {
         ReportItemRenderer items = new ReportItemRenderer(html, document, report, valueFormat);
-        List<JsonNode> patterns = list("patterns");
+        List<JsonNode> patterns = resultItems("patterns");
         long problemCountMax = problems().stream()
                 .mapToLong(ReportItemRenderer::problemCount)
                 .max()
@@ -238,25 +238,25 @@ final class AnalysisHtmlReport {
         renderSection(
                 "Anomalies",
                 "What differs from the rest of the records." + truncationNote("anomalies", summary.anomalies()),
-                list("anomalies"),
+                resultItems("anomalies"),
                 this::renderAnomaly);
         if (!report.exceptions().isEmpty()) {
             renderSection(
                     "Exceptions",
                     "By type and origin, the most frequent first.",
-                    list("exceptions"),
+                    resultItems("exceptions"),
                     items::renderException);
         }
         renderSection(
                 "Correlations",
                 "Messages that occur together more often than chance explains. That does not prove a cause."
                         + truncationNote("correlations", summary.correlations()),
-                list("correlations"),
+                resultItems("correlations"),
                 items::renderCorrelation);
         renderSection(
                 "Bottlenecks",
                 "Durations that the messages state, the greatest total first.",
-                list("bottlenecks"),
+                resultItems("bottlenecks"),
                 items::renderBottleneck);
         renderSection(
                 "Most frequent messages",
@@ -266,29 +266,31 @@ final class AnalysisHtmlReport {
     }
 
     private String truncationNote(String name, long total) {
-        return total > list(name).size() ? " These are " + list(name).size() + " of " + count(total) + "." : "";
+        return total > resultItems(name).size()
+                ? " These are " + resultItems(name).size() + " of " + count(total) + "."
+                : "";
     }
 
-    private void renderSection(String title, String lead, List<JsonNode> items, Consumer<JsonNode> item) {
+    private void renderSection(String title, String lead, List<JsonNode> items, Consumer<JsonNode> itemRenderer) {
         html.add("<section><h2>{}</h2><p class=\"lead\">{}</p>", title, items.isEmpty() ? "None were found." : lead);
         // A list is collapsed only if that hides at least three items.
-        int open = items.size() > OPEN_ITEMS + 2 ? OPEN_ITEMS : items.size();
+        int open = items.size() > EXPANDED_ITEMS + 2 ? EXPANDED_ITEMS : items.size();
         if (open > 0) {
-            renderItems(items.subList(0, open), item);
+            renderItems(items.subList(0, open), itemRenderer);
         }
         if (open < items.size()) {
             html.add("<details><summary>{} more</summary>", items.size() - open);
-            renderItems(items.subList(open, items.size()), item);
+            renderItems(items.subList(open, items.size()), itemRenderer);
             html.add("</details>");
         }
         html.add("</section>\n");
     }
 
-    private void renderItems(List<JsonNode> items, Consumer<JsonNode> item) {
+    private void renderItems(List<JsonNode> items, Consumer<JsonNode> itemRenderer) {
         html.add("<ul class=\"items\">");
         for (JsonNode row : items) {
             html.add("\n<li>");
-            item.accept(row);
+            itemRenderer.accept(row);
             html.add("</li>");
         }
         html.add("</ul>");

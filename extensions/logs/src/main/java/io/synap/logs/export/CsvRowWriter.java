@@ -54,7 +54,7 @@ final class CsvRowWriter implements ExportRowWriter {
     private final StringWriter jsonText = new StringWriter();
     private final JsonGenerator json;
     private final SerializerProvider serializers = SnakeCaseJson.MAPPER.getSerializerProviderInstance();
-    private int size;
+    private int bufferedBytes;
     private long lastMinute = Long.MIN_VALUE;
     private byte[] lastMinuteText = {};
 
@@ -108,10 +108,10 @@ final class CsvRowWriter implements ExportRowWriter {
     }
 
     private void put(char ascii) throws IOException {
-        if (size == buffer.length) {
+        if (bufferedBytes == buffer.length) {
             flushBuffer();
         }
-        buffer[size++] = (byte) ascii;
+        buffer[bufferedBytes++] = (byte) ascii;
     }
 
     private void put(String text) throws IOException {
@@ -120,18 +120,18 @@ final class CsvRowWriter implements ExportRowWriter {
     }
 
     private void put(byte[] bytes, int from, int to) throws IOException {
-        if (to - from > buffer.length - size) {
+        if (to - from > buffer.length - bufferedBytes) {
             flushBuffer();
             out.write(bytes, from, to - from);
         } else {
-            System.arraycopy(bytes, from, buffer, size, to - from);
-            size += to - from;
+            System.arraycopy(bytes, from, buffer, bufferedBytes, to - from);
+            bufferedBytes += to - from;
         }
     }
 
     private void flushBuffer() throws IOException {
-        out.write(buffer, 0, size);
-        size = 0;
+        out.write(buffer, 0, bufferedBytes);
+        bufferedBytes = 0;
     }
 
     private void writeCell(JsonNode value, boolean isTime) throws IOException {
@@ -168,14 +168,14 @@ final class CsvRowWriter implements ExportRowWriter {
                     .getBytes(StandardCharsets.UTF_8);
         }
         put(lastMinuteText, 0, lastMinuteText.length);
-        int rest = Math.floorMod(millis, 60_000);
+        int millisOfMinute = Math.floorMod(millis, 60_000);
         byte[] seconds = {
-            lastDigit(rest / 10_000),
-            lastDigit(rest / 1000),
+            lastDigit(millisOfMinute / 10_000),
+            lastDigit(millisOfMinute / 1000),
             '.',
-            lastDigit(rest / 100),
-            lastDigit(rest / 10),
-            lastDigit(rest),
+            lastDigit(millisOfMinute / 100),
+            lastDigit(millisOfMinute / 10),
+            lastDigit(millisOfMinute),
             'Z'
         };
         put(seconds, 0, seconds.length);
@@ -185,7 +185,9 @@ final class CsvRowWriter implements ExportRowWriter {
         return (byte) ('0' + number % 10);
     }
 
-    /** Writes a string cell. One SWAR pass detects whether it needs quoting or sanitizing. */
+    /**
+     * Writes a string cell. One pass over eight bytes at a time (SWAR) detects whether it needs quoting or sanitizing.
+     */
     private void writeText(String text) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         boolean needsQuotes = false;

@@ -69,7 +69,7 @@ final class ExportDownload {
                 request.has(COLUMNS) ? table.columns(request.text(COLUMNS)) : table.columns();
         CsvRowWriter.Dialect dialect = dialect();
         boolean redacts = request.flag(REDACT);
-        UnaryOperator<JsonNode> redacted =
+        UnaryOperator<JsonNode> redactRow =
                 table == ExportTableSchema.RECORDS ? new LogRecordRedactor(redactor)::apply : redactor::apply;
         auditFields.put("table", table.text());
         if (missing > 0) {
@@ -82,7 +82,7 @@ final class ExportDownload {
                     : new JsonRowWriter(out, format == ExportFormat.JSON);
             try {
                 content.writeTo(row -> {
-                    rows.add(redacts ? ExportRow.of(redacted.apply(row.json())) : row);
+                    rows.add(redacts ? ExportRow.of(redactRow.apply(row.json())) : row);
                     rowCount++;
                 });
             } catch (RuntimeException e) {
@@ -131,10 +131,10 @@ final class ExportDownload {
                 out.flush();
             } catch (IOException | RuntimeException e) {
                 auditFields.put("error", reason(e));
-                end(false);
+                reportOutcome(false);
                 throw e;
             }
-            end(true);
+            reportOutcome(true);
         });
     }
 
@@ -147,7 +147,7 @@ final class ExportDownload {
         };
     }
 
-    private void end(boolean succeeded) {
+    private void reportOutcome(boolean succeeded) {
         audit(succeeded ? "completed" : "failed");
         request.caller().completed("export", succeeded, auditFields);
     }

@@ -46,6 +46,8 @@ final class ExportRecordReader {
     private final LogProjectRooms rooms;
     private final LogRecordQuery query;
     private final Predicate<Found> textFilter;
+
+    /** Batches ingested after this time are skipped. */
     private final long receivedMillisMax;
     /** The analysis' record count; later records are not part of it. */
     private final long countMax;
@@ -114,12 +116,13 @@ final class ExportRecordReader {
             room = rooms.records().info();
             skip = offsetSkipper(room);
             firstOffset = skip.applyAsLong(query.firstOffset(rooms, room));
-            page = page(firstOffset);
+            page = readPage(firstOffset);
         } while (++attempts < START_ATTEMPTS_MAX
                 && room.length() > 0
                 && firstOffset < room.nextOffset()
                 && (page.events().isEmpty() || page.events().getFirst().offset() != firstOffset));
-        // Offsets jump after a crash, so only the number of events tells whether one is missing.
+        // Offsets jump after a crash, so missing events are detected by counting. EpochSequenceNumbers.count returns
+        // the number of events between two offsets, without such jumps.
         long coveredEvents = 0;
         long recordCount = 0;
         while (shouldContinue.getAsBoolean()) {
@@ -138,7 +141,7 @@ final class ExportRecordReader {
             long next = page.nextOffset().orElseThrow();
             long resumeOffset = skip.applyAsLong(next);
             coveredEvents += EpochSequenceNumbers.count(next, resumeOffset);
-            page = page(resumeOffset);
+            page = readPage(resumeOffset);
         }
         return -1;
     }
@@ -179,15 +182,15 @@ final class ExportRecordReader {
                 "records were removed during the export, by the retention or with their file; export again");
     }
 
-    private EventPage<byte[]> page(long offset) {
+    private EventPage<byte[]> readPage(long offset) {
         return rooms.records().read(ReadOptions.from(From.offset(offset)).limit(PAGE_EVENTS));
     }
 
-    private <E extends Exception> long read(RoomEvent<byte[]> event, long limit, Reader<E> reader) throws E {
+    private <E extends Exception> long read(RoomEvent<byte[]> event, long recordsMax, Reader<E> reader) throws E {
         long count = 0;
-        if (limit > 0 && LogProjectRooms.receivedMillis(event) <= receivedMillisMax) {
+        if (recordsMax > 0 && LogProjectRooms.receivedMillis(event) <= receivedMillisMax) {
             for (Found record : query.matching(event)) {
-                if (count < limit && textFilter.test(record)) {
+                if (count < recordsMax && textFilter.test(record)) {
                     reader.read(record);
                     count++;
                 }

@@ -109,6 +109,9 @@ public final class LogExportCommands {
                         "table must be one of " + String.join(", ", LowerCaseEnum.texts(ExportTableSchema.values()))));
     }
 
+    /**
+     * Streams the records and returns their count. Rechecks the read permission and the connection before each page.
+     */
     private long write(ExtensionRequest request, ExportRecordReader records, ExportDownload.Sink rows)
             throws IOException {
         LogSourceNameLookup names = new LogSourceNameLookup(store.metadata(), request.project());

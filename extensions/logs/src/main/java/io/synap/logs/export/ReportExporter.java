@@ -60,7 +60,7 @@ public final class ReportExporter {
     }
 
     void write(CompletedAnalysis analysis, ExportFormat format, Options options, OutputStream out) throws IOException {
-        ObjectNode unredacted = document(analysis, options.shared()).put("redacted", options.redacted());
+        ObjectNode unredacted = buildDocument(analysis, options.shared()).put("redacted", options.redacted());
         if (!options.shared() && analysis.room().isEmpty()) {
             FilteredLogScan.Progress deadline = FilteredLogScan.Progress.within(MISSING_COUNT_TIMEOUT);
             OptionalLong missing =
@@ -122,7 +122,7 @@ public final class ReportExporter {
         return store.metadata().project(analysis.project());
     }
 
-    private ObjectNode document(CompletedAnalysis analysis, boolean isShared) {
+    private ObjectNode buildDocument(CompletedAnalysis analysis, boolean isShared) {
         LogSourceNameLookup names = new LogSourceNameLookup(store.metadata(), analysis.project());
         LogProjectDefinition project = project(analysis);
         ObjectNode json = SnakeCaseJson.object()
@@ -154,7 +154,7 @@ public final class ReportExporter {
             names.addTo((ObjectNode) each);
         }
         for (JsonNode each : result.path("correlations")) {
-            Stream.of("first", "second").forEach(party -> names.addTo(each.withObjectProperty(party)));
+            Stream.of("first", "second").forEach(side -> names.addTo(each.withObjectProperty(side)));
         }
         return result;
     }

@@ -169,6 +169,7 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
                     capitalize(direction),
                     ReportValueFormat.digits(series.at("/trend/factor").asDouble()));
         }
+        // The name "message" stands for an unnamed duration in the message text.
         if (!text(series, "name").equals("message")) {
             html.add("<bdi>{}</bdi>", text(series, "name"));
         }

@@ -34,7 +34,7 @@ final class SvgCharts {
     private static final int SLOTS_MIN = 8;
 
     /** Only gaps of more than this many empty slots are collapsed. */
-    private static final int PAUSE_SLOTS = 3;
+    private static final int UNCOLLAPSED_GAP_SLOTS_MAX = 3;
 
     private static final int LABELS = 5;
     private static final long DAY_MILLIS = 86_400_000;
@@ -102,8 +102,8 @@ final class SvgCharts {
                         valueFormat.time(slot.startMs()),
                         count(slot.count(), "record"),
                         count(slot.errors(), "error"));
-                column(html, "info", x, width, slot.count() / (double) axisMax);
-                column(html, "error", x, width, slot.errors() / (double) axisMax);
+                drawColumn(html, "info", x, width, slot.count() / (double) axisMax);
+                drawColumn(html, "error", x, width, slot.errors() / (double) axisMax);
                 html.add("</g>");
             }
             if (anomalies.stream()
@@ -112,7 +112,7 @@ final class SvgCharts {
                 html.add("<circle class=\"warn\" cx=\"{}\" cy=\"10\" r=\"4\"/>", percent(x + width / 2));
             }
         }
-        labels(html, slots, left, width, valueFormat);
+        drawTimeLabels(html, slots, left, width, valueFormat);
         html.add(
                         "</svg></div><p class=\"legend\"><span class=\"info\">Records in steps of {}</span>"
                                 + "<span class=\"error\">Errors</span>",
@@ -132,7 +132,7 @@ final class SvgCharts {
         List<Step> slots = new ArrayList<>();
         long next = steps.getFirst().startMs();
         for (Step step : steps) {
-            if (!fits && (step.startMs() - next) / width > PAUSE_SLOTS) {
+            if (!fits && (step.startMs() - next) / width > UNCOLLAPSED_GAP_SLOTS_MAX) {
                 slots.add(new Step(next, /* widthMs= */ 0, /* count= */ 0, /* errors= */ 0));
                 next = step.startMs();
             }
@@ -145,7 +145,7 @@ final class SvgCharts {
         return slots;
     }
 
-    private static void column(HtmlBuilder html, String cssClass, double x, double width, double share) {
+    private static void drawColumn(HtmlBuilder html, String cssClass, double x, double width, double share) {
         if (share > 0) {
             long height = Math.max(2, Math.round(share * (PLOT_BOTTOM_Y - PLOT_TOP_Y)));
             html.add(
@@ -158,7 +158,7 @@ final class SvgCharts {
         }
     }
 
-    private static void labels(
+    private static void drawTimeLabels(
             HtmlBuilder html, List<Step> slots, double left, double width, ReportValueFormat valueFormat) {
         long step = slots.getFirst().widthMs();
         int labels = slots.size() >= LABELS ? LABELS : Math.min(2, slots.size());

@@ -82,7 +82,11 @@ public final class LogIngester {
         }
     }
 
-    /** @throws SynapException BODY_TOO_LARGE if too many lines are added without a commit */
+    /**
+     * Buffers a line. A line marked {@code whole} is a complete entry, and never continues the previous line.
+     *
+     * @throws SynapException BODY_TOO_LARGE if too many lines are added without a commit
+     */
     public void add(RawLogLine logLine) {
         RawLogLine line = truncateToLimits(logLine);
         boolean continues = multilineDetector.continues(line.text()) && !line.whole();
@@ -128,7 +132,10 @@ public final class LogIngester {
         return batches.size();
     }
 
-    /** Whether backpressure applies: the worker's backlog exceeds its limit, or the storage budget is exhausted. */
+    /**
+     * Whether backpressure applies: the worker's backlog exceeds its limit, or the storage budget is exhausted. If so,
+     * also increments the throttling counter.
+     */
     public boolean isBacklogFull() {
         boolean isFull = rooms.backlog().bytes() > store.settings().backlogBytesMax()
                 || store.storageBudget().freeBytes(rooms.input().name()) <= 0;

@@ -35,39 +35,39 @@ final class ContainerLineUnwrapper {
         }
     }
 
-    /** {@code web-1  | line} */
+    /** Strips the Docker Compose prefix from {@code web-1 | line}. */
     private void unwrapCompose(LogEntryBuilder entryBuilder) {
         String line = entryBuilder.message;
-        int end = 0;
-        while (CharScanner.isAlphanumeric(CharScanner.at(line, end))
-                || "-_.@".indexOf(CharScanner.at(line, end)) >= 0) {
-            end++;
+        int nameEnd = 0;
+        while (CharScanner.isAlphanumeric(CharScanner.at(line, nameEnd))
+                || "-_.@".indexOf(CharScanner.at(line, nameEnd)) >= 0) {
+            nameEnd++;
         }
-        int bar = CharScanner.blanksEnd(line, end);
-        if (bar == end
-                || end > NAME_CHARS_MAX
+        int bar = CharScanner.blanksEnd(line, nameEnd);
+        if (bar == nameEnd
+                || nameEnd > NAME_CHARS_MAX
                 || CharScanner.at(line, bar) != '|'
                 || CharScanner.at(line, bar + 1) > ' ') {
             return;
         }
-        int replica = end;
-        while (CharScanner.isDigit(line.charAt(replica - 1))) {
-            replica--;
+        int replicaNumberStart = nameEnd;
+        while (CharScanner.isDigit(line.charAt(replicaNumberStart - 1))) {
+            replicaNumberStart--;
         }
-        boolean hasReplica = replica < end && !CharScanner.isLetter(line.charAt(replica - 1));
+        boolean hasReplica = replicaNumberStart < nameEnd && !CharScanner.isLetter(line.charAt(replicaNumberStart - 1));
         // A word before a bar is a container name only with further evidence: a replica number, earlier prefixes or
         // padding. A level, as in "info | text", never is.
-        if ((hasReplica || hasNamePrefixes || bar - end > 1)
-                && LogEntryLevel.ofWord(line, 0, end) == LogEntryLevel.UNKNOWN) {
+        if ((hasReplica || hasNamePrefixes || bar - nameEnd > 1)
+                && LogEntryLevel.ofWord(line, 0, nameEnd) == LogEntryLevel.UNKNOWN) {
             hasNamePrefixes = true;
             // Swarm writes service.1.task@node.
-            int dot = line.indexOf('@', 0, end) < 0 ? -1 : line.indexOf('.', 0, end);
-            String service = line.substring(0, dot > 0 ? dot : hasReplica ? replica - 1 : end);
-            stripContainerName("compose", service, line.substring(0, end), bar + 2, entryBuilder);
+            int dot = line.indexOf('@', 0, nameEnd) < 0 ? -1 : line.indexOf('.', 0, nameEnd);
+            String service = line.substring(0, dot > 0 ? dot : hasReplica ? replicaNumberStart - 1 : nameEnd);
+            stripContainerName("compose", service, line.substring(0, nameEnd), bar + 2, entryBuilder);
         }
     }
 
-    /** {@code [pod/web-5d/nginx] line} */
+    /** Strips the kubectl prefix from {@code [pod/web-5d/nginx] line}. */
     private static void unwrapKubectl(LogEntryBuilder entryBuilder) {
         String line = entryBuilder.message;
         int close = CharScanner.wordEnd(line, 0) - 1;
@@ -90,7 +90,10 @@ final class ContainerLineUnwrapper {
         entryBuilder.message = entryBuilder.message.substring(Math.min(entryBuilder.message.length(), end));
     }
 
-    /** {@code 2026-03-01T10:00:00.123456789Z stdout F line} */
+    /**
+     * Strips the CRI prefix from {@code 2026-03-01T10:00:00.123456789Z stdout F line}, and returns whether there was
+     * one.
+     */
     private boolean unwrapCri(LogEntryBuilder entryBuilder) {
         String line = entryBuilder.message;
         int blank = line.indexOf(' ');

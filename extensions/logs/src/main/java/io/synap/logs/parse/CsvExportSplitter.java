@@ -7,14 +7,18 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Splits CSV with a header row (RFC 4180, with any usual separator). A row becomes an object of its cells. Confined to one thread. */
+/**
+ * Splits a CSV log export with a header row (RFC 4180, with any usual separator) into entries. Each row becomes a JSON
+ * object keyed by column name. Input arrives in chunks: the inherited {@code text} is the current chunk, and
+ * {@code position} the read index in code units (one byte in UTF-8, two in UTF-16). Confined to one thread.
+ */
 final class CsvExportSplitter extends ExportSplitter {
     static final String NAME = "csv";
 
     private static final char[] SEPARATORS = {',', ';', '\t', '|'};
 
     /** The most preamble lines allowed above the header row. */
-    private static final int TITLE_LINES_MAX = 5;
+    private static final int PREAMBLE_LINES_MAX = 5;
 
     private static final int SAMPLE_ROWS = 5;
     private static final int HEADER_UNITS_MAX = 16 << 10;
@@ -35,7 +39,7 @@ final class CsvExportSplitter extends ExportSplitter {
      * Rows that start before this index must not have multi-line cells. It advances past an unclosed quote's text, so
      * that this text is not rescanned for every row.
      */
-    private int singleLinesEnd;
+    private int multilineAllowedFrom;
 
     private CsvExportSplitter(char separator, List<String> header) {
         this.separator = separator;
@@ -46,24 +50,27 @@ final class CsvExportSplitter extends ExportSplitter {
     }
 
     /** Returns a splitter if one of the first lines is a header row; otherwise null. */
-    static @Nullable CsvExportSplitter of(EncodedText start) {
-        List<String> titles = new ArrayList<>();
-        int from = start.blanksEnd(0);
+    static @Nullable CsvExportSplitter of(EncodedText firstChunk) {
+        List<String> preambleLines = new ArrayList<>();
+        int from = firstChunk.blanksEnd(0);
         // A line that starts with a digit or a bracket is log data, so no header row can follow.
-        while (titles.size() <= TITLE_LINES_MAX && from < start.length && "0123456789[{<".indexOf(start.at(from)) < 0) {
-            int end = start.lineEnd(from);
+        while (preambleLines.size() <= PREAMBLE_LINES_MAX
+                && from < firstChunk.length
+                && "0123456789[{<".indexOf(firstChunk.at(from)) < 0) {
+            int end = firstChunk.lineEnd(from);
             if (end - from > HEADER_UNITS_MAX) {
                 return null;
             }
-            String line = start.decode(from, end);
+            String line = firstChunk.decode(from, end);
             for (char candidate : SEPARATORS) {
-                CsvExportSplitter found = line.indexOf(candidate) < 0 ? null : withHeader(start, from, candidate);
-                if (found != null) {
-                    return containsLogEntry(titles) ? null : found;
+                CsvExportSplitter splitter =
+                        line.indexOf(candidate) < 0 ? null : withHeader(firstChunk, from, candidate);
+                if (splitter != null) {
+                    return containsLogEntry(preambleLines) ? null : splitter;
                 }
             }
-            titles.add(line);
-            from = start.blanksEnd(end);
+            preambleLines.add(line);
+            from = firstChunk.blanksEnd(end);
         }
         return null;
     }
@@ -81,36 +88,37 @@ final class CsvExportSplitter extends ExportSplitter {
      * Returns a splitter if the line at {@code from} is a plausible header for the sample rows below it; otherwise
      * null.
      */
-    private static @Nullable CsvExportSplitter withHeader(EncodedText start, int from, char separator) {
+    private static @Nullable CsvExportSplitter withHeader(EncodedText firstChunk, int from, char separator) {
         CsvExportSplitter probe = new CsvExportSplitter(separator, List.of());
-        probe.open(start, 0);
-        probe.singleLinesEnd = start.lineEnd(from) + 1;
-        Row names = probe.readRow(from);
-        if (names == null || !areColumnNames(names.cells)) {
+        probe.open(firstChunk, 0);
+        probe.multilineAllowedFrom = firstChunk.lineEnd(from) + 1;
+        Row headerRow = probe.readRow(from);
+        if (headerRow == null || !areColumnNames(headerRow.cells)) {
             return null;
         }
-        CsvExportSplitter splitter = new CsvExportSplitter(separator, names.cells);
+        CsvExportSplitter splitter = new CsvExportSplitter(separator, headerRow.cells);
         int knownColumnKinds =
                 (splitter.messageColumn < 0 ? 0 : 1) + (splitter.findColumn(TIME_OR_LEVEL_NAMES) < 0 ? 0 : 1);
         int rows = 0;
         int rowsWithTime = 0;
         int completeRows = 0;
-        for (Row row = probe.readRow(start.blanksEnd(names.end));
+        for (Row row = probe.readRow(firstChunk.blanksEnd(headerRow.end));
                 row != null && rows < SAMPLE_ROWS;
-                row = probe.readRow(start.blanksEnd(row.end))) {
+                row = probe.readRow(firstChunk.blanksEnd(row.end))) {
             if (knownColumnKinds == 0 && rows == 0 && areColumnNames(row.cells)) {
                 // This row is the real header; the candidate above it only labels column groups.
                 return null;
             }
-            int extra = row.cells.size() - names.cells.size();
-            rowsWithTime += (extra == 0 || (extra > 0 && knownColumnKinds > 0)) && hasTime(row.cells) ? 1 : 0;
-            completeRows += extra == 0 ? 1 : 0;
+            int extraCells = row.cells.size() - headerRow.cells.size();
+            rowsWithTime += (extraCells == 0 || (extraCells > 0 && knownColumnKinds > 0)) && hasTime(row.cells) ? 1 : 0;
+            completeRows += extraCells == 0 ? 1 : 0;
             rows++;
         }
         // Two columns are weak evidence: a plain log splits that way too if its first line has a comma and its
         // timestamps use a decimal comma.
-        boolean isWide = names.cells.size() > 2;
-        boolean awaitsRows = rows == 0 && !start.isLastChunk;
+        boolean isWide = headerRow.cells.size() > 2;
+        // The chunk ends before the first complete data row, so only the header can be judged.
+        boolean awaitsRows = rows == 0 && !firstChunk.isLastChunk;
         // The fewer well-known column names (message; time or level) the header has, the more the rows must prove. With
         // none, most rows need a timestamp. With one, a single timestamp or mostly complete rows suffice. With both,
         // any row does.
@@ -157,6 +165,7 @@ final class CsvExportSplitter extends ExportSplitter {
         return false;
     }
 
+    /** Returns the index of the last column that has one of these names, or -1. */
     private int findColumn(Set<String> names) {
         for (int i = header.size() - 1; i >= 0; i--) {
             if (names.contains(header.get(i).toLowerCase(Locale.ROOT))) {
@@ -166,6 +175,10 @@ final class CsvExportSplitter extends ExportSplitter {
         return -1;
     }
 
+    /**
+     * Restores a splitter from the result of {@link #save}: "csv", the separator, and the column names on separate
+     * lines.
+     */
     static CsvExportSplitter ofSaved(String saved) {
         return new CsvExportSplitter(
                 saved.charAt(NAME.length()),
@@ -179,7 +192,8 @@ final class CsvExportSplitter extends ExportSplitter {
 
     @Override
     public void open(EncodedText chunk, int offsetBytes) {
-        singleLinesEnd = Math.max(0, singleLinesEnd - position) + offsetBytes / chunk.unitBytes;
+        // Rebase the index from the previous chunk to this one.
+        multilineAllowedFrom = Math.max(0, multilineAllowedFrom - position) + offsetBytes / chunk.unitBytes;
         super.open(chunk, offsetBytes);
     }
 
@@ -207,26 +221,26 @@ final class CsvExportSplitter extends ExportSplitter {
     }
 
     /** Reads one row, or returns null if more input is needed. */
-    private @Nullable Row readRow(int from) {
+    private @Nullable Row readRow(int rowStart) {
         List<String> cells = new ArrayList<>();
-        int limit = Math.min(text.length, from + ENTRY_UNITS_MAX);
-        int lastLineStart = from;
-        for (int index = text.skipByteOrderMark(from); from < text.length; index++) {
-            int start = index;
+        int limit = Math.min(text.length, rowStart + ENTRY_UNITS_MAX);
+        int lastLineStart = rowStart;
+        for (int index = text.skipByteOrderMark(rowStart); rowStart < text.length; index++) {
+            int cellStart = index;
             while (index < limit && text.at(index) == ' ') {
                 index++;
             }
             boolean isQuoted = text.at(index) == '"';
             if (isQuoted) {
-                start = ++index;
+                cellStart = ++index;
                 for (; index < limit && !(text.at(index) == '"' && endsCell(index + 1)); index++) {
                     boolean isEscape = text.at(index) == '"' && text.at(index + 1) == '"';
                     // The quote is unclosed if the cell reaches a line break where none is allowed, or an unescaped
                     // quote on a later line.
                     if (text.isLineEnd(index)
-                            ? from < singleLinesEnd
-                            : text.at(index) == '"' && !isEscape && lastLineStart > start) {
-                        return malformed(from, lastLineStart);
+                            ? rowStart < multilineAllowedFrom
+                            : text.at(index) == '"' && !isEscape && lastLineStart > cellStart) {
+                        return malformed(rowStart, lastLineStart);
                     }
                     lastLineStart = text.isLineEnd(index) ? index + 1 : lastLineStart;
                     index += isEscape ? 1 : 0;
@@ -239,21 +253,22 @@ final class CsvExportSplitter extends ExportSplitter {
             if (text.needsMoreInput(index)) {
                 return null;
             }
+            // The cell did not end before the entry size limit or the end of the file.
             if (index > limit || !endsCell(index)) {
-                return malformed(from, lastLineStart);
+                return malformed(rowStart, lastLineStart);
             }
             // If the message is the last column, unquoted separators belong to its text.
             index = !isQuoted && cells.size() == messageColumn && messageColumn == header.size() - 1
-                    ? Math.max(index, text.lineEnd(start))
+                    ? Math.max(index, text.lineEnd(cellStart))
                     : index;
             if (text.needsMoreInput(index)) {
                 return null;
             }
             cells.add((isQuoted
-                            ? text.decode(start, index - 1)
+                            ? text.decode(cellStart, index - 1)
                                     .replace("\"\"", "\"")
                                     .replace("\r\n", "\n")
-                            : text.decode(start, index))
+                            : text.decode(cellStart, index))
                     .strip());
             if (text.at(index) != separator) {
                 return new Row(cells, index);
@@ -266,8 +281,12 @@ final class CsvExportSplitter extends ExportSplitter {
         return text.at(index) == separator || text.isLineEnd(index);
     }
 
+    /**
+     * Returns a row without cells that covers only the first line, and disallows multi-line cells in the text already
+     * scanned.
+     */
     private Row malformed(int from, int lastLineStart) {
-        singleLinesEnd = Math.max(singleLinesEnd, lastLineStart);
+        multilineAllowedFrom = Math.max(multilineAllowedFrom, lastLineStart);
         return new Row(List.of(), text.lineEnd(from));
     }
 

@@ -3,10 +3,13 @@ package io.synap.logs.parse;
 /** Gives the method, the path, the status and the duration of an HTTP request the same names in all formats. */
 final class HttpRequestFields {
     private static final KeywordSet METHODS = new KeywordSet("get post put delete head options patch connect propfind");
-    private static final KeywordSet BEFORE_STATUS =
+    private static final KeywordSet WORDS_BEFORE_STATUS =
             new KeywordSet("status code responded returned completed with http info warn warning error");
     private static final KeywordSet UNITS = new KeywordSet("ms us s msec msecs millis bytes b kb rows items");
+
+    /** The most slashes per line that are tried as the start of a request path. */
     private static final int SLASHES_MAX = 8;
+
     private static final int STATUS_DISTANCE_MAX = 64;
     private static final int NUMBER_CHARS_MAX = 24;
     private static final String SEPARATORS = " \t\"'|,;[]()";
@@ -35,15 +38,15 @@ final class HttpRequestFields {
     }
 
     static void addRequestLine(String line, int from, int to, LogEntryBuilder entryBuilder) {
-        int first = line.indexOf(' ', from, to);
-        if (first < 0) {
+        int firstSpace = line.indexOf(' ', from, to);
+        if (firstSpace < 0) {
             entryBuilder.fieldIfPresent("request", line.substring(from, to));
             return;
         }
-        int last = line.lastIndexOf(' ', to - 1);
-        entryBuilder.field("method", line.substring(from, first));
-        entryBuilder.field("path", line.substring(first + 1, last > first ? last : to));
-        entryBuilder.fieldIfPresent("protocol", last > first ? line.substring(last + 1, to) : "");
+        int lastSpace = line.lastIndexOf(' ', to - 1);
+        entryBuilder.field("method", line.substring(from, firstSpace));
+        entryBuilder.field("path", line.substring(firstSpace + 1, lastSpace > firstSpace ? lastSpace : to));
+        entryBuilder.fieldIfPresent("protocol", lastSpace > firstSpace ? line.substring(lastSpace + 1, to) : "");
     }
 
     /** @param defaultUnit the unit assumed for a bare number */
@@ -85,6 +88,7 @@ final class HttpRequestFields {
             }
             if (methodEnd < pathStart && METHODS.contains(line, methodStart, methodEnd)) {
                 int pathEnd = pathStart;
+                // The path ends at whitespace, a quote, or the same separator that precedes it.
                 while (CharScanner.at(line, pathEnd) > ' '
                         && line.charAt(pathEnd) != '"'
                         && line.charAt(pathEnd) != line.charAt(pathStart - 1)) {
@@ -122,6 +126,7 @@ final class HttpRequestFields {
             // Approximate the codes in use: x00 to x11, 400 to 431, 451, and nginx's 444 and 499.
             boolean isKnownStatusCode =
                     code % 100 <= (first == '4' ? 31 : 11) || code == 444 || code == 451 || code == 499;
+            // Find the word before the number, as in "status 200", "status=200" or "status: 200".
             int wordEnd = index > 1 && line.charAt(index - 2) == ':' ? index - 2 : Math.max(0, index - 1);
             int wordStart = wordEnd;
             while (wordStart > from && CharScanner.isLetter(line.charAt(wordStart - 1))) {
@@ -134,7 +139,9 @@ final class HttpRequestFields {
             // A number before "]:" is a process id, as in "sshd[404]:".
             if (isKnownStatusCode
                     && !isFraction
-                    && (isAfterWord ? BEFORE_STATUS.contains(line, wordStart, wordEnd) : isSeparator(line, index - 1))
+                    && (isAfterWord
+                            ? WORDS_BEFORE_STATUS.contains(line, wordStart, wordEnd)
+                            : isSeparator(line, index - 1))
                     && !line.startsWith("]:", index + 3)
                     && !UNITS.contains(line, index + 4, CharScanner.lettersEnd(line, index + 4))) {
                 return line.substring(index, index + 3);

@@ -20,6 +20,7 @@ final class JsonExportSplitter extends ExportSplitter {
      */
     private static final int LARGE_BYTES = 60 << 10;
 
+    /** The value of {@link #entryDepth} while inside an envelope but outside its entry array. */
     private static final int IN_ENVELOPE = -1;
 
     private enum Ending {
@@ -38,42 +39,47 @@ final class JsonExportSplitter extends ExportSplitter {
     private int entryDepth;
 
     private boolean inString;
-    /** The start of the last skipped string, in lower case. */
+    /**
+     * The start of the last skipped string, in lower case. At a colon or an opening bracket, it is the member's key.
+     */
     private final StringBuilder lastString = new StringBuilder();
 
     /** Whether the file is a JSON export. False for JSON Lines, and for text that merely starts with JSON. */
-    static boolean matches(EncodedText start) {
-        int from = start.blanksEnd(0);
-        int first = start.at(from);
-        int second = start.at(start.blanksEnd(from + 1));
-        if ((first != '[' && first != '{')
-                || (second != '"' && second != '{' && (second != EncodedText.END || start.isLastChunk))) {
+    static boolean matches(EncodedText firstChunk) {
+        int from = firstChunk.blanksEnd(0);
+        int firstChar = firstChunk.at(from);
+        int secondChar = firstChunk.at(firstChunk.blanksEnd(from + 1));
+        if ((firstChar != '[' && firstChar != '{')
+                || (secondChar != '"'
+                        && secondChar != '{'
+                        && (secondChar != EncodedText.END || firstChunk.isLastChunk))) {
             return false;
         }
-        Extent value = scanValue(start, from);
-        int next = start.blanksEnd(value.end);
-        int after = value.ending == Ending.COMPLETE ? start.at(next) : EncodedText.END;
+        Extent value = scanValue(firstChunk, from);
+        int next = firstChunk.blanksEnd(value.end);
+        int charAfterValue = value.ending == Ending.COMPLETE ? firstChunk.at(next) : EncodedText.END;
         // Only a comma or another value of the same kind may follow the first value.
-        if (after != EncodedText.END && after != first && after != ',') {
+        if (charAfterValue != EncodedText.END && charAfterValue != firstChar && charAfterValue != ',') {
             return false;
         }
-        if (first == '[') {
+        if (firstChar == '[') {
             // An array of objects needs a quoted first key or valid syntax. An array of strings must be valid and the
             // only value.
-            return second == '{'
-                    ? start.at(start.blanksEnd(start.blanksEnd(from + 1) + 1)) == '"'
+            return secondChar == '{'
+                    ? firstChunk.at(firstChunk.blanksEnd(firstChunk.blanksEnd(from + 1) + 1)) == '"'
                             || value.ending != Ending.MALFORMED
-                    : after == EncodedText.END && value.ending != Ending.MALFORMED;
+                    : charAfterValue == EncodedText.END && value.ending != Ending.MALFORMED;
         }
-        int lineEnd = start.lineEnd(from);
-        boolean isIndented = lineEnd < value.end && start.isLineEnd(lineEnd) && value.ending != Ending.MALFORMED;
+        int lineEnd = firstChunk.lineEnd(from);
+        boolean isIndented = lineEnd < value.end && firstChunk.isLineEnd(lineEnd) && value.ending != Ending.MALFORMED;
         // An object that spans lines, or shares its line with the next one, cannot be JSON Lines.
-        if (isIndented || (after != EncodedText.END && next < lineEnd)) {
+        if (isIndented || (charAfterValue != EncodedText.END && next < lineEnd)) {
             return true;
         }
         // If more objects follow, require the first to be a mere wrapper of its array. Otherwise this is JSON Lines,
         // and unwrapping would drop the other fields.
-        return isEnvelope(start, from, value.end) && (after != '{' || wrapsArray(start.decode(from, value.end)));
+        return isEnvelope(firstChunk, from, value.end)
+                && (charAfterValue != '{' || wrapsArray(firstChunk.decode(from, value.end)));
     }
 
     /** Whether an object starts and ends with an array. */
@@ -82,6 +88,7 @@ final class JsonExportSplitter extends ExportSplitter {
         return json.indexOf(':') + 1 == json.indexOf('[') && json.endsWith("]}");
     }
 
+    /** Restores a splitter from the state that {@link #save} returned. */
     static JsonExportSplitter ofSaved(String saved) {
         String[] parts = saved.split(" ", -1);
         JsonExportSplitter splitter = new JsonExportSplitter();
@@ -96,6 +103,10 @@ final class JsonExportSplitter extends ExportSplitter {
         return "json " + depth + " " + entryDepth + " " + inString;
     }
 
+    /**
+     * Returns the next entry of the current chunk, or null if more input is needed. Sets {@code isTruncated} if the
+     * entry was cut.
+     */
     @Override
     public @Nullable String next() {
         isTruncated = false;
@@ -121,22 +132,26 @@ final class JsonExportSplitter extends ExportSplitter {
             entryDepth = depth == 0 ? 0 : IN_ENVELOPE;
             position++;
         } else if (unit == '[' && depth == 0) {
-            int first = firstElement();
+            int first = firstElementIndex();
             if (text.at(first) != '{' && text.at(first) != '"' && text.at(first) != ']') {
-                return text.needsMoreInput(first) ? null : readText(position);
+                return text.needsMoreInput(first) ? null : readAsPlainText(position);
             }
             entryDepth = ++depth;
             position++;
         } else {
-            return unit == '{' || unit == '[' || (unit == '"' && depth > 0) ? readValue() : readText(position);
+            return unit == '{' || unit == '[' || (unit == '"' && depth > 0) ? readValue() : readAsPlainText(position);
         }
         return null;
     }
 
-    private int firstElement() {
+    private int firstElementIndex() {
         return Math.min(text.blanksEnd(position + 1), position + LogLineReader.LINE_BYTES_MAX);
     }
 
+    /**
+     * Returns the JSON value at the position as an entry. Returns null if more input is needed, or after stepping into
+     * an envelope.
+     */
     private @Nullable String readValue() {
         int from = position;
         Extent value = scanValue(text, from);
@@ -149,7 +164,7 @@ final class JsonExportSplitter extends ExportSplitter {
             return null;
         }
         if (value.ending == Ending.MALFORMED) {
-            return readText(value.end);
+            return readAsPlainText(value.end);
         }
         String json = text.decode(from, value.end);
         isTruncated = value.ending != Ending.COMPLETE;
@@ -167,7 +182,7 @@ final class JsonExportSplitter extends ExportSplitter {
     }
 
     /** Reads past a syntax error, to the end of its line or to the next object. */
-    private @Nullable String readText(int errorIndex) {
+    private @Nullable String readAsPlainText(int errorIndex) {
         int end = Math.max(errorIndex, position + 1);
         while (!text.isLineEnd(end)
                 && end - position < LogLineReader.LINE_BYTES_MAX
@@ -186,7 +201,10 @@ final class JsonExportSplitter extends ExportSplitter {
         return line;
     }
 
-    /** Consumes a unit of an envelope or of an entry that is too long, unless it needs more input. */
+    /**
+     * Skips one code unit of an envelope or an oversized entry, tracking strings and nesting. Sets {@link #entryDepth}
+     * on reaching the entry array. Does not advance if more input is needed.
+     */
     private void skipUnit() {
         int unit = text.at(position);
         if (inString) {
@@ -202,15 +220,19 @@ final class JsonExportSplitter extends ExportSplitter {
             inString = true;
             lastString.setLength(0);
         } else if (unit == '[' && entryDepth == IN_ENVELOPE && depth <= ENVELOPE_DEPTH_MAX) {
-            int first = firstElement();
+            int first = firstElementIndex();
             boolean hasObjects = text.at(first) == '{';
-            boolean isNamed = ARRAY_NAMES.contains(lastString.toString());
-            int end = hasObjects && !isNamed ? scanValue(text, first).end : first;
+            boolean hasKnownArrayName = ARRAY_NAMES.contains(lastString.toString());
+            int end = hasObjects && !hasKnownArrayName ? scanValue(text, first).end : first;
             if (text.needsMoreInput(end)) {
                 return;
             }
             depth++;
-            entryDepth = hasObjects && (isNamed || parseRange(text, first, end).timeNanos() != 0) ? depth : IN_ENVELOPE;
+            entryDepth = hasObjects
+                            && (hasKnownArrayName
+                                    || parseRange(text, first, end).timeNanos() != 0)
+                    ? depth
+                    : IN_ENVELOPE;
         } else if (unit == '{' || unit == '[') {
             depth++;
         } else if ((unit == '}' || unit == ']') && --depth == 0) {
@@ -221,6 +243,7 @@ final class JsonExportSplitter extends ExportSplitter {
 
     /** Whether an object wraps an array of entries and is not itself an entry. */
     static boolean isEnvelope(EncodedText text, int from, int end) {
+        // Scan with a throwaway splitter up to the entry array, noting any top-level message key before it.
         JsonExportSplitter probe = new JsonExportSplitter();
         probe.text = text;
         probe.position = from;
@@ -235,6 +258,7 @@ final class JsonExportSplitter extends ExportSplitter {
                     && text.at(previousPosition) == ':'
                     && ("message".contentEquals(probe.lastString) || "msg".contentEquals(probe.lastString));
         }
+        // The probe found no entry array.
         if (probe.entryDepth <= 0) {
             return false;
         }
@@ -260,11 +284,11 @@ final class JsonExportSplitter extends ExportSplitter {
         StringBuilder openBrackets = new StringBuilder();
         boolean quoted = false;
         // Start as if after a colon, where any value is allowed.
-        int last = ':';
+        int previousUnit = ':';
         int limit = Math.min(text.length, from + ENTRY_UNITS_MAX);
         for (int index = from; index < limit; index++) {
             int unit = text.at(index);
-            if (quoted ? unit == '\n' : unit > ' ' && !mayFollow(last, unit, openBrackets)) {
+            if (quoted ? unit == '\n' : unit > ' ' && !mayFollow(previousUnit, unit, openBrackets)) {
                 return new Extent(index, Ending.MALFORMED);
             }
             if (unit == '"') {
@@ -279,16 +303,17 @@ final class JsonExportSplitter extends ExportSplitter {
             if (!quoted && openBrackets.length() == 0) {
                 return new Extent(index + 1, Ending.COMPLETE);
             }
-            last = unit > ' ' ? unit : last;
+            previousUnit = unit > ' ' ? unit : previousUnit;
         }
         return new Extent(limit, limit == text.length ? Ending.END_OF_CHUNK : Ending.TOO_LONG);
     }
 
-    private static boolean mayFollow(int last, int unit, StringBuilder openBrackets) {
-        return switch (last) {
+    /** Whether JSON syntax allows this code unit after the previous non-blank one, outside a string. */
+    private static boolean mayFollow(int previousUnit, int unit, StringBuilder openBrackets) {
+        return switch (previousUnit) {
             case '"', '}', ']' -> unit == ',' || unit == ':' || unit == '}' || unit == ']';
             case '{', ',' -> unit == '"' || unit == '}' || openBrackets.charAt(openBrackets.length() - 1) == '[';
-            default -> unit != '{' || last == ':' || last == '[';
+            default -> unit != '{' || previousUnit == ':' || previousUnit == '[';
         };
     }
 }

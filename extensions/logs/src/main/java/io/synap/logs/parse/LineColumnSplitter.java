@@ -38,7 +38,7 @@ final class LineColumnSplitter {
     private String line = "";
     private char separator;
     private int count;
-    private int next;
+    private int scanPosition;
     /** The value of the first TIME column; 0 if none has been read. */
     private long timeNanos;
 
@@ -56,7 +56,7 @@ final class LineColumnSplitter {
         line = text;
         separator = columnSeparator;
         count = 0;
-        next = 0;
+        scanPosition = 0;
         timeNanos = 0;
     }
 
@@ -122,14 +122,14 @@ final class LineColumnSplitter {
         return line.substring(CharScanner.blanksEnd(line, end));
     }
 
-    /** The shape of the first TIME column. */
+    /** Returns the date notation of the first TIME column; NO_DATE for a time of day or an epoch number. */
     TimestampParser.Shape shape() {
         return shape;
     }
 
     /**
-     * Whether the column is unlikely to be message text: an unambiguous level, a name with a process id, or a class
-     * before a colon.
+     * Whether the column is unlikely to be message text: an unambiguous level, a name with a process id, a class before
+     * a colon, or a timestamp without colons.
      */
     boolean isClearlyHeader(int index) {
         int start = starts[index];
@@ -153,16 +153,16 @@ final class LineColumnSplitter {
     }
 
     private boolean isClass(int from, int to) {
-        boolean found = false;
+        boolean hasCapitalAfterDot = false;
         for (int i = from; i < to; i++) {
             char c = line.charAt(i);
             if (c == '.') {
-                found |= i + 2 < to && CharScanner.isUpper(line.charAt(i + 1));
+                hasCapitalAfterDot |= i + 2 < to && CharScanner.isUpper(line.charAt(i + 1));
             } else if (!CharScanner.isLetter(c) && (i == from || !(CharScanner.isDigit(c) || c == '$' || c == '_'))) {
                 return false;
             }
         }
-        return found && !CharScanner.isUpper(line.charAt(from));
+        return hasCapitalAfterDot && !CharScanner.isUpper(line.charAt(from));
     }
 
     /** The index of the bracket in name[123] or [123]; else -1. */
@@ -180,6 +180,8 @@ final class LineColumnSplitter {
         for (int i = 0; i < columnCount; i++) {
             switch (kinds[i]) {
                 case TIME -> {
+                    // A time of day after other columns may have its date in one of them, so flag the entry for a later
+                    // search.
                     entryBuilder.lacksDate |= i > 0
                             && entryBuilder.timeNanos == 0
                             && !isTimeExact
@@ -198,10 +200,10 @@ final class LineColumnSplitter {
                 case BRACKETED -> applyBracketed(entryBuilder, starts[i], ends[i]);
                 case TAG -> applyBracketed(entryBuilder, starts[i], ends[i] - 1);
                 case NAME, WORD -> {
-                    boolean isBeforeMark = i + 1 < columnCount && kinds[i + 1] == Kind.PUNCTUATION;
+                    boolean isBeforePunctuation = i + 1 < columnCount && kinds[i + 1] == Kind.PUNCTUATION;
                     // The logger is a name before punctuation or after the level. In a delimited line it is the first
                     // name or word.
-                    if (isBeforeMark
+                    if (isBeforePunctuation
                             || (separator == ' ' ? hasLevel && kinds[i] == Kind.NAME : entryBuilder.logger.isEmpty())) {
                         entryBuilder.logger = text(i);
                     }
@@ -231,6 +233,7 @@ final class LineColumnSplitter {
         int from = Math.min(end - 1, CharScanner.blanksEnd(line, start + 1));
         int to = trimmedEnd(from, end - 1);
         int comma = line.indexOf(',', from, to);
+        // Stop if the brackets are empty or hold a trace and span id pair, at the start or after the first comma.
         if (from == to
                 || TraceIdExtractor.readPair(line, from, entryBuilder)
                 || (comma >= 0 && TraceIdExtractor.readPair(line, comma + 1, entryBuilder))) {
@@ -253,35 +256,37 @@ final class LineColumnSplitter {
     }
 
     private boolean readWhitespaceColumn() {
-        int start = CharScanner.blanksEnd(line, next);
+        int start = CharScanner.blanksEnd(line, scanPosition);
         if (start == line.length()) {
             return false;
         }
-        int timeEnd = timeEnd(start);
+        int timeEnd = readTimeColumn(start);
         if (timeEnd > 0) {
-            next = timeEnd;
-            return add(start, next, Kind.TIME);
+            scanPosition = timeEnd;
+            return add(start, scanPosition, Kind.TIME);
         }
         int close = closingBracket(start);
         // Adjacent brackets, as in "[a][b]", are separate columns.
-        next = close > start && CharScanner.at(line, close + 1) == '[' ? close + 1 : CharScanner.wordEnd(line, close);
-        return add(start, next, kindOf(start, next, close));
+        scanPosition =
+                close > start && CharScanner.at(line, close + 1) == '[' ? close + 1 : CharScanner.wordEnd(line, close);
+        return add(start, scanPosition, kindOf(start, scanPosition, close));
     }
 
     private boolean readDelimitedColumn() {
-        int separatorIndex = line.indexOf(separator, next);
+        int separatorIndex = line.indexOf(separator, scanPosition);
         if (separatorIndex < 0) {
             return false;
         }
-        int start = Math.min(separatorIndex, CharScanner.blanksEnd(line, next));
+        int start = Math.min(separatorIndex, CharScanner.blanksEnd(line, scanPosition));
         int end = trimmedEnd(start, separatorIndex);
-        next = separatorIndex + 1;
+        scanPosition = separatorIndex + 1;
         if (start == end) {
             return add(start, end, Kind.PUNCTUATION);
         }
-        return add(start, end, timeEnd(start) > 0 ? Kind.TIME : kindOf(start, end, closingBracket(start)));
+        return add(start, end, readTimeColumn(start) > 0 ? Kind.TIME : kindOf(start, end, closingBracket(start)));
     }
 
+    /** Appends a column. Always returns true, which the callers return as "a column was read". */
     private boolean add(int start, int end, Kind kind) {
         starts[count] = start;
         ends[count] = end;
@@ -297,25 +302,29 @@ final class LineColumnSplitter {
         return end;
     }
 
-    /** The end of a column that is a time, which can stand in brackets or open them; else -1. */
-    private int timeEnd(int start) {
+    /**
+     * Returns the end of the timestamp column that starts here, optionally after a bracket; -1 if there is none. For
+     * the line's first timestamp, also stores its value, exactness and shape.
+     */
+    private int readTimeColumn(int start) {
         int from = line.charAt(start) == '[' ? start + 1 : start;
         char first = CharScanner.at(line, from);
         if (!CharScanner.isDigit(first) && !CharScanner.isUpper(first)) {
             return -1;
         }
-        int digits = CharScanner.digitsEnd(line, from);
+        int digitsEnd = CharScanner.digitsEnd(line, from);
         // Epoch seconds have 10 digits, and epoch milliseconds 13.
-        boolean isEpoch = first == '1' && (digits - from == 10 || digits - from == 13);
+        boolean isEpoch = first == '1' && (digitsEnd - from == 10 || digitsEnd - from == 13);
         int timeEnd = !isEpoch
                 ? timestampParser.scan(line, from)
-                : CharScanner.at(line, digits) == '.' ? CharScanner.digitsEnd(line, digits + 1) : digits;
+                : CharScanner.at(line, digitsEnd) == '.' ? CharScanner.digitsEnd(line, digitsEnd + 1) : digitsEnd;
         if (timeEnd < 0) {
             return -1;
         }
         int end = CharScanner.at(line, timeEnd) == ']' ? timeEnd + 1 : timeEnd;
         end += CharScanner.at(line, end) == ',' || CharScanner.at(line, end) == ':' ? 1 : 0;
         char after = CharScanner.at(line, end);
+        // Reject a timestamp that runs directly into other text.
         if (after > ' ' && after != '[' && after != '|' && end == timeEnd) {
             return -1;
         }
@@ -343,6 +352,11 @@ final class LineColumnSplitter {
         return start;
     }
 
+    /**
+     * Classifies the next column, and stores its log level in {@link #levels}.
+     *
+     * @param close the index of the bracket that closes the column's opening one; {@code start} if there is none
+     */
     private Kind kindOf(int start, int end, int close) {
         char last = line.charAt(end - 1);
         boolean isBracketed = close > start && close < end;
@@ -356,14 +370,14 @@ final class LineColumnSplitter {
             return Kind.BRACKETED;
         }
         boolean hasDigit = false;
-        boolean hasInnerSign = false;
+        boolean hasLeadingNonLetter = false;
         for (int i = start; i < end && last != ':'; i++) {
             char c = line.charAt(i);
             hasDigit |= CharScanner.isDigit(c);
             if (CharScanner.isLetter(c) || c >= 0x80) {
-                return hasDigit || hasInnerSign || !isPlain(i, end) ? Kind.NAME : Kind.WORD;
+                return hasDigit || hasLeadingNonLetter || !isPlain(i, end) ? Kind.NAME : Kind.WORD;
             }
-            hasInnerSign = true;
+            hasLeadingNonLetter = true;
         }
         return last == ':' && end - start > 1 ? Kind.TAG : hasDigit ? Kind.NUMBER : Kind.PUNCTUATION;
     }

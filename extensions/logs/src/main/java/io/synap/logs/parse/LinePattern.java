@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A compiled line pattern of literal text, {@code %{name:type}}, {@code %(a%|b%)} and {@code %(a%)?}. The node graph is
- * acyclic, so the pattern length bounds the recursion depth of a match. Effectively immutable; thread-safe.
+ * A compiled Grok-like pattern for log lines. It consists of literal text, captures {@code %{name:type}}, alternatives
+ * {@code %(a%|b%)} and optional groups {@code %(a%)?}. {@link LinePatternMatcher} runs it. The node graph is acyclic,
+ * so the pattern length bounds the recursion depth of a match. Effectively immutable; thread-safe.
  */
 final class LinePattern {
     static final int CHARS_MAX = 2_048;
@@ -53,10 +54,15 @@ final class LinePattern {
         /** The characters with which a match from here on can start. */
         final boolean[] firstSet = new boolean[SLOTS];
 
+        /** The literal alternatives of a ONE_OF node. */
         String[] words = {};
+
+        /** The first node of each alternative of a BRANCH node, set by linking. */
         Node[] branches = {};
+
         Node next = this;
 
+        /** The parsed alternatives of a BRANCH node, before linking. */
         private final List<List<Node>> options = new ArrayList<>();
 
         Node(NodeType type, String text) {

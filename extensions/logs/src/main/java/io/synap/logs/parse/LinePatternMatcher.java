@@ -71,6 +71,10 @@ final class LinePatternMatcher {
         }
     }
 
+    /**
+     * Whether the pattern from this node on matches the rest of the line. A node's FIRST set (its possible first
+     * characters) rejects mismatches early. Captures are added as the recursion unwinds.
+     */
     private boolean match(LogFormat format, Node first, int from) {
         Node node = first;
         int position = from;
@@ -116,8 +120,12 @@ final class LinePatternMatcher {
             case QUOTED -> matchRest(format, node, chargeSteps(position, CharScanner.quoteEnd(line, position)));
             case CSV -> matchRest(format, node, chargeSteps(position, csvEnd(position)));
             case TIME ->
-                matchRest(format, node, isInRun(position) ? -1 : format.timeEnd(line, position, timestampParser));
-            case LEVEL -> matchRest(format, node, isInRun(position) ? -1 : format.levelEnd(line, position));
+                matchRest(
+                        format,
+                        node,
+                        isInsideWordOrNumber(position) ? -1 : format.timeEnd(line, position, timestampParser));
+            case LEVEL ->
+                matchRest(format, node, isInsideWordOrNumber(position) ? -1 : format.levelEnd(line, position));
             case PAIRS ->
                 matchRest(format, node, position == line.length() || startsPair(position) ? line.length() : -1);
         };
@@ -127,13 +135,14 @@ final class LinePatternMatcher {
         return end >= 0 && match(format, node.next, end) ? end : -1;
     }
 
+    /** Whether a logfmt key=value pair starts at this index. */
     private boolean startsPair(int position) {
         chargeSteps(position, CharScanner.wordEnd(line, position));
         return LogfmtParser.equalsAt(line, position) >= 0;
     }
 
     /** Whether the index is between two letters or between two digits. */
-    private boolean isInRun(int position) {
+    private boolean isInsideWordOrNumber(int position) {
         char before = position == 0 ? ' ' : line.charAt(position - 1);
         return CharScanner.isDigit(before)
                 ? CharScanner.isDigit(line.charAt(position))
@@ -158,10 +167,16 @@ final class LinePatternMatcher {
         return -1;
     }
 
-    private static int nextCandidate(String line, int from, boolean[] follows, int stop) {
+    /**
+     * Returns the next index whose character can start the following node or has a code up to {@code stop}; otherwise
+     * the line length.
+     *
+     * @param stop a space to stop at whitespace, or -1 for no such stop
+     */
+    private static int nextCandidate(String line, int from, boolean[] nextFirstSet, int stop) {
         for (int position = from; position < line.length(); position++) {
             char c = line.charAt(position);
-            if (c <= stop || follows[Math.min(c, LinePattern.SLOTS - 1)]) {
+            if (c <= stop || nextFirstSet[Math.min(c, LinePattern.SLOTS - 1)]) {
                 return position;
             }
         }

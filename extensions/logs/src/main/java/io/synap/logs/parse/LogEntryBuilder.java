@@ -19,7 +19,7 @@ final class LogEntryBuilder {
     /** The format name for a bare message whose time or level comes from the ingest protocol. */
     static final String MESSAGE_FORMAT = "message";
 
-    /** The rest of the first line. */
+    /** The part of the first line that no parser has consumed yet. After parsing, it is the entry's message. */
     String message;
 
     String format = ParsedLogEntry.UNPARSED;
@@ -77,6 +77,10 @@ final class LogEntryBuilder {
         message = line;
     }
 
+    /**
+     * Records the format name unless an outer format has set one. Always clears {@link #isWrapped}, because the inner
+     * line has been parsed.
+     */
     void setFormatIfAbsent(String name) {
         format = format.equals(ParsedLogEntry.UNPARSED) ? name : format;
         isWrapped = false;
@@ -98,11 +102,15 @@ final class LogEntryBuilder {
         return isWrapped && fields != null && "stderr".equals(fields.get("stream"));
     }
 
-    /** Only an exact time, which has a year and an offset, replaces an earlier one. */
+    /**
+     * Sets the timestamp, unless {@code nanos} is 0. Only an exact time, which has a year and a UTC offset, replaces an
+     * earlier one.
+     */
     void time(long nanos, boolean isExact) {
         timeNanos = nanos != 0 && (timeNanos == 0 || isExact) ? nanos : timeNanos;
     }
 
+    /** Sets the level and clears {@link #isLevelFromOutputStream}. UNKNOWN is ignored. */
     void level(LogEntryLevel newLevel) {
         level = newLevel == LogEntryLevel.UNKNOWN ? level : newLevel;
         isLevelFromOutputStream &= newLevel == LogEntryLevel.UNKNOWN;

@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A compiled {@link LogFormatDefinition}. Not changed after its construction; thread-safe. */
+/**
+ * A compiled {@link LogFormatDefinition}. A text format matches lines with {@link LinePattern}s; a structured format
+ * maps JSON or logfmt fields to entry properties. Not changed after its construction; thread-safe.
+ */
 final class LogFormat {
     private static final int NAME_CHARS_MAX = 64;
     private static final int LINES_MAX = 16;
@@ -14,9 +17,9 @@ final class LogFormat {
     /**
      * A property of an entry, such as its time or message, with the JSON or logfmt fields that are joined to form it.
      */
-    private record Part(String name, List<String> sources) {}
+    private record FieldMapping(String name, List<String> sources) {}
 
-    private record Level(String value, boolean isPrefix, LogEntryLevel level) {}
+    private record LevelMapping(String value, boolean isPrefix, LogEntryLevel level) {}
 
     final String name;
     final boolean isBuiltIn;
@@ -27,9 +30,9 @@ final class LogFormat {
     final List<String> requiredFields = new ArrayList<>();
 
     private final @Nullable TimeLayout timeLayout;
-    private final List<Part> parts = new ArrayList<>();
+    private final List<FieldMapping> fieldMappings = new ArrayList<>();
     /** The level mappings, most specific first. */
-    private final List<Level> levels = new ArrayList<>();
+    private final List<LevelMapping> levels = new ArrayList<>();
 
     /** @throws IllegalArgumentException if the definition is invalid */
     LogFormat(LogFormatDefinition definition, boolean isBuiltIn) {
@@ -43,14 +46,19 @@ final class LogFormat {
         }
         check(continuationPatterns.size() <= LINES_MAX, "a pattern has at most " + LINES_MAX + " lines");
         firstLine = continuationPatterns.isEmpty() ? null : continuationPatterns.remove(0);
+        // The appended unnamed capture matches the rest of the line, which makes this a prefix match.
         entryStart = definition.entryStart().isEmpty() ? null : new LinePattern(definition.entryStart() + "%{}");
         timeLayout = definition.timeLayout().isEmpty() ? null : new TimeLayout(definition.timeLayout());
-        definition.fields().forEach(this::addPart);
+        definition.fields().forEach(this::addFieldMapping);
         definition.levels().forEach(this::addLevel);
         levels.sort((a, b) -> a.isPrefix == b.isPrefix ? b.value.length() - a.value.length() : a.isPrefix ? 1 : -1);
-        check(parts.isEmpty() || !requiredFields.isEmpty(), "at least one of the fields must not be optional");
-        check(parts.isEmpty() || (firstLine == null && entryStart == null), "fields exclude pattern and entry_start");
-        check(firstLine != null || entryStart != null || !parts.isEmpty(), "it needs pattern, fields or entry_start");
+        check(fieldMappings.isEmpty() || !requiredFields.isEmpty(), "at least one of the fields must not be optional");
+        check(
+                fieldMappings.isEmpty() || (firstLine == null && entryStart == null),
+                "fields exclude pattern and entry_start");
+        check(
+                firstLine != null || entryStart != null || !fieldMappings.isEmpty(),
+                "it needs pattern, fields or entry_start");
     }
 
     private static void checkBounds(LogFormatDefinition definition) {
@@ -87,24 +95,25 @@ final class LogFormat {
         }
     }
 
-    private void addPart(String part, String names) {
+    private void addFieldMapping(String property, String names) {
         List<String> sources = new ArrayList<>();
+        // The field names are joined by "+", and a trailing "?" marks an optional one.
         for (String each : names.replace('+', '\n').split("\n", -1)) {
-            check(!part.isEmpty() && !each.isEmpty(), "the name of a field is empty");
+            check(!property.isEmpty() && !each.isEmpty(), "the name of a field is empty");
             boolean isOptional = each.endsWith("?");
             sources.add(isOptional ? each.substring(0, each.length() - 1) : each);
             if (!isOptional) {
                 requiredFields.add(each);
             }
         }
-        parts.add(new Part(part, sources));
+        fieldMappings.add(new FieldMapping(property, sources));
     }
 
-    private void addLevel(String value, String named) {
-        LogEntryLevel level = LogEntryLevel.of(named);
-        check(level != LogEntryLevel.UNKNOWN, "'" + named + "' is none of trace, debug, info, warn, error, fatal");
+    private void addLevel(String value, String levelName) {
+        LogEntryLevel level = LogEntryLevel.of(levelName);
+        check(level != LogEntryLevel.UNKNOWN, "'" + levelName + "' is none of trace, debug, info, warn, error, fatal");
         boolean isPrefix = value.endsWith("*");
-        levels.add(new Level(isPrefix ? value.substring(0, value.length() - 1) : value, isPrefix, level));
+        levels.add(new LevelMapping(isPrefix ? value.substring(0, value.length() - 1) : value, isPrefix, level));
     }
 
     /** Whether the lines after the first one depend on the format. */
@@ -118,20 +127,22 @@ final class LogFormat {
     }
 
     /** The end of the time at this index; -1 if there is none. */
-    int timeEnd(String line, int from, TimestampParser times) {
+    int timeEnd(String line, int from, TimestampParser timestampParser) {
         if (timeLayout != null) {
             return timeLayout.end(line, from);
         }
-        int end = times.scan(line, from);
+        int end = timestampParser.scan(line, from);
         return end >= 0 ? end : EpochTime.end(line, from);
     }
 
     /** Parses the timestamp in a substring to epoch nanoseconds; 0 if there is none. */
-    long nanos(String line, int from, int to, TimestampParser times) {
+    long nanos(String line, int from, int to, TimestampParser timestampParser) {
         if (timeLayout != null) {
-            return timeLayout.nanos(line, from, times);
+            return timeLayout.nanos(line, from, timestampParser);
         }
-        return times.scan(line, from) == to ? times.nanos() : times.parse(line.substring(from, to));
+        return timestampParser.scan(line, from) == to
+                ? timestampParser.nanos()
+                : timestampParser.parse(line.substring(from, to));
     }
 
     /** The end of the level at this index; -1 if there is none. */
@@ -148,7 +159,7 @@ final class LogFormat {
     }
 
     LogEntryLevel level(String value) {
-        for (Level each : levels) {
+        for (LevelMapping each : levels) {
             if (each.isPrefix ? value.startsWith(each.value) : value.equals(each.value)) {
                 // The catch-all mapping "*" does not override a standard level name.
                 boolean isNamed =
@@ -161,7 +172,7 @@ final class LogFormat {
 
     /** Copies the mapped fields of a line that has the {@link #requiredFields} to {@code values}. */
     void read(StructuredLogFields fields, LogFormatValues values) {
-        for (Part part : parts) {
+        for (FieldMapping part : fieldMappings) {
             String joined = "";
             for (String source : part.sources) {
                 String value = fields.get(source);

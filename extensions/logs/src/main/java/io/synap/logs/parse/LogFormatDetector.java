@@ -31,16 +31,18 @@ final class LogFormatDetector {
     private final LogPrefixLearner prefixLearner;
     private final LogFormats projectFormats;
     private final LinePatternMatcher matcher;
-    private final ContainerLineUnwrapper containers;
+    private final ContainerLineUnwrapper containerUnwrapper;
+
+    /** Parses logs that declare their columns in a header line, such as "#Fields:". */
     private final ColumnDirectiveParser directives = new ColumnDirectiveParser();
     /** The host of the last syslog line. */
-    private String host = "";
+    private String lastSyslogHost = "";
 
     LogFormatDetector(TimestampParser timestampParser, LogPrefixLearner prefixLearner, LogFormats projectFormats) {
         this.timestampParser = timestampParser;
         this.columns = new LineColumnSplitter(timestampParser);
         this.matcher = new LinePatternMatcher(timestampParser);
-        this.containers = new ContainerLineUnwrapper(timestampParser);
+        this.containerUnwrapper = new ContainerLineUnwrapper(timestampParser);
         this.prefixLearner = prefixLearner;
         this.projectFormats = projectFormats;
     }
@@ -57,10 +59,12 @@ final class LogFormatDetector {
         String plain = CharScanner.withoutColours(hasMark ? text.substring(1) : text);
         LogEntryBuilder entryBuilder = new LogEntryBuilder(CharScanner.firstLine(plain));
         entryBuilder.projectFormats = projectFormats;
+        // A project's own line pattern takes precedence over unwrapping. The -1 means that no end of a leading
+        // timestamp is known.
         LogFormat format = projectFormats.find(entryBuilder.message, -1, matcher);
         if ((format == null || format.firstLine == null)
                 && !JsonLineParser.read(plain, 0, entryBuilder, timestampParser, /* takesMessage= */ true)) {
-            containers.unwrap(entryBuilder);
+            containerUnwrapper.unwrap(entryBuilder);
         }
         return entryBuilder;
     }
@@ -77,8 +81,8 @@ final class LogFormatDetector {
      * Whether the line starts another entry, because it is JSON or has a timestamp in its header. A leading timestamp
      * does not count while the open multi-line entry has neither time nor level, because it may belong to that entry.
      */
-    boolean startsWithHeader(String line, LogEntryBuilder open) {
-        boolean lacksTime = open.timeNanos == 0 && open.level == LogEntryLevel.UNKNOWN;
+    boolean startsWithHeader(String line, LogEntryBuilder openEntry) {
+        boolean lacksTime = openEntry.timeNanos == 0 && openEntry.level == LogEntryLevel.UNKNOWN;
         return line.equals("{}")
                 || line.startsWith("{\"")
                 || (!lacksTime && timestampParser.scan(line, line.startsWith("[") ? 1 : 0) > 0)
@@ -106,8 +110,13 @@ final class LogFormatDetector {
         return false;
     }
 
-    /** Parses the message with the first matching format, and returns whether that format has a first-line pattern. */
-    private boolean readDefined(LogFormats formats, int timeEnd, LogEntryBuilder entryBuilder) {
+    /**
+     * Parses the message with the first matching format definition. Returns false if none matches, or if the definition
+     * only marks where entries start.
+     *
+     * @param timeEnd the end of the line's leading timestamp; -1 if unknown or absent
+     */
+    private boolean readDefinedFormat(LogFormats formats, int timeEnd, LogEntryBuilder entryBuilder) {
         LogFormat format = formats.find(entryBuilder.message, timeEnd, matcher);
         boolean isUnparsedLine = entryBuilder.isUnparsedLine();
         if (format == null || (format.isBuiltIn && format.isMultiline() && !isUnparsedLine)) {
@@ -115,14 +124,16 @@ final class LogFormatDetector {
         }
         LogFormatValues values = new LogFormatValues(format, entryBuilder, timestampParser);
         if (format.firstLine != null) {
-            int length = entryBuilder.message.length();
+            int lengthBeforeParsing = entryBuilder.message.length();
             entryBuilder.setFormatIfAbsent(format.name);
             entryBuilder.matchesDefinedFormat = true;
             matcher.applyTo(values);
             values.complete();
+            // An HTTP status indicates an access log, whose entries have no continuation lines.
             entryBuilder.isOneLine |= !entryBuilder.field("status").isEmpty();
-            if (values.hasMessage() && entryBuilder.message.length() < length) {
-                readFields(entryBuilder);
+            // A header was stripped, and the remaining message may be JSON or logfmt.
+            if (values.hasMessage() && entryBuilder.message.length() < lengthBeforeParsing) {
+                readJsonOrLogfmt(entryBuilder);
             }
         } else {
             matcher.applyTo(values);
@@ -137,25 +148,30 @@ final class LogFormatDetector {
     /** Parses the first line of an entry. A header whose layout is still being learned is left for {@link #finish}. */
     void read(LogEntryBuilder entryBuilder) {
         boolean isUnparsedLine = entryBuilder.isUnparsedLine();
-        int key = -1;
+        // The key stays -1 if the line needs no learned header.
+        int lineStartKey = -1;
         boolean isUnknownFormat = !readKnownFormat(entryBuilder) && isUnparsedLine;
         // A message that a known format has extracted is checked for a second header only if it starts with a date.
         if (isUnknownFormat
                 ? columns.has(0)
                 : entryBuilder.multilineValues == null && startsWithDate(entryBuilder.message)) {
-            key = LogPrefixLearner.key(columns);
+            lineStartKey = LogPrefixLearner.key(columns);
             entryBuilder.unknownLine = isUnknownFormat ? entryBuilder.message : "";
-            entryBuilder.hasNoHeader = key <= LogPrefixLearner.LATE_TIME && entryBuilder.multilineValues == null;
-            entryBuilder.isBare = key == LogPrefixLearner.NO_TIME;
+            // The keys up to LATE_TIME denote lines that start with neither a time nor a level. The search in finish
+            // may still find a header.
+            entryBuilder.hasNoHeader =
+                    lineStartKey <= LogPrefixLearner.LATE_TIME && entryBuilder.multilineValues == null;
+            entryBuilder.isBare = lineStartKey == LogPrefixLearner.NO_TIME;
             // Do not treat "com.x.FooException: text" as a header, although its class looks like a logger name.
             boolean isException = entryBuilder.isBare && MultilineDetector.isException(entryBuilder.message);
-            if (!isException && prefixLearner.learn(key, columns)) {
-                entryBuilder.headerKey = key;
+            // While the layout is still being learned, leave the header for finish. Otherwise strip it at once.
+            if (!isException && prefixLearner.learn(lineStartKey, columns)) {
+                entryBuilder.headerKey = lineStartKey;
             } else if (!isException) {
-                readHeader(key, entryBuilder);
+                readLearnedHeader(lineStartKey, entryBuilder);
             }
         }
-        prefixLearner.count(key);
+        prefixLearner.count(lineStartKey);
     }
 
     private boolean startsWithDate(String message) {
@@ -170,7 +186,7 @@ final class LogFormatDetector {
     void finish(LogEntryBuilder entryBuilder) {
         if (entryBuilder.headerKey >= 0) {
             columns.reset(entryBuilder.message, ' ');
-            readHeader(entryBuilder.headerKey, entryBuilder);
+            readLearnedHeader(entryBuilder.headerKey, entryBuilder);
         }
         // A level at the start of the message begins with a bracket or the initial of DEBUG, ERROR, FATAL, INFO,
         // NOTICE, TRACE or WARN.
@@ -182,12 +198,15 @@ final class LogFormatDetector {
         // The level may only reflect stdout or stderr, so prefer a level or a failure found in the text.
         if (entryBuilder.isLevelFromOutputStream) {
             LogEntryLevel outputStreamLevel = entryBuilder.level;
-            if (LogHeaderSearch.level(entryBuilder.message, entryBuilder) == 0) {
+            // The search sets the builder's level as a side effect, and returns 0 if it finds no header that ends in a
+            // level.
+            if (LogHeaderSearch.findLevel(entryBuilder.message, entryBuilder) == 0) {
                 entryBuilder.level = outputStreamLevel;
                 entryBuilder.level(MultilineDetector.levelOfFailure(entryBuilder.message));
             }
         }
         boolean hadLevel = entryBuilder.level != LogEntryLevel.UNKNOWN;
+        // The failure level is the level implied by text such as an exception; UNKNOWN for other text.
         LogEntryLevel failureLevel =
                 hadLevel ? LogEntryLevel.UNKNOWN : MultilineDetector.levelOfFailure(entryBuilder.message);
         if (!entryBuilder.hasSyntheticMessage && !(entryBuilder.isBare && failureLevel != LogEntryLevel.UNKNOWN)) {
@@ -206,7 +225,7 @@ final class LogFormatDetector {
         String line = isUnknownFormat ? entryBuilder.unknownLine : entryBuilder.message;
         int headerEnd = 0;
         if (entryBuilder.level == LogEntryLevel.UNKNOWN && (isUnknownFormat || failureLevel == LogEntryLevel.UNKNOWN)) {
-            headerEnd = LogHeaderSearch.level(line, entryBuilder);
+            headerEnd = LogHeaderSearch.findLevel(line, entryBuilder);
         }
         boolean hasLevel = entryBuilder.level != LogEntryLevel.UNKNOWN;
         if (!(hasLevel && entryBuilder.isOneLine)
@@ -258,10 +277,10 @@ final class LogFormatDetector {
         timestampParser.clear();
     }
 
-    private void readHeader(int key, LogEntryBuilder entryBuilder) {
-        int length = entryBuilder.message.length();
-        prefixLearner.read(key, columns, entryBuilder);
-        if (entryBuilder.message.length() < length && !readFields(entryBuilder)) {
+    private void readLearnedHeader(int lineStartKey, LogEntryBuilder entryBuilder) {
+        int lengthBeforeParsing = entryBuilder.message.length();
+        prefixLearner.read(lineStartKey, columns, entryBuilder);
+        if (entryBuilder.message.length() < lengthBeforeParsing && !readJsonOrLogfmt(entryBuilder)) {
             // zap appends its fields after a tab.
             int tab = entryBuilder.message.indexOf("\t{");
             if (tab >= 0
@@ -272,7 +291,7 @@ final class LogFormatDetector {
         }
     }
 
-    private boolean readFields(LogEntryBuilder entryBuilder) {
+    private boolean readJsonOrLogfmt(LogEntryBuilder entryBuilder) {
         return JsonLineParser.read(entryBuilder.message, 0, entryBuilder, timestampParser, /* takesMessage= */ true)
                 || LogfmtParser.read(entryBuilder.message, 0, entryBuilder, timestampParser, /* takesMessage= */ true);
     }
@@ -281,7 +300,7 @@ final class LogFormatDetector {
     private boolean readKnownFormat(LogEntryBuilder entryBuilder) {
         for (int depth = 0; depth < DEPTH_MAX && !entryBuilder.hasSyntheticMessage; depth++) {
             String line = entryBuilder.message;
-            if (readDefined(projectFormats, -1, entryBuilder)
+            if (readDefinedFormat(projectFormats, -1, entryBuilder)
                     || (entryBuilder.isUnparsedLine() && directives.read(line, entryBuilder, timestampParser))) {
                 return true;
             }
@@ -290,7 +309,7 @@ final class LogFormatDetector {
             }
             // The kernel's audit log looks like logfmt.
             if ((line.startsWith("type=") || line.startsWith("node="))
-                    && readDefined(LogFormatTable.FORMATS, -1, entryBuilder)) {
+                    && readDefinedFormat(LogFormatTable.FORMATS, -1, entryBuilder)) {
                 return true;
             }
             if (LogfmtParser.read(line, 0, entryBuilder, timestampParser, /* takesMessage= */ true)) {
@@ -305,7 +324,9 @@ final class LogFormatDetector {
             columns.reset(line, ' ');
             if (columns.is(0, Kind.TIME)
                     && columns.shape() != TimestampParser.Shape.NO_DATE
-                    && applySyslog(SyslogMessage.ofFile(line, timestampParser, columns.end(0), host), entryBuilder)) {
+                    && applySyslog(
+                            SyslogMessage.ofFile(line, timestampParser, columns.end(0), lastSyslogHost),
+                            entryBuilder)) {
                 continue;
             }
             // Access logs have the highest volume, so try them before the built-in format table, unless the line may
@@ -313,13 +334,15 @@ final class LogFormatDetector {
             boolean mayHaveHeader = line.startsWith("[") || CharScanner.isUpper(CharScanner.at(line, 0));
             boolean mayBeAccess = !columns.is(0, Kind.TIME);
             if ((mayBeAccess && !mayHaveHeader && AccessLogParser.read(line, entryBuilder, timestampParser))
-                    || readDefined(LogFormatTable.FORMATS, mayBeAccess ? -1 : timeEnd(line), entryBuilder)) {
+                    || readDefinedFormat(
+                            LogFormatTable.FORMATS, mayBeAccess ? -1 : leadingTimestampEnd(line), entryBuilder)) {
                 return true;
             }
             if (Log4jLayoutParser.read(columns, entryBuilder)) {
-                readFields(entryBuilder);
+                readJsonOrLogfmt(entryBuilder);
                 return true;
             }
+            // A depth above 0 means that an outer format has matched, so the line counts as known.
             return (mayBeAccess && mayHaveHeader && AccessLogParser.read(line, entryBuilder, timestampParser))
                     || depth > 0;
         }
@@ -339,7 +362,7 @@ final class LogFormatDetector {
         return CharScanner.at(message, first + 1) >= 'a' && CharScanner.at(message, second) <= ' ';
     }
 
-    private int timeEnd(String line) {
+    private int leadingTimestampEnd(String line) {
         return line.startsWith("[") ? -1 : Math.max(timestampParser.scan(line, 0), EpochTime.end(line, 0));
     }
 
@@ -347,7 +370,7 @@ final class LogFormatDetector {
         if (syslog == null) {
             return false;
         }
-        host = syslog.host();
+        lastSyslogHost = syslog.host();
         entryBuilder.syslog = syslog;
         boolean isTagLevel = LogEntryLevel.ofWord(syslog.app(), 0, syslog.app().length()) != LogEntryLevel.UNKNOWN;
         entryBuilder.isOneLine = !isTagLevel;
@@ -363,7 +386,7 @@ final class LogFormatDetector {
         } else if (syslog.app().startsWith("%") || syslog.app().contains(" ") || isTagLevel) {
             // Without a priority, look for the level in the tag: Cisco embeds it (%LINK-3-UPDOWN), BusyBox writes it
             // before the program name, and some programs write only the level.
-            LogHeaderSearch.level(syslog.app() + ":", entryBuilder);
+            LogHeaderSearch.findLevel(syslog.app() + ":", entryBuilder);
         }
         entryBuilder.fieldIfPresent("host", syslog.host());
         entryBuilder.fieldIfPresent("app", syslog.app());

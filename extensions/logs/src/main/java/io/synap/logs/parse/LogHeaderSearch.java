@@ -9,10 +9,12 @@ package io.synap.logs.parse;
  */
 final class LogHeaderSearch {
     private static final int HEADER_CHARS_MAX = 200;
+
     /** The maximum length of a date with weekday and month names, including the hour. */
     private static final int DATE_CHARS_MAX = 36;
+
     /** After this many plain words, the message is assumed to have started. */
-    private static final int WORDS_MAX = 4;
+    private static final int PLAIN_WORDS_MAX = 4;
 
     /** Delimiters that can enclose a level. Each pairs with the character at the same index of {@link #CLOSING}. */
     private static final String OPENING = "[<({|\t\",;*:>#";
@@ -39,37 +41,40 @@ final class LogHeaderSearch {
      * precedes it.
      */
     static int findTime(String line, LogEntryBuilder entryBuilder, TimestampParser timestampParser) {
-        int first = line.startsWith("[") ? 1 : 0;
-        int digitsEnd = CharScanner.digitsEnd(line, first);
-        if (digitsEnd > first && digitsEnd - first <= 4 && " .,".indexOf(CharScanner.at(line, digitsEnd)) < 0) {
+        int textStart = line.startsWith("[") ? 1 : 0;
+        int digitsEnd = CharScanner.digitsEnd(line, textStart);
+        // Every rare layout starts with one to four digits that no space, dot or comma follows.
+        if (digitsEnd > textStart && digitsEnd - textStart <= 4 && " .,".indexOf(CharScanner.at(line, digitsEnd)) < 0) {
             for (TimeLayout each : RARE_LAYOUTS) {
-                long nanos = each.nanos(line, first, timestampParser);
+                long nanos = each.nanos(line, textStart, timestampParser);
                 if (nanos != 0) {
                     entryBuilder.time(nanos, /* isExact= */ true);
-                    return each.end(line, first);
+                    return each.end(line, textStart);
                 }
             }
         }
         int limit = Math.min(line.length(), 2 * HEADER_CHARS_MAX);
         int plainWordsBefore = 0;
-        for (int at = 0; at < limit && plainWordsBefore < 2 * WORDS_MAX; ) {
+        for (int at = 0; at < limit && plainWordsBefore < 2 * PLAIN_WORDS_MAX; ) {
             boolean isNumber = CharScanner.isDigit(line.charAt(at));
-            int next = isNumber ? CharScanner.digitsEnd(line, at) : CharScanner.lettersEnd(line, at);
-            int end = next == at ? -1 : timestampParser.scan(line, at);
+            int tokenEnd = isNumber ? CharScanner.digitsEnd(line, at) : CharScanner.lettersEnd(line, at);
+            int end = tokenEnd == at ? -1 : timestampParser.scan(line, at);
             boolean hasDate = timestampParser.shape() != TimestampParser.Shape.NO_DATE;
+            // A timestamp with a date counts anywhere; a bare time of day only near the start of the line.
             if (end > 0 && (hasDate || (plainWordsBefore < 2 && at < DATE_CHARS_MAX && isTimeOfDay(line, at, end)))) {
                 entryBuilder.time(timestampParser.nanos(), /* isExact= */ true);
                 return plainWordsBefore < 2 ? end : 0;
             }
-            end = isNumber && plainWordsBefore == 0 && !CharScanner.isLetter(before(line, at))
+            // A number near the start counts as an epoch timestamp if it denotes a recent time.
+            end = isNumber && plainWordsBefore == 0 && !CharScanner.isLetter(charBefore(line, at))
                     ? EpochTime.end(line, at)
                     : -1;
             if (end > 0 && at < DATE_CHARS_MAX && timestampParser.isRecent(EpochTime.nanos(line, at, end))) {
                 entryBuilder.time(EpochTime.nanos(line, at, end), /* isExact= */ true);
                 return end;
             }
-            plainWordsBefore += !isNumber && isPlainWord(line, at, next) ? 1 : 0;
-            at = Math.max(next, at + 1);
+            plainWordsBefore += !isNumber && isPlainWord(line, at, tokenEnd) ? 1 : 0;
+            at = Math.max(tokenEnd, at + 1);
         }
         return 0;
     }
@@ -82,7 +87,7 @@ final class LogHeaderSearch {
         if (CharScanner.at(line, 0) <= ' ' || !LogPrefixLearner.showsTime(line)) {
             return false;
         }
-        for (int at = 0, column = 1; column < WORDS_MAX && CharScanner.at(line, at) > ' '; column++) {
+        for (int at = 0, column = 1; column < PLAIN_WORDS_MAX && CharScanner.at(line, at) > ' '; column++) {
             int end = CharScanner.wordEnd(line, at);
             boolean isKey = line.charAt(end - 1) == ':' || line.indexOf('=', at, end) >= 0;
             if (isKey || (at > 0 && isPlainWord(line, at, CharScanner.lettersEnd(line, at)))) {
@@ -101,10 +106,10 @@ final class LogHeaderSearch {
     static long namedTime(String line, TimestampParser timestampParser) {
         for (String key : TIME_KEYS) {
             int at = line.indexOf(key);
-            int value = at + key.length();
+            int valueStart = at + key.length();
             if (at > 0
                     && " \t\",;|".indexOf(line.charAt(at - 1)) >= 0
-                    && timestampParser.scan(line, line.startsWith("\"", value) ? value + 1 : value) > 0
+                    && timestampParser.scan(line, line.startsWith("\"", valueStart) ? valueStart + 1 : valueStart) > 0
                     && timestampParser.shape() != TimestampParser.Shape.NO_DATE) {
                 return timestampParser.nanos();
             }
@@ -115,18 +120,19 @@ final class LogHeaderSearch {
     /** Whether the range is a time of day, and not part of a MAC or IPv6 address. */
     private static boolean isTimeOfDay(String line, int from, int to) {
         return to - from >= "0:00:00".length()
-                && before(line, from) != ':'
+                && charBefore(line, from) != ':'
                 && !(line.startsWith(":", to) && CharScanner.hexEnd(line, to + 1) == to + 3);
     }
 
     /**
-     * Sets the builder's level from the first unambiguous level. Returns its end, or 0 if there is none or message text
-     * precedes it.
+     * Sets the builder's level from the first unambiguous level word, message id or level key. Returns the end of the
+     * level word if no plain word precedes it, so that the header can be cut there. Otherwise returns 0, even if a
+     * level was set.
      */
-    static int level(String line, LogEntryBuilder entryBuilder) {
+    static int findLevel(String line, LogEntryBuilder entryBuilder) {
         int limit = Math.min(line.length(), HEADER_CHARS_MAX);
         int plainWordsBefore = 0;
-        for (int at = 0; at < limit && plainWordsBefore < WORDS_MAX; at++) {
+        for (int at = 0; at < limit && plainWordsBefore < PLAIN_WORDS_MAX; at++) {
             int end = CharScanner.lettersEnd(line, at);
             if (end == at) {
                 continue;
@@ -143,12 +149,13 @@ final class LogHeaderSearch {
                 entryBuilder.level = messageIdLevel;
                 return 0;
             }
+            // A key introduces the level, as in level=warn or "severity": "ERROR".
             if ("=:\"'".indexOf(CharScanner.at(line, end)) >= 0 && LEVEL_KEYS.contains(line, at, end)) {
-                int value = end;
-                while ("=:\"' >".indexOf(CharScanner.at(line, value)) >= 0) {
-                    value++;
+                int valueStart = end;
+                while ("=:\"' >".indexOf(CharScanner.at(line, valueStart)) >= 0) {
+                    valueStart++;
                 }
-                entryBuilder.level(LogEntryLevel.ofAnyWord(line, value, CharScanner.lettersEnd(line, value)));
+                entryBuilder.level(LogEntryLevel.ofAnyWord(line, valueStart, CharScanner.lettersEnd(line, valueStart)));
                 return 0;
             }
             plainWordsBefore += isPlainWord(line, at, end) && !KeywordSet.DATES.contains(line, at, end) ? 1 : 0;
@@ -159,7 +166,7 @@ final class LogHeaderSearch {
 
     /** The severity in the id of a message: %LINK-3-UPDOWN of network devices, SRVE0293E: of IBM's programs. */
     private static LogEntryLevel levelFromMessageId(String line, int from, int to) {
-        if (before(line, from) == '%') {
+        if (charBefore(line, from) == '%') {
             int dash = line.indexOf('-', to, CharScanner.wordEnd(line, to));
             boolean hasSeverity =
                     dash > 0 && CharScanner.at(line, dash + 2) == '-' && CharScanner.isDigit(line.charAt(dash + 1));
@@ -174,12 +181,12 @@ final class LogHeaderSearch {
 
     private static boolean isPlainWord(String line, int from, int to) {
         return to - from > 1
-                && before(line, from) == ' '
+                && charBefore(line, from) == ' '
                 && CharScanner.at(line, to) == ' '
                 && !CharScanner.isUpper(line.charAt(to - 1));
     }
 
-    private static char before(String line, int index) {
+    private static char charBefore(String line, int index) {
         return index == 0 ? ' ' : line.charAt(index - 1);
     }
 
@@ -188,19 +195,22 @@ final class LogHeaderSearch {
      * surroundings.
      */
     private static boolean isUnambiguousLevel(String line, int from, int to, int plainWordsBefore) {
-        char before = before(line, from);
+        char before = charBefore(line, from);
         char after = CharScanner.at(line, to);
-        int start = from;
-        while (start > 0 && line.charAt(start - 1) == ' ') {
-            start--;
+        int paddingStart = from;
+        while (paddingStart > 0 && line.charAt(paddingStart - 1) == ' ') {
+            paddingStart--;
         }
-        char opening = before(line, start);
-        char closing = after == ' ' ? CharScanner.at(line, CharScanner.blanksEnd(line, to)) : after;
-        int pair = OPENING.indexOf(opening);
+        char nonBlankBefore = charBefore(line, paddingStart);
+        char nonBlankAfter = after == ' ' ? CharScanner.at(line, CharScanner.blanksEnd(line, to)) : after;
+        int delimiterIndex = OPENING.indexOf(nonBlankBefore);
         // Enclosed forms are "[INFO]" and similar pairs, "INFO |" at the start of the line, and "- INFO -".
-        boolean isEnclosed = pair >= 0
-                ? CLOSING.charAt(pair) == closing && (start == from || ",:;".indexOf(opening) < 0)
-                : start == 0 ? "|\t;".indexOf(closing) >= 0 : opening == '-' && closing == '-' && start < from;
+        boolean isEnclosed = delimiterIndex >= 0
+                ? CLOSING.charAt(delimiterIndex) == nonBlankAfter
+                        && (paddingStart == from || ",:;".indexOf(nonBlankBefore) < 0)
+                : paddingStart == 0
+                        ? "|\t;".indexOf(nonBlankAfter) >= 0
+                        : nonBlankBefore == '-' && nonBlankAfter == '-' && paddingStart < from;
         boolean isUpper = CharScanner.isUpper(line.charAt(to - 1));
         // A single letter must be a capital that is enclosed, leads the line as in "E0301", or forms a column as in "
         // W: ".
@@ -214,13 +224,14 @@ final class LogHeaderSearch {
                             || line.startsWith(": ", to));
             boolean leads = from <= 2
                     && !CharScanner.isAlphanumeric(before)
-                    && (CharScanner.isDigit(closing) || closing == '[');
+                    && (CharScanner.isDigit(nonBlankAfter) || nonBlankAfter == '[');
             return isUpper && plainWordsBefore <= 1 && (isEnclosed || leads || isColumn);
         }
         // Words that are also ordinary English, such as "config" or "success", count only before any plain word.
         if (AMBIGUOUS.contains(line, from, to) || LogEntryLevel.ofWord(line, from, to) == LogEntryLevel.UNKNOWN) {
+            // ALERT after another word, as in "SERVICE ALERT:", is message text.
             boolean isSeparateWord = before == ' '
-                    && !(CharScanner.isLetter(opening) && line.startsWith("ALERT", from))
+                    && !(CharScanner.isLetter(nonBlankBefore) && line.startsWith("ALERT", from))
                     && (after == ' ' || after == ':' || after == '[');
             return plainWordsBefore == 0
                     && (isUpper ? isEnclosed || isSeparateWord : isEnclosed && !AMBIGUOUS.contains(line, from, to));
@@ -248,9 +259,9 @@ final class LogHeaderSearch {
 
     /** Whether a syslog facility precedes the dot, as in daemon.err and local0.info. */
     private static boolean followsFacility(String line, int dot) {
-        int end = CharScanner.isDigit(before(line, dot)) ? dot - 1 : dot;
+        int end = CharScanner.isDigit(charBefore(line, dot)) ? dot - 1 : dot;
         int start = end;
-        while (CharScanner.isLetter(before(line, start))) {
+        while (CharScanner.isLetter(charBefore(line, start))) {
             start--;
         }
         return FACILITIES.contains(line, start, end);
@@ -258,6 +269,7 @@ final class LogHeaderSearch {
 
     /** Strips from the message any remainder of a header that ends at this index of the line. */
     static void stripHeader(String line, int headerEnd, LogEntryBuilder entryBuilder) {
+        // The message is a suffix of the line, and may already start after the header.
         if (headerEnd == 0 || headerEnd <= line.length() - entryBuilder.message.length()) {
             return;
         }
@@ -300,8 +312,8 @@ final class LogHeaderSearch {
             if (++lines > SAMPLE_LINES) {
                 return;
             }
-            int start = firstWord(line);
-            char before = markBefore(line, start);
+            int start = firstLevelWordStart(line);
+            char before = delimiterBefore(line, start);
             majorityCandidate = voteMargin == 0 ? before : majorityCandidate;
             voteMargin += before == majorityCandidate ? 1 : -1;
             if (start >= 0 && before == majorityCandidate) {
@@ -316,13 +328,13 @@ final class LogHeaderSearch {
         }
 
         LogEntryLevel level(String line) {
-            int start = learnedDelimiter == 0 ? -1 : firstWord(line);
-            return start >= 0 && markBefore(line, start) == learnedDelimiter
+            int start = learnedDelimiter == 0 ? -1 : firstLevelWordStart(line);
+            return start >= 0 && delimiterBefore(line, start) == learnedDelimiter
                     ? levelAt(line, start)
                     : LogEntryLevel.UNKNOWN;
         }
 
-        private static char markBefore(String line, int start) {
+        private static char delimiterBefore(String line, int start) {
             return start < 0 ? 0 : start == 0 ? ' ' : (char) Math.max(' ', line.charAt(start - 1));
         }
 
@@ -331,12 +343,12 @@ final class LogHeaderSearch {
         }
 
         /** The start of the first word that can be a level; -1 if there is none. */
-        private static int firstWord(String line) {
+        private static int firstLevelWordStart(String line) {
             for (int at = 0; at < Math.min(line.length(), HEADER_CHARS_MAX); at++) {
                 int end = CharScanner.lettersEnd(line, at);
                 boolean isLetterAlone = end == at + 1
                         && "DIWEF".indexOf(line.charAt(at)) >= 0
-                        && !CharScanner.isDigit(markBefore(line, at))
+                        && !CharScanner.isDigit(delimiterBefore(line, at))
                         && !CharScanner.isDigit(CharScanner.at(line, end));
                 if ((isLetterAlone || end - at > 2)
                         && LogEntryLevel.ofWord(line, at, end) != LogEntryLevel.UNKNOWN

@@ -36,7 +36,7 @@ public final class LogLineReader {
 
     private final InputStream in;
     private final Charset charset;
-    private final byte[] lineFeed;
+    private final byte[] terminator;
     /** The read buffer. It is shorter than {@link #LINE_BYTES_MAX} only if it holds the whole input. */
     private final byte[] buffer;
     /** The current line's bytes. The array grows to fit the longest line. */
@@ -52,8 +52,8 @@ public final class LogLineReader {
         buffer = readHead(in);
         limit = buffer.length;
         charset = charsetOf(buffer, limit);
-        String start = string(buffer, 0, limit, charset);
-        lineFeed = (start.contains("\r") && !start.contains("\n") ? "\r" : "\n").getBytes(charset);
+        String start = decodeBytes(buffer, 0, limit, charset);
+        terminator = (start.contains("\r") && !start.contains("\n") ? "\r" : "\n").getBytes(charset);
     }
 
     static InputStream decompressed(InputStream input) throws IOException {
@@ -78,48 +78,48 @@ public final class LogLineReader {
      */
     public static Charset charsetOf(byte[] buffer, int limit) {
         int pairs = Math.min(limit, GUESS_BYTES) / 2;
-        int little = 0;
-        int big = 0;
+        int littleEndianPairs = 0;
+        int bigEndianPairs = 0;
         for (int i = 0; i < 2 * pairs; i += 2) {
-            little += buffer[i] > 0 && buffer[i + 1] == 0 ? 1 : 0;
-            big += buffer[i] == 0 && buffer[i + 1] > 0 ? 1 : 0;
+            littleEndianPairs += buffer[i] > 0 && buffer[i + 1] == 0 ? 1 : 0;
+            bigEndianPairs += buffer[i] == 0 && buffer[i + 1] > 0 ? 1 : 0;
         }
         int mark = limit < 2 ? 0 : (buffer[0] & 0xff) << 8 | (buffer[1] & 0xff);
-        if (mark == Character.reverseBytes(BYTE_ORDER_MARK) || little > pairs / 2) {
+        if (mark == Character.reverseBytes(BYTE_ORDER_MARK) || littleEndianPairs > pairs / 2) {
             return UTF_16LE;
         }
-        return mark == BYTE_ORDER_MARK || big > pairs / 2 ? UTF_16BE : UTF_8;
+        return mark == BYTE_ORDER_MARK || bigEndianPairs > pairs / 2 ? UTF_16BE : UTF_8;
     }
 
     /** Returns the next line without its terminator, or null at the end. */
     public @Nullable String next() throws IOException {
         long length = 0;
-        int zeros = 0;
+        int nulRunBytes = 0;
         boolean ended = false;
         while (!ended && (position < limit || fill())) {
-            while (length == 0 && isZero(position)) {
-                position += lineFeed.length;
+            while (length == 0 && isNulAt(position)) {
+                position += terminator.length;
             }
-            int stop = lineFeedOrZero();
-            boolean isZero = isZero(stop);
-            int end = isZero ? stop + lineFeed.length : stop;
+            int stop = nextTerminatorOrNul();
+            boolean stoppedAtNul = isNulAt(stop);
+            int end = stoppedAtNul ? stop + terminator.length : stop;
             if (length < LINE_BYTES_MAX) {
                 appendToLine((int) length, (int) Math.min(end - position, LINE_BYTES_MAX - length));
             }
             length += end - position;
             // Track the length of the current run of NUL bytes; any text in between resets it.
-            zeros = (stop == position ? zeros : 0) + end - stop;
-            ended = isZero ? zeros == HOLE_BYTES : stop < limit;
-            position = Math.min(limit, stop + lineFeed.length);
+            nulRunBytes = (stop == position ? nulRunBytes : 0) + end - stop;
+            ended = stoppedAtNul ? nulRunBytes == HOLE_BYTES : stop < limit;
+            position = Math.min(limit, stop + terminator.length);
         }
-        length -= zeros == HOLE_BYTES ? zeros : 0;
+        length -= nulRunBytes == HOLE_BYTES ? nulRunBytes : 0;
         cutLines += length > LINE_BYTES_MAX ? 1 : 0;
         return length == 0 && !ended ? null : text(line, 0, (int) Math.min(length, LINE_BYTES_MAX), charset);
     }
 
     /** The text of one line without its line feed, for readers that find the ends of lines themselves. */
     public static String text(byte[] bytes, int from, int length, Charset charset) {
-        return cleaned(decoded(bytes, from, length, charset));
+        return cleaned(decodeWithFallback(bytes, from, length, charset));
     }
 
     private void appendToLine(int offset, int count) {
@@ -140,18 +140,18 @@ public final class LogLineReader {
         return limit > 0;
     }
 
-    private boolean isZero(int index) {
-        int last = index + lineFeed.length - 1;
+    private boolean isNulAt(int index) {
+        int last = index + terminator.length - 1;
         return last < limit && buffer[index] == 0 && buffer[last] == 0;
     }
 
-    private int lineFeedOrZero() {
-        int last = lineFeed.length - 1;
+    private int nextTerminatorOrNul() {
+        int last = terminator.length - 1;
         // Skip eight bytes at a time, which keeps UTF-16 aligned. The OR yields the terminator's nonzero byte in either
         // byte order.
-        int from = SwarByteSearch.skipWithout(buffer, position, limit, lineFeed[0] | lineFeed[last]);
-        for (int i = from; i + last < limit; i += lineFeed.length) {
-            if ((buffer[i] == lineFeed[0] && buffer[i + last] == lineFeed[last]) || isZero(i)) {
+        int from = SwarByteSearch.skipWithout(buffer, position, limit, terminator[0] | terminator[last]);
+        for (int i = from; i + last < limit; i += terminator.length) {
+            if ((buffer[i] == terminator[0] && buffer[i + last] == terminator[last]) || isNulAt(i)) {
                 return i;
             }
         }
@@ -162,17 +162,18 @@ public final class LogLineReader {
      * Decodes a line, falling back from UTF-8 to Windows-1252. The choice is per line, because programs with different
      * encodings can share a file.
      */
-    private static String decoded(byte[] line, int from, int length, Charset charset) {
-        String text = string(line, from, length, charset);
-        int replaced = text.indexOf(REPLACEMENT);
-        boolean isCutCharacter = length == LINE_BYTES_MAX && replaced == text.length() - 1;
-        if (replaced < 0 || isCutCharacter || !charset.equals(UTF_8)) {
+    private static String decodeWithFallback(byte[] line, int from, int length, Charset charset) {
+        String text = decodeBytes(line, from, length, charset);
+        int firstReplacementIndex = text.indexOf(REPLACEMENT);
+        boolean isCutCharacter = length == LINE_BYTES_MAX && firstReplacementIndex == text.length() - 1;
+        if (firstReplacementIndex < 0 || isCutCharacter || !charset.equals(UTF_8)) {
             return text;
         }
+        // If re-encoding gives the same bytes, the replacement characters were in the log itself.
         byte[] reencoded = text.getBytes(UTF_8);
         return isMostlyValid(text) || Arrays.equals(reencoded, 0, reencoded.length, line, from, from + length)
                 ? text
-                : string(line, from, length, WINDOWS);
+                : decodeBytes(line, from, length, WINDOWS);
     }
 
     /**
@@ -191,7 +192,7 @@ public final class LogLineReader {
     /**
      * Decodes bytes. This is a separate method so that the web console's build can substitute the browser's decoders.
      */
-    private static String string(byte[] bytes, int from, int length, Charset charset) {
+    private static String decodeBytes(byte[] bytes, int from, int length, Charset charset) {
         return new String(bytes, from, length, charset);
     }
 

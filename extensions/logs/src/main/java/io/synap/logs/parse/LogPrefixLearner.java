@@ -6,8 +6,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns the header layout of lines in an unknown format. Lines are grouped by how they start, with one layout per
- * group, so several programs can share a stream. Confined to one thread.
+ * Learns the header layout of log lines in an unknown format: the column separator, the number of columns before the
+ * message, and the character that closes the header. Lines are grouped by a key that describes how they start, with one
+ * layout per group, so several programs can share a stream. Confined to one thread.
  */
 final class LogPrefixLearner {
     /** The saved state starts with three counters of two digits each. */
@@ -45,7 +46,7 @@ final class LogPrefixLearner {
      * The characters that a layout can contain, saved by index. The first three are column separators; all can end a
      * header.
      */
-    private static final String MARKS = " |\t:-";
+    private static final String DELIMITERS = " |\t:-";
 
     /**
      * A saved group has one digit each for key, separator, column count and closing character, two for the sample size,
@@ -55,7 +56,7 @@ final class LogPrefixLearner {
 
     /** The learning state for the lines with one key. */
     private static final class Group {
-        private LogPrefixLayout header = LogPrefixLayout.NONE;
+        private LogPrefixLayout layout = LogPrefixLayout.NONE;
         /** The number of lines that the layout was learned from. */
         private int lines;
         /** The column statistics; null before the first line and once the layout is final. */
@@ -64,19 +65,19 @@ final class LogPrefixLearner {
         /** Whether the final layout has a level column. */
         private boolean hadLevel;
 
-        private int misses;
+        private int consecutiveLinesWithoutLevel;
 
-        LogPrefixLayout header() {
+        LogPrefixLayout refreshLayout() {
             // After a restart, keep the saved layout until the current sample is larger than the saved one.
             if (prefixStatistics != null && prefixStatistics.lines() > lines) {
-                header = prefixStatistics.learn();
+                layout = prefixStatistics.learn();
                 lines = prefixStatistics.lines();
                 if (lines == SAMPLE_LINES) {
-                    hadLevel = prefixStatistics.hasLevel(header.columns());
+                    hadLevel = prefixStatistics.hasLevel(layout.columns());
                     prefixStatistics = null;
                 }
             }
-            return header;
+            return layout;
         }
     }
 
@@ -94,10 +95,10 @@ final class LogPrefixLearner {
         withLateTime = decodeDigits(saved, 4, 2);
         for (int i = SAVED_COUNTERS_CHARS; i + SAVED_GROUP_CHARS <= saved.length(); i += SAVED_GROUP_CHARS) {
             Group group = new Group();
-            char separator = MARKS.charAt(decodeDigits(saved, i + 1, 1) % SEPARATOR_COUNT);
+            char separator = DELIMITERS.charAt(decodeDigits(saved, i + 1, 1) % SEPARATOR_COUNT);
             int columns = Math.min(decodeDigits(saved, i + 2, 1), LogPrefixStatistics.COLUMNS_MAX);
-            char closing = MARKS.charAt(decodeDigits(saved, i + 3, 1) % MARKS.length());
-            group.header = new LogPrefixLayout(
+            char closing = DELIMITERS.charAt(decodeDigits(saved, i + 3, 1) % DELIMITERS.length());
+            group.layout = new LogPrefixLayout(
                     separator, columns, columns > 0 && (separator == ' ' || closing == separator) ? closing : ' ');
             group.lines = Math.min(decodeDigits(saved, i + 4, 2), SAMPLE_LINES);
             group.hadLevel = decodeDigits(saved, i + 6, 1) == 1;
@@ -110,11 +111,11 @@ final class LogPrefixLearner {
         StringBuilder saved = new StringBuilder(
                 encodeTwoDigits(entries) + encodeTwoDigits(withoutTime) + encodeTwoDigits(withLateTime));
         groups.forEach((key, group) -> {
-            LogPrefixLayout header = group.header();
+            LogPrefixLayout layout = group.refreshLayout();
             saved.append(Character.forDigit(key, RADIX))
-                    .append(MARKS.indexOf(header.separator()))
-                    .append(Character.forDigit(header.columns(), RADIX))
-                    .append(MARKS.indexOf(header.closing()))
+                    .append(DELIMITERS.indexOf(layout.separator()))
+                    .append(Character.forDigit(layout.columns(), RADIX))
+                    .append(DELIMITERS.indexOf(layout.closing()))
                     .append(encodeTwoDigits(group.lines))
                     .append(group.hadLevel ? 1 : 0);
         });
@@ -165,7 +166,11 @@ final class LogPrefixLearner {
         return false;
     }
 
-    /** Counts an entry of any format. */
+    /**
+     * Counts an entry of any format. The counters are halved periodically, so that recent entries dominate.
+     *
+     * @param key the entry's group key; -1 if it needs no learned header
+     */
     void count(int key) {
         withoutTime += key == NO_TIME ? 1 : 0;
         withLateTime += key == LATE_TIME ? 1 : 0;
@@ -200,7 +205,7 @@ final class LogPrefixLearner {
         group.prefixStatistics = prefixStatistics;
         prefixStatistics.add(line);
         if (prefixStatistics.lines() == SAMPLE_LINES) {
-            group.header();
+            group.refreshLayout();
         }
         return true;
     }
@@ -214,9 +219,11 @@ final class LogPrefixLearner {
         if (group == null || (effectiveKey == NO_TIME && withoutTime * 4 < entries)) {
             return;
         }
-        group.header().read(line, entryBuilder);
-        group.misses = group.hadLevel && entryBuilder.level == LogEntryLevel.UNKNOWN ? group.misses + 1 : 0;
-        if (group.misses == MISSES_MAX) {
+        group.refreshLayout().read(line, entryBuilder);
+        group.consecutiveLinesWithoutLevel = group.hadLevel && entryBuilder.level == LogEntryLevel.UNKNOWN
+                ? group.consecutiveLinesWithoutLevel + 1
+                : 0;
+        if (group.consecutiveLinesWithoutLevel == MISSES_MAX) {
             group.lines = 0;
             group.hadLevel = false;
         }

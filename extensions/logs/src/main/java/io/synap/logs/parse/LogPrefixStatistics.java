@@ -29,10 +29,15 @@ final class LogPrefixStatistics {
     private static final double SEPARATOR_RATIO_MIN = 0.97;
 
     /** One column's line counts, by feature. */
-    private static final class Counts {
+    private static final class ColumnCounts {
         private final short[] kinds = new short[Kind.values().length];
         private int lines;
+
+        /**
+         * The lines in which this column is unlikely to be message text, such as an unambiguous level or "name[pid]".
+         */
         private int clearlyHeaderLines;
+
         private int openingQuoteLines;
         private int dashes;
         /** The lines with a dash in this column or one of the next few. */
@@ -60,14 +65,14 @@ final class LogPrefixStatistics {
         }
 
         @SuppressWarnings("EnumOrdinal") // an array is smaller than an EnumMap
-        int of(Kind kind) {
+        int linesOfKind(Kind kind) {
             return kinds[kind.ordinal()];
         }
     }
 
-    private final Counts[] columns = new Counts[COLUMNS_MAX];
+    private final ColumnCounts[] columns = new ColumnCounts[COLUMNS_MAX];
     /** Indexed by separator and n: the number of lines with at least n such separators. */
-    private final short[][] fields = new short[SEPARATORS.length()][FIELDS_MAX + 1];
+    private final short[][] linesBySeparatorCount = new short[SEPARATORS.length()][FIELDS_MAX + 1];
 
     /** Indexed by separator and field: the number of lower-case words that follow a space. */
     private final int[][] words = new int[SEPARATORS.length()][FIELDS_MAX + 1];
@@ -78,7 +83,7 @@ final class LogPrefixStatistics {
 
     LogPrefixStatistics() {
         for (int i = 0; i < columns.length; i++) {
-            columns[i] = new Counts();
+            columns[i] = new ColumnCounts();
         }
     }
 
@@ -88,7 +93,7 @@ final class LogPrefixStatistics {
 
     /** Whether one of the first {@code count} columns is the level. */
     boolean hasLevel(int count) {
-        return Arrays.stream(columns).limit(count).anyMatch(column -> isDominant(column.of(Kind.LEVEL)));
+        return Arrays.stream(columns).limit(count).anyMatch(column -> isDominant(column.linesOfKind(Kind.LEVEL)));
     }
 
     void add(LineColumnSplitter line) {
@@ -97,9 +102,9 @@ final class LogPrefixStatistics {
             columns[i].add(line, i);
         }
         String text = line.line();
-        for (int i = 0; i < fields.length; i++) {
-            for (int count = Math.min(FIELDS_MAX, separators(text, SEPARATORS.charAt(i))); count > 0; count--) {
-                fields[i][count]++;
+        for (int i = 0; i < linesBySeparatorCount.length; i++) {
+            for (int count = Math.min(FIELDS_MAX, countSeparators(text, SEPARATORS.charAt(i))); count > 0; count--) {
+                linesBySeparatorCount[i][count]++;
             }
             countWords(text, SEPARATORS.charAt(i), words[i]);
         }
@@ -112,36 +117,36 @@ final class LogPrefixStatistics {
         }
     }
 
-    private static void countWords(String line, char separator, int[] byField) {
+    private static void countWords(String line, char separator, int[] wordsByField) {
         int field = 1;
         for (int i = line.indexOf(separator) + 1; i > 0 && i < line.length(); i++) {
             char each = line.charAt(i);
             field = each == separator ? Math.min(FIELDS_MAX, field + 1) : field;
             boolean startsWord =
                     each >= 'a' && each <= 'z' && line.charAt(i - 1) == ' ' && line.charAt(i - 2) != separator;
-            byField[field] += startsWord ? 1 : 0;
+            wordsByField[field] += startsWord ? 1 : 0;
         }
     }
 
     /** The message is the last field, unless an earlier one has far more words, as in ActiveMQ's log. */
-    private LogPrefixLayout inferDelimitedLayout(char separator, int count, int[] byField) {
-        int message = count;
+    private LogPrefixLayout inferDelimitedLayout(char separator, int separatorCount, int[] wordsByField) {
+        int messageField = separatorCount;
         // An earlier field needs more than twice the words of the last one, plus one per line.
-        int most = 2 * Arrays.stream(byField).skip(count).sum() + lines;
-        for (int field = 1; field < count; field++) {
-            if (byField[field] > most) {
-                message = field;
-                most = byField[field];
+        int wordsToBeat = 2 * Arrays.stream(wordsByField).skip(separatorCount).sum() + lines;
+        for (int field = 1; field < separatorCount; field++) {
+            if (wordsByField[field] > wordsToBeat) {
+                messageField = field;
+                wordsToBeat = wordsByField[field];
             }
         }
-        return new LogPrefixLayout(separator, message, message == count ? ' ' : separator);
+        return new LogPrefixLayout(separator, messageField, messageField == separatorCount ? ' ' : separator);
     }
 
     /**
      * Counts the separators before the last field that can be the message, which excludes an empty field and zap's
      * trailing JSON.
      */
-    private static int separators(String line, char separator) {
+    private static int countSeparators(String line, char separator) {
         int count = 0;
         int last = -1;
         for (int i = line.indexOf(separator); i >= 0 && count <= FIELDS_MAX; i = line.indexOf(separator, i + 1)) {
@@ -152,10 +157,16 @@ final class LogPrefixStatistics {
         return start == line.length() || line.charAt(start) == '{' ? count - 1 : count;
     }
 
+    /**
+     * Infers the layout: the separator, the number of header columns, and the character that closes the header (a space
+     * for none). Prefers a bar- or tab-delimited layout if nearly all lines have at least two such separators.
+     */
     LogPrefixLayout learn() {
-        for (int i = 0; i < fields.length && (lines >= SAMPLE_LINES_MIN || isDominant(evidentlySeparated)); i++) {
+        for (int i = 0;
+                i < linesBySeparatorCount.length && (lines >= SAMPLE_LINES_MIN || isDominant(evidentlySeparated));
+                i++) {
             for (int count = FIELDS_MAX; count >= 2; count--) {
-                if (fields[i][count] >= lines * SEPARATOR_RATIO_MIN) {
+                if (linesBySeparatorCount[i][count] >= lines * SEPARATOR_RATIO_MIN) {
                     return inferDelimitedLayout(SEPARATORS.charAt(i), count, words[i]);
                 }
             }
@@ -167,32 +178,32 @@ final class LogPrefixStatistics {
                 && count > 0
                 && count < COLUMNS_MAX
                 && isDominant(columns[count].nearDashes)
-                && (varies(count) || isDominant(columns[count].of(Kind.NAME)));
+                && (varies(count) || isDominant(columns[count].linesOfKind(Kind.NAME)));
         return endsWithDash ? new LogPrefixLayout(' ', count + 1, '-') : header;
     }
 
     /** The header ends with the last column that is almost never a word. A few words, such as a host, can stand before it. */
     private LogPrefixLayout inferWhitespaceLayout() {
         LogPrefixLayout header = LogPrefixLayout.NONE;
-        int wordsMax = WORDS_MAX;
+        int skippedColumnsMax = WORDS_MAX;
         boolean hasLevel = false;
-        for (int index = 0; index < COLUMNS_MAX && index - header.columns() <= wordsMax; index++) {
-            Counts column = columns[index];
+        for (int index = 0; index < COLUMNS_MAX && index - header.columns() <= skippedColumnsMax; index++) {
+            ColumnCounts column = columns[index];
             // An access log's message starts at the quoted request.
             if (!isDominant(column.lines) || isDominant(column.openingQuoteLines)) {
                 break;
             }
-            boolean isTagged = wordsMax == 0;
-            boolean isTag = !isTagged && column.of(Kind.TAG) >= lines * TAG_RATIO_MIN;
-            if (isTagged
-                    ? isDominant(column.of(Kind.PUNCTUATION))
+            boolean isAfterTag = skippedColumnsMax == 0;
+            boolean isTag = !isAfterTag && column.linesOfKind(Kind.TAG) >= lines * TAG_RATIO_MIN;
+            if (isAfterTag
+                    ? isDominant(column.linesOfKind(Kind.PUNCTUATION))
                     : isHeaderColumn(index, header.columns(), isTag, hasLevel)) {
                 header = new LogPrefixLayout(
                         ' ', index + 1, isTag ? ':' : isDominant(column.dashes) && index > 0 ? '-' : ' ');
-                hasLevel |= isDominant(column.of(Kind.LEVEL));
+                hasLevel |= isDominant(column.linesOfKind(Kind.LEVEL));
                 // After a tag only punctuation can extend the header, and after the level at most one word can
                 // intervene.
-                wordsMax = isTagged || isTag ? 0 : hasLevel ? 1 : wordsMax;
+                skippedColumnsMax = isAfterTag || isTag ? 0 : hasLevel ? 1 : skippedColumnsMax;
             }
         }
         return header;
@@ -200,16 +211,17 @@ final class LogPrefixStatistics {
 
     /** Whether a column belongs to the header. @param accepted the number of header columns accepted so far */
     private boolean isHeaderColumn(int index, int accepted, boolean isTag, boolean hasLevel) {
-        Counts column = columns[index];
+        ColumnCounts column = columns[index];
         boolean isClearlyHeader = column.clearlyHeaderLines * 3 >= lines;
-        int words = column.of(Kind.WORD)
-                + column.of(Kind.NAME)
-                + (hasLevel && !isClearlyHeader ? column.of(Kind.LEVEL) : 0);
+        int words = column.linesOfKind(Kind.WORD)
+                + column.linesOfKind(Kind.NAME)
+                + (hasLevel && !isClearlyHeader ? column.linesOfKind(Kind.LEVEL) : 0);
+        // Unless it is a tag, a header column must almost never hold a word or name, which could be message text.
         if (!isTag && !isDominant(column.lines - words)) {
             return false;
         }
-        boolean isTime = isDominant(column.of(Kind.TIME));
-        if (column.of(Kind.NUMBER) * 2 > lines) {
+        boolean isTime = isDominant(column.linesOfKind(Kind.TIME));
+        if (column.linesOfKind(Kind.NUMBER) * 2 > lines) {
             // A numeric column counts only if it directly extends the header before the level. Leaving it in the
             // message is harmless, because it is masked as a variable.
             return index == accepted && !hasLevel;
@@ -217,27 +229,30 @@ final class LogPrefixStatistics {
         if (isClearlyHeader) {
             // An epoch timestamp can also be message text. If words separate it from the header, reject it after a
             // sentence start, after the level, or as a second time that no level follows.
-            boolean isSentence = accepted == 0 && columns[0].of(Kind.WORD) * 2 > lines && !varies(index);
+            boolean isSentence = accepted == 0 && columns[0].linesOfKind(Kind.WORD) * 2 > lines && !varies(index);
             return !isTime
                     || index == accepted
                     || !(isSentence
                             || hasLevel
-                            || (isDominant(columns[0].of(Kind.TIME)) && !precedesLevel(index, accepted)));
+                            || (isDominant(columns[0].linesOfKind(Kind.TIME)) && !precedesLevel(index, accepted)));
         }
         // A constant first tag or level may just start one repeated message, so it must vary or precede a time.
-        if (index == 0 && (isTag || isDominant(column.of(Kind.LEVEL)))) {
-            return varies(0) || isDominant(columns[1].of(Kind.TIME));
+        if (index == 0 && (isTag || isDominant(column.linesOfKind(Kind.LEVEL)))) {
+            return varies(0) || isDominant(columns[1].linesOfKind(Kind.TIME));
         }
-        if (isTag || isDominant(column.of(Kind.LEVEL))) {
+        if (isTag || isDominant(column.linesOfKind(Kind.LEVEL))) {
+            // A later tag or level must directly extend the header, or vary between lines.
             return index == accepted || varies(index);
         }
+        // Any other column counts if the skipped columns do not look like the constant start of a message, or if it is
+        // a time in the second column.
         return followsNames(index, accepted) || varies(accepted) || (isTime && index == 1 && lines >= SAMPLE_LINES_MIN);
     }
 
     /** Whether all columns between the accepted header and this one are names or numbers. */
     private boolean followsNames(int index, int accepted) {
         return Arrays.stream(columns, accepted, index)
-                .allMatch(column -> isDominant(column.of(Kind.NAME) + column.of(Kind.NUMBER)));
+                .allMatch(column -> isDominant(column.linesOfKind(Kind.NAME) + column.linesOfKind(Kind.NUMBER)));
     }
 
     /**
@@ -249,7 +264,8 @@ final class LogPrefixStatistics {
                 && Arrays.stream(columns)
                         .skip(index + 1L)
                         .limit(WORDS_MAX + 1L)
-                        .anyMatch(column -> isDominant(column.of(Kind.LEVEL)) && isDominant(column.clearlyHeaderLines));
+                        .anyMatch(column ->
+                                isDominant(column.linesOfKind(Kind.LEVEL)) && isDominant(column.clearlyHeaderLines));
     }
 
     /**

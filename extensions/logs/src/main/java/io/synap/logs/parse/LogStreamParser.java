@@ -16,8 +16,9 @@ public final class LogStreamParser {
     /** The format of the rest of an entry that was parsed in an earlier call, or that another entry has interrupted. */
     public static final String CONTINUATION = "continuation";
 
-    private static final int BYTES = 1_300;
+    private static final int FIXED_HEAP_BYTES = 1_300;
     private static final int CONTAINERS_MAX = 64;
+
     /** The line limit for a multiline message whose lines are not indented. */
     private static final int MESSAGE_LINES_MAX = 100;
 
@@ -29,7 +30,7 @@ public final class LogStreamParser {
      * @param isContinuation whether it is the rest of an entry from an earlier batch, or of one that another output
      *     interrupted
      */
-    private record Started(
+    private record EntryStart(
             LogEntryBuilder entryBuilder, int line, boolean isWhole, ProgramOutput output, boolean isContinuation) {}
 
     private final ProgramOutput stdout;
@@ -40,7 +41,7 @@ public final class LogStreamParser {
     private final TimestampParser timestampParser = new TimestampParser();
     private final LogPrefixLearner prefixLearner;
     private final LogFormats projectFormats;
-    private final LogFormatDetector formats;
+    private final LogFormatDetector formatDetector;
     /** The output that the last line came from. */
     private ProgramOutput output;
 
@@ -53,9 +54,9 @@ public final class LogStreamParser {
     public LogStreamParser(String saved, LogFormats projectFormats) {
         this.projectFormats = projectFormats;
         prefixLearner = new LogPrefixLearner(saved.substring(Math.min(2, saved.length())));
-        formats = new LogFormatDetector(timestampParser, prefixLearner, projectFormats);
-        stdout = new ProgramOutput(formats);
-        stderr = new ProgramOutput(formats);
+        formatDetector = new LogFormatDetector(timestampParser, prefixLearner, projectFormats);
+        stdout = new ProgramOutput(formatDetector);
+        stderr = new ProgramOutput(formatDetector);
         // See save() for the layout of the saved state.
         char savedDateOrder = CharScanner.at(saved, 1);
         output = CharScanner.isUpper(savedDateOrder) ? stderr : stdout;
@@ -65,12 +66,12 @@ public final class LogStreamParser {
 
     /** Strips the container runtime or syslog wrapper from each line of an entry's body. Thread-safe. */
     public static String unwrap(String body) {
-        LogFormatDetector formats =
+        LogFormatDetector formatDetector =
                 new LogFormatDetector(new TimestampParser(), new LogPrefixLearner(""), LogFormats.NONE);
         StringBuilder plain = new StringBuilder(body.length());
         String separator = "";
         for (String line : body.split("\n", -1)) {
-            LogEntryBuilder opened = formats.open(line);
+            LogEntryBuilder opened = formatDetector.open(line);
             SyslogMessage syslog = opened.isWrapped ? null : SyslogMessage.parse(line);
             // rsyslog escapes a tab as #011.
             plain.append(separator)
@@ -91,42 +92,48 @@ public final class LogStreamParser {
      */
     public List<ParsedLogEntry> parse(List<RawLogLine> lines, ZoneId zone, long nowMillis) {
         timestampParser.setZoneAndNow(zone, nowMillis);
-        List<Started> started = new ArrayList<>(lines.size());
+        List<EntryStart> entryStarts = new ArrayList<>(lines.size());
         // The index of the last entry that names an exception and still awaits its stack frames.
         int exceptionIndex = -1;
         for (int i = 0; i < lines.size(); i++) {
             RawLogLine line = lines.get(i);
-            LogEntryBuilder entryBuilder = formats.open(line.whole() ? withoutBlankStart(line.text()) : line.text());
+            LogEntryBuilder entryBuilder =
+                    formatDetector.open(line.whole() ? withoutBlankStart(line.text()) : line.text());
             ProgramOutput lineOutput = outputOf(entryBuilder);
             boolean followsSameOutput = i > 0 && lineOutput == output;
             output = lineOutput;
             String text = entryBuilder.isUnparsedLine() ? entryBuilder.message : "";
+            // This is the first fragment of a line that the container runtime split.
             if (entryBuilder.isPartial && !line.whole() && !output.multilineDetector.isAwaiting()) {
                 joinParts(entryBuilder, lines.subList(i + 1, lines.size()));
             }
             boolean continues = output.read(entryBuilder, line);
             if (!continues || !followsSameOutput) {
-                started.add(new Started(entryBuilder, i, line.whole(), output, continues));
+                entryStarts.add(new EntryStart(entryBuilder, i, line.whole(), output, continues));
             }
             exceptionIndex = followsSameOutput ? exceptionIndex : -1;
+            // A detail line, such as PostgreSQL's DETAIL, becomes a field of the entry. Otherwise keep the first
+            // continuation line, which replaces an empty message.
             if (continues && !entryBuilder.detail.isEmpty()) {
-                started.getLast().entryBuilder.field(entryBuilder.detail, entryBuilder.message);
+                entryStarts.getLast().entryBuilder.field(entryBuilder.detail, entryBuilder.message);
             } else if (continues
                     && followsSameOutput
-                    && started.getLast().entryBuilder.secondLine.isEmpty()) {
-                started.getLast().entryBuilder.secondLine = text;
+                    && entryStarts.getLast().entryBuilder.secondLine.isEmpty()) {
+                entryStarts.getLast().entryBuilder.secondLine = text;
             }
+            // Track a possible Java exception across bare lines (those with neither time nor level), until a stack
+            // frame confirms it or a line with a header ends it.
             if (line.whole() || !(continues || entryBuilder.isBare)) {
                 exceptionIndex = -1;
             } else if (continues && MultilineDetector.isJavaFrame(text)) {
-                joinException(started, exceptionIndex, i);
+                joinException(entryStarts, exceptionIndex, i);
                 exceptionIndex = -1;
             } else if (MultilineDetector.namesException(text)
                     && (exceptionIndex < 0 || text.startsWith("Exception in thread "))) {
-                exceptionIndex = started.size() - 1;
+                exceptionIndex = entryStarts.size() - 1;
             }
         }
-        return entries(started, lines);
+        return buildEntries(entryStarts, lines);
     }
 
     private ProgramOutput outputOf(LogEntryBuilder entryBuilder) {
@@ -144,8 +151,10 @@ public final class LogStreamParser {
         return containerOutput;
     }
 
-    private List<ParsedLogEntry> entries(List<Started> started, List<RawLogLine> lines) {
-        for (Started each : started) {
+    private List<ParsedLogEntry> buildEntries(List<EntryStart> entryStarts, List<RawLogLine> lines) {
+        // The first pass finishes parsing and learns from the whole batch. The second pass applies the learned level
+        // position and joins multiline messages.
+        for (EntryStart each : entryStarts) {
             if (!each.isContinuation) {
                 each.output.formats.finish(each.entryBuilder);
                 each.output.count(each.entryBuilder);
@@ -154,34 +163,35 @@ public final class LogStreamParser {
                 }
             }
         }
-        List<ParsedLogEntry> parsed = new ArrayList<>(started.size());
-        for (int i = 0; i < started.size(); ) {
-            Started head = started.get(i);
+        List<ParsedLogEntry> parsed = new ArrayList<>(entryStarts.size());
+        for (int i = 0; i < entryStarts.size(); ) {
+            EntryStart head = entryStarts.get(i);
             LogEntryBuilder entryBuilder = head.entryBuilder;
             if (lacksLevel(head)) {
                 entryBuilder.level = head.output.levels.level(programLine(head, lines));
             }
-            int next = endOfMultilineMessage(started, i);
+            int next = endOfMultilineMessage(entryStarts, i);
             if (entryBuilder.message.isEmpty()) {
                 boolean isJoined = entryBuilder.secondLine.isEmpty() && next > i + 1;
                 entryBuilder.message =
-                        (isJoined ? programLine(started.get(i + 1), lines) : entryBuilder.secondLine).strip();
+                        (isJoined ? programLine(entryStarts.get(i + 1), lines) : entryBuilder.secondLine).strip();
             }
-            parsed.add(entry(head, lines, next < started.size() ? started.get(next).line : lines.size()));
+            parsed.add(buildEntry(head, lines, next < entryStarts.size() ? entryStarts.get(next).line : lines.size()));
             i = next;
         }
-        formats.clear();
+        formatDetector.clear();
         containers.values().forEach(each -> each.formats.clear());
         return parsed;
     }
 
-    private static boolean lacksLevel(Started entry) {
+    private static boolean lacksLevel(EntryStart entry) {
         return entry.entryBuilder.level == LogEntryLevel.UNKNOWN
                 && !entry.isContinuation
                 && !entry.entryBuilder.hasNoHeader;
     }
 
-    private static String programLine(Started entry, List<RawLogLine> lines) {
+    /** Returns an entry's first line; without its container or syslog wrapper if its format is unknown. */
+    private static String programLine(EntryStart entry, List<RawLogLine> lines) {
         return entry.entryBuilder.unknownLine.isEmpty() ? lines.get(entry.line).text() : entry.entryBuilder.unknownLine;
     }
 
@@ -189,8 +199,8 @@ public final class LogStreamParser {
      * Returns the index after the headerless lines that continue an entry's message. A line with its own level is never
      * folded into an entry below WARN.
      */
-    private static int endOfMultilineMessage(List<Started> started, int index) {
-        Started head = started.get(index);
+    private static int endOfMultilineMessage(List<EntryStart> entryStarts, int index) {
+        EntryStart head = entryStarts.get(index);
         int next = index + 1;
         LogEntryBuilder first = head.isContinuation ? head.output.last : head.entryBuilder;
         if (head.isWhole
@@ -199,8 +209,8 @@ public final class LogStreamParser {
                 || !head.output.writesHeaders(first)) {
             return next;
         }
-        for (; next < started.size(); next++) {
-            Started each = started.get(next);
+        for (; next < entryStarts.size(); next++) {
+            EntryStart each = entryStarts.get(next);
             if (each.isWhole
                     || each.output != head.output
                     || !each.entryBuilder.hasNoHeader
@@ -217,10 +227,10 @@ public final class LogStreamParser {
      * Reassembles a line that the container runtime split, because the level or the JSON message can be in any
      * fragment.
      */
-    private void joinParts(LogEntryBuilder first, List<RawLogLine> after) {
+    private void joinParts(LogEntryBuilder first, List<RawLogLine> followingLines) {
         StringBuilder joined = new StringBuilder(first.message);
-        for (RawLogLine each : after) {
-            LogEntryBuilder part = formats.open(each.text());
+        for (RawLogLine each : followingLines) {
+            LogEntryBuilder part = formatDetector.open(each.text());
             if (each.whole()
                     || !part.isWrapped
                     || part.isFromStandardError() != first.isFromStandardError()
@@ -241,17 +251,17 @@ public final class LogStreamParser {
      *
      * @param exceptionIndex the index of the entry with the exception; -1 if unknown
      */
-    private static void joinException(List<Started> started, int exceptionIndex, int frameLine) {
-        Started last = started.getLast();
-        if (exceptionIndex >= 0 && started.size() - exceptionIndex <= MESSAGE_LINES_MAX) {
-            started.subList(exceptionIndex + 1, started.size()).clear();
-        } else if (started.size() > 1
+    private static void joinException(List<EntryStart> entryStarts, int exceptionIndex, int frameLine) {
+        EntryStart last = entryStarts.getLast();
+        if (exceptionIndex >= 0 && entryStarts.size() - exceptionIndex <= MESSAGE_LINES_MAX) {
+            entryStarts.subList(exceptionIndex + 1, entryStarts.size()).clear();
+        } else if (entryStarts.size() > 1
                 && last.line == frameLine - 1
                 && last.entryBuilder.isBare
-                && !started.get(started.size() - 2).isWhole
-                && started.get(started.size() - 2).output == last.output
+                && !entryStarts.get(entryStarts.size() - 2).isWhole
+                && entryStarts.get(entryStarts.size() - 2).output == last.output
                 && MultilineDetector.namesClass(last.entryBuilder.message)) {
-            started.removeLast();
+            entryStarts.removeLast();
         }
     }
 
@@ -259,18 +269,19 @@ public final class LogStreamParser {
         return CharScanner.at(text, 0) <= ' ' ? text.stripLeading() : text;
     }
 
-    private ParsedLogEntry entry(Started start, List<RawLogLine> lines, int end) {
+    private ParsedLogEntry buildEntry(EntryStart start, List<RawLogLine> lines, int end) {
         LogEntryBuilder entryBuilder = start.entryBuilder;
         RawLogLine first = lines.get(start.line);
         if (start.isContinuation) {
             entryBuilder.format = CONTINUATION;
             long lineTimeNanos = entryBuilder.timeNanos;
-            inherit(start.output.last, entryBuilder);
+            copyHeaderFields(start.output.last, entryBuilder);
             entryBuilder.time(lineTimeNanos, /* isExact= */ true);
         } else {
             TraceIdExtractor.find(first.text(), entryBuilder);
         }
-        inherit(entryBuilder, start.output.last);
+        // Remember the header fields for a later continuation on the same output.
+        copyHeaderFields(entryBuilder, start.output.last);
         String body = first.text();
         if (end - start.line > 1) {
             StringBuilder joined = new StringBuilder(body);
@@ -281,7 +292,7 @@ public final class LogStreamParser {
         return entryBuilder.toEntry(first, body, end - start.line, start.isContinuation);
     }
 
-    private static void inherit(LogEntryBuilder from, LogEntryBuilder to) {
+    private static void copyHeaderFields(LogEntryBuilder from, LogEntryBuilder to) {
         to.timeNanos = from.timeNanos;
         to.level = from.level;
         to.logger = from.logger;
@@ -304,9 +315,9 @@ public final class LogStreamParser {
 
     /** The estimated heap usage. */
     public long bytes() {
-        long bytes = BYTES + formats.bytes();
+        long bytes = FIXED_HEAP_BYTES + formatDetector.bytes();
         for (ProgramOutput each : containers.values()) {
-            bytes += BYTES + each.formats.bytes();
+            bytes += FIXED_HEAP_BYTES + each.formats.bytes();
         }
         return bytes;
     }

@@ -74,15 +74,15 @@ public final class MultilineDetector {
      * Whether the next line must continue the entry: after a Rust panic header, or after a line split by the container
      * runtime.
      */
-    private boolean awaitsMessage;
+    private boolean mustContinue;
 
     /**
-     * Encodes the state as one base-36 digit: bit 0 is {@link #awaitsMessage}, bit 1 is {@link #started}, and the
-     * higher bits are the {@link State}.
+     * Encodes the state as one base-36 digit: bit 0 is {@link #mustContinue}, bit 1 is {@link #started}, and the higher
+     * bits are the {@link State}.
      */
     char save() {
         return Character.forDigit(
-                STATES.indexOf(state) << 2 | (started ? 2 : 0) | (awaitsMessage ? 1 : 0), Character.MAX_RADIX);
+                STATES.indexOf(state) << 2 | (started ? 2 : 0) | (mustContinue ? 1 : 0), Character.MAX_RADIX);
     }
 
     /** @param saved the result of {@link #save} */
@@ -90,7 +90,7 @@ public final class MultilineDetector {
         int bits = Math.max(0, Character.digit(saved, Character.MAX_RADIX));
         state = STATES.get((bits >> 2) % STATES.size());
         started = (bits & 2) != 0;
-        awaitsMessage = (bits & 1) != 0;
+        mustContinue = (bits & 1) != 0;
     }
 
     /** Forces the next line to start an entry. */
@@ -100,11 +100,11 @@ public final class MultilineDetector {
 
     /** Forces the next line to continue the entry. */
     void expectContinuation() {
-        awaitsMessage = true;
+        mustContinue = true;
     }
 
     boolean isAwaiting() {
-        return awaitsMessage;
+        return mustContinue;
     }
 
     /** Whether a further line can belong to an entry. */
@@ -119,7 +119,7 @@ public final class MultilineDetector {
 
     /** Records that the entry's multiline format consumed a line. */
     void onLineJoined() {
-        awaitsMessage = false;
+        mustContinue = false;
         state = State.FIRST_LINE;
     }
 
@@ -130,15 +130,15 @@ public final class MultilineDetector {
         return continuesEntry(line) || (!showsTime && untimedLinesLeft > 0);
     }
 
-    /** Whether this line continues the entry of the line before it. */
+    /** Advances the state by one line, and returns whether the line continues the current entry. */
     boolean continuesEntry(String line) {
         boolean isBlank = line.isBlank();
         if (started && (isBlank || continuesTrace(line))) {
-            awaitsMessage = false;
+            mustContinue = false;
             return true;
         }
         started = true;
-        awaitsMessage = isPanic(line) && line.endsWith(":");
+        mustContinue = isRustPanic(line) && line.endsWith(":");
         if (isBlank || isIndented(line)) {
             state = State.NONE;
         } else {
@@ -149,7 +149,7 @@ public final class MultilineDetector {
         return false;
     }
 
-    private static boolean isPanic(String line) {
+    private static boolean isRustPanic(String line) {
         return line.startsWith("thread '") && line.contains(" panicked at ");
     }
 
@@ -159,7 +159,7 @@ public final class MultilineDetector {
 
     /** Whether a runtime writes this line when a thread or the process dies. */
     static boolean isCrash(String line) {
-        return startsWithAny(line, FATAL_CRASHES) || startsWithAny(line, CRASHES) || isPanic(line);
+        return startsWithAny(line, FATAL_CRASHES) || startsWithAny(line, CRASHES) || isRustPanic(line);
     }
 
     private static boolean startsWithAny(String line, String[] starts) {
@@ -191,7 +191,7 @@ public final class MultilineDetector {
             return LogEntryLevel.FATAL;
         }
         return startsWithAny(line, CRASHES)
-                        || isPanic(line)
+                        || isRustPanic(line)
                         || isRubyException(line)
                         || line.startsWith("** (")
                         || line.startsWith("Traceback (")
@@ -209,7 +209,7 @@ public final class MultilineDetector {
 
     /** Whether the line starts with a qualified or nested class name. */
     static boolean namesClass(String line) {
-        int end = line.isEmpty() ? 0 : nameEnd(line);
+        int end = line.isEmpty() ? 0 : classNameEnd(line);
         return line.lastIndexOf('.', end - 2) > 0 || line.lastIndexOf('$', end - 2) > 0;
     }
 
@@ -217,9 +217,12 @@ public final class MultilineDetector {
         return line.startsWith("\tat ") || line.startsWith("\t... ");
     }
 
+    /**
+     * Whether a non-blank line continues the entry by its indentation or as part of a stack trace. If so, advances the
+     * state.
+     */
     private boolean continuesTrace(String line) {
-        if (!awaitsMessage
-                && (state == State.NONE || (state == State.PYTHON_ENDED && line.startsWith("Traceback (")))) {
+        if (!mustContinue && (state == State.NONE || (state == State.PYTHON_ENDED && line.startsWith("Traceback (")))) {
             return false;
         }
         if (line.startsWith("Traceback (")) {
@@ -230,7 +233,7 @@ public final class MultilineDetector {
             state = state == State.FIRST_LINE ? State.CONTINUED : state;
         } else if (state == State.PYTHON_ENDED && startsWithAny(line, SQL_DETAILS)) {
             return true;
-        } else if (awaitsMessage || isPartOfTrace(line)) {
+        } else if (mustContinue || isPartOfTrace(line)) {
             state = state == State.GO_FRAMES
                     ? state
                     : state == State.PYTHON_FRAMES ? State.PYTHON_ENDED : State.CONTINUED;
@@ -253,8 +256,9 @@ public final class MultilineDetector {
         }
         return switch (state) {
             case FIRST_LINE -> isException(line);
-            case PYTHON_FRAMES -> nameEnd(line) > 0;
-            case GO_FRAMES -> line.startsWith("created by ") || line.startsWith("exit status ") || isCall(line);
+            case PYTHON_FRAMES -> classNameEnd(line) > 0;
+            case GO_FRAMES ->
+                line.startsWith("created by ") || line.startsWith("exit status ") || isGoFunctionCall(line);
             // Node.js writes the properties of an error in braces.
             case CONTINUED -> line.equals("}") || line.equals("]") || line.startsWith("\"}");
             case NONE, PYTHON_ENDED -> false;
@@ -282,7 +286,7 @@ public final class MultilineDetector {
                 && (start == 1 || LogPrefixLearner.showsTime(line));
     }
 
-    private static boolean isCall(String line) {
+    private static boolean isGoFunctionCall(String line) {
         int open = line.indexOf('(');
         return open > 0 && line.endsWith(")") && line.lastIndexOf(' ', open) < 0;
     }
@@ -292,13 +296,13 @@ public final class MultilineDetector {
      * with it too.
      */
     static boolean isException(String line) {
-        int end = nameEnd(line);
+        int end = classNameEnd(line);
         return line.startsWith("Exception", end - "Exception".length())
                 || (end > "Error".length() && line.startsWith("Error", end - "Error".length()));
     }
 
     /** The end of the name of a class that is the whole line or stands before a colon; 0 if the line has none. */
-    private static int nameEnd(String line) {
+    private static int classNameEnd(String line) {
         if (!Character.isJavaIdentifierStart(line.charAt(0))) {
             return 0;
         }

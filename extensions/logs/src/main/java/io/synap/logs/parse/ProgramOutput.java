@@ -33,8 +33,8 @@ final class ProgramOutput {
     /** The last entry's first line, if its level is undetermined until the batch ends; otherwise empty. */
     private String unfinishedLine = "";
 
-    private boolean wasOneLine;
-    private boolean wasInfo;
+    private boolean lastEntryIsOneLine;
+    private boolean lastEntryIsInfo;
     private int entriesWithHeader;
     private int entriesWithoutHeader;
 
@@ -44,24 +44,29 @@ final class ProgramOutput {
 
     /** Returns whether the line continues an entry; if it does not, it is parsed. */
     boolean read(LogEntryBuilder entryBuilder, RawLogLine raw) {
-        boolean whole = raw.whole();
+        // A sender can deliver a complete, possibly multiline entry, which is never joined with other lines.
+        boolean isCompleteEntry = raw.whole();
         boolean isPartial = entryBuilder.isPartial;
-        boolean mayContinue = multilineDetector.isStarted() && !whole;
+        boolean mayContinue = multilineDetector.isStarted() && !isCompleteEntry;
         // Pass a placeholder for parsed JSON, whose message could look like a stack trace or be empty.
-        boolean continues = !whole && continues(entryBuilder.isUnparsedLine() ? entryBuilder.message : "{}");
+        boolean continues =
+                !isCompleteEntry && continuesCurrentEntry(entryBuilder.isUnparsedLine() ? entryBuilder.message : "{}");
         if (!continues) {
             formats.read(entryBuilder);
             openEntry = entryBuilder.multilineValues;
             openLines = 0;
-            remember(entryBuilder);
+            rememberLastEntry(entryBuilder);
+            // A header key means that the header's layout is still being learned, so the level has not been parsed yet.
             if (entryBuilder.headerKey >= 0) {
                 unfinishedLine = entryBuilder.message;
             } else if (entryBuilder.level == LogEntryLevel.UNKNOWN) {
                 unfinishedLine = entryBuilder.unknownLine;
             }
+            // Two kinds of continuation show only after parsing: stack frames in syslog messages, and lines such as
+            // PostgreSQL's DETAIL.
             continues = (continuesInSyslog(entryBuilder) || !entryBuilder.detail.isEmpty()) && mayContinue;
         }
-        if (whole) {
+        if (isCompleteEntry) {
             readContinuationLines(raw.text());
             multilineDetector.end();
         } else if (isPartial) {
@@ -70,9 +75,9 @@ final class ProgramOutput {
         return continues;
     }
 
-    private void remember(LogEntryBuilder entryBuilder) {
-        wasOneLine = entryBuilder.isOneLine && entryBuilder.syslog == null;
-        wasInfo = entryBuilder.level == LogEntryLevel.INFO;
+    private void rememberLastEntry(LogEntryBuilder entryBuilder) {
+        lastEntryIsOneLine = entryBuilder.isOneLine && entryBuilder.syslog == null;
+        lastEntryIsInfo = entryBuilder.level == LogEntryLevel.INFO;
         unfinishedLine = "";
     }
 
@@ -81,15 +86,16 @@ final class ProgramOutput {
         if (!multilineDetector.isAtFirstLine() || !MultilineDetector.startsTrace(line)) {
             return false;
         }
+        // The previous entry is not fully parsed yet, so probe its line for a level or an HTTP request.
         if (!unfinishedLine.isEmpty()) {
             LogEntryBuilder probe = new LogEntryBuilder("");
-            LogHeaderSearch.level(unfinishedLine, probe);
-            wasInfo = probe.level == LogEntryLevel.INFO;
-            wasOneLine |= probe.level == LogEntryLevel.UNKNOWN
+            LogHeaderSearch.findLevel(unfinishedLine, probe);
+            lastEntryIsInfo = probe.level == LogEntryLevel.INFO;
+            lastEntryIsOneLine |= probe.level == LogEntryLevel.UNKNOWN
                     && HttpRequestFields.extractRequest(unfinishedLine, probe) != LogEntryLevel.UNKNOWN;
         }
         // A single-line format cannot own a stack trace, and a Python traceback is not attributed to an INFO entry.
-        return wasOneLine || (wasInfo && line.startsWith("Traceback ("));
+        return lastEntryIsOneLine || (lastEntryIsInfo && line.startsWith("Traceback ("));
     }
 
     private void readContinuationLines(String text) {
@@ -102,7 +108,7 @@ final class ProgramOutput {
         }
     }
 
-    private boolean continues(String line) {
+    private boolean continuesCurrentEntry(String line) {
         if (continuesOpenEntry(line)) {
             multilineDetector.onLineJoined();
             return true;
@@ -113,6 +119,10 @@ final class ProgramOutput {
         return multilineDetector.continuesEntry(line);
     }
 
+    /**
+     * Offers the line to the open entry's multiline format, which may capture values from it. If the format does not
+     * take it, closes the entry and returns false.
+     */
     private boolean continuesOpenEntry(String line) {
         LogFormatValues values = openEntry;
         if (values == null) {
@@ -137,6 +147,7 @@ final class ProgramOutput {
         return false;
     }
 
+    /** Whether a syslog message continues a stack trace from the same process. */
     private boolean continuesInSyslog(LogEntryBuilder entryBuilder) {
         SyslogMessage syslog = entryBuilder.syslog;
         if (syslog == null || syslog.processId().isEmpty()) {
@@ -156,7 +167,7 @@ final class ProgramOutput {
 
     /** Counts an entry that is completely parsed. */
     void count(LogEntryBuilder entryBuilder) {
-        remember(entryBuilder);
+        rememberLastEntry(entryBuilder);
         entriesWithoutHeader += entryBuilder.hasNoHeader ? 1 : 0;
         entriesWithHeader += entryBuilder.hasNoHeader || entryBuilder.isOneLine ? 0 : 1;
         if (entriesWithHeader + entriesWithoutHeader >= RECENT_ENTRIES_MAX) {

@@ -39,19 +39,19 @@ final class StructuredLogFields {
     }
 
     /** A well-known field name with its role. A lower rank is preferred. */
-    private record Known(String name, Role role, int rank) {}
+    private record WellKnownField(String name, Role role, int rank) {}
 
-    private record Found(Known known, String value) {}
+    private record RoleValue(WellKnownField known, String value) {}
 
     /** Docker puts a whole line of the program into this field. */
-    private static final String WRAPPED = "log";
+    private static final String DOCKER_LOG_FIELD = "log";
     /** The size at which Docker splits a long line. */
     private static final int SPLIT_BYTES = 16 << 10;
 
     private static final int ROLES = Role.values().length;
-    private static final Map<String, Known> WELL_KNOWN_FIELDS = known();
+    private static final Map<String, WellKnownField> WELL_KNOWN_FIELDS = indexWellKnownFields();
 
-    private final @Nullable Found[] fieldsByRole = new Found[ROLES];
+    private final @Nullable RoleValue[] fieldsByRole = new RoleValue[ROLES];
     private final LogEntryBuilder otherFields = new LogEntryBuilder("");
     /** pino, Bunyan and Python call the logger "name". In other logs that is a field like any other. */
     private @Nullable String name;
@@ -68,21 +68,25 @@ final class StructuredLogFields {
         return !value.isEmpty() && value.length() <= 9 && CharScanner.digitsEnd(value, 0) == value.length();
     }
 
-    private static Map<String, Known> known() {
-        Map<String, Known> known = new HashMap<>();
+    private static Map<String, WellKnownField> indexWellKnownFields() {
+        Map<String, WellKnownField> known = new HashMap<>();
         for (Role role : Role.values()) {
             for (String name : role.names.split(" ", -1)) {
-                known.put(name, new Known(name, role, known.size()));
+                known.put(name, new WellKnownField(name, role, known.size()));
             }
         }
         return known;
     }
 
-    /** @param mayBeMessage false for a non-string value */
+    /**
+     * Adds a field. Each role keeps its most preferred well-known field, and the others become ordinary fields.
+     *
+     * @param mayBeMessage false for a non-string value
+     */
     @SuppressWarnings("EnumOrdinal") // An EnumMap for each line would be slower.
     void add(String key, String value, boolean mayBeMessage) {
         chars += value.length() + 1;
-        Known known = WELL_KNOWN_FIELDS.get(key);
+        WellKnownField known = WELL_KNOWN_FIELDS.get(key);
         if (known == null || (known.role == Role.MESSAGE && !mayBeMessage)) {
             if (key.equals("name")) {
                 name = value;
@@ -97,14 +101,14 @@ final class StructuredLogFields {
             }
             return;
         }
-        Found before = fieldsByRole[known.role.ordinal()];
-        if (before != null && before.known.rank <= known.rank) {
+        RoleValue previous = fieldsByRole[known.role.ordinal()];
+        if (previous != null && previous.known.rank <= known.rank) {
             otherFields.field(key, value);
             return;
         }
-        fieldsByRole[known.role.ordinal()] = new Found(known, value);
-        if (before != null) {
-            otherFields.field(before.known.name, before.value);
+        fieldsByRole[known.role.ordinal()] = new RoleValue(known, value);
+        if (previous != null) {
+            otherFields.field(previous.known.name, previous.value);
         }
     }
 
@@ -119,12 +123,12 @@ final class StructuredLogFields {
 
     /** Whether the message is Docker's "log" field, which holds a complete log line that needs further parsing. */
     boolean wrapsLogLine() {
-        Found message = message();
-        return message != null && message.known.name.equals(WRAPPED);
+        RoleValue message = message();
+        return message != null && message.known.name.equals(DOCKER_LOG_FIELD);
     }
 
     @SuppressWarnings("EnumOrdinal") // an array is faster than an EnumMap
-    private @Nullable Found message() {
+    private @Nullable RoleValue message() {
         return fieldsByRole[Role.MESSAGE.ordinal()];
     }
 
@@ -136,7 +140,7 @@ final class StructuredLogFields {
             return value;
         }
         if (WELL_KNOWN_FIELDS.containsKey(key)) {
-            for (Found each : fieldsByRole) {
+            for (RoleValue each : fieldsByRole) {
                 if (each != null && each.known.name.equals(key)) {
                     return each.value;
                 }
@@ -155,16 +159,21 @@ final class StructuredLogFields {
     }
 
     /**
-     * Returns whether the fields have a message.
+     * Copies the fields to the builder: first by well-known names, then by a matching project or built-in format, and
+     * last by guessing any missing message, time or level.
      *
-     * @param takesMessage false if the builder has its message
+     * @param takesMessage false if the builder already has its message; only the first step runs then
      * @param searchesMessage whether a field with an unknown name can be the message
+     * @return whether the fields supplied the message
      */
     boolean applyTo(
-            LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage, boolean searchesMessage) {
-        boolean isLine = entryBuilder.isUnparsedLine();
+            LogEntryBuilder entryBuilder,
+            TimestampParser timestampParser,
+            boolean takesMessage,
+            boolean searchesMessage) {
+        boolean isWholeLine = entryBuilder.isUnparsedLine();
         long outerNanos = entryBuilder.timeNanos;
-        applyKnown(entryBuilder, times, takesMessage);
+        applyKnown(entryBuilder, timestampParser, takesMessage);
         if (!takesMessage) {
             return false;
         }
@@ -172,11 +181,11 @@ final class StructuredLogFields {
         if (format == null && wrapsLogLine()) {
             return true;
         }
-        entryBuilder.isOneLine |= isLine;
+        entryBuilder.isOneLine |= isWholeLine;
         format = format == null ? LogFormatTable.FORMATS.find(this) : format;
         boolean hasMessage = hasMessage();
         if (format != null) {
-            LogFormatValues values = new LogFormatValues(format, entryBuilder, times);
+            LogFormatValues values = new LogFormatValues(format, entryBuilder, timestampParser);
             format.read(this, values);
             values.complete();
             hasMessage |= values.hasMessage();
@@ -188,34 +197,34 @@ final class StructuredLogFields {
         boolean needsMessage = !hasMessage && searchesMessage;
         if (needsMessage || entryBuilder.timeNanos == 0 || entryBuilder.level == LogEntryLevel.UNKNOWN) {
             boolean lackedLevel = entryBuilder.level == LogEntryLevel.UNKNOWN;
-            hasMessage |= StructuredFieldSearch.complete(entryBuilder, times, needsMessage);
+            hasMessage |= StructuredFieldSearch.complete(entryBuilder, timestampParser, needsMessage);
             // rsyslog reports the priority "info" for all of a program's stdout, so a level in the text may override
             // it.
             entryBuilder.isLevelFromOutputStream |= lackedLevel && "info".equals(get("priority"));
         }
         // JSON without a time or level may be a payload quoted by the previous message.
-        entryBuilder.hasNoHeader |= isLine
+        entryBuilder.hasNoHeader |= isWholeLine
                 && entryBuilder.level == LogEntryLevel.UNKNOWN
                 && entryBuilder.timeNanos == outerNanos
                 && format == null;
         return hasMessage;
     }
 
-    private void applyKnown(LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
+    private void applyKnown(LogEntryBuilder entryBuilder, TimestampParser timestampParser, boolean takesMessage) {
         entryBuilder.takeFields(otherFields);
         // Pairs such as "level=3 time=1772359200" inside another format's message are application data, not the entry's
         // own level and time.
-        boolean isData = !entryBuilder.isUnparsedLine() && !(takesMessage && hasMessage());
-        boolean namesLogger = false;
-        for (Found each : fieldsByRole) {
+        boolean isEmbeddedInMessage = !entryBuilder.isUnparsedLine() && !(takesMessage && hasMessage());
+        boolean nameFieldIsLogger = false;
+        for (RoleValue each : fieldsByRole) {
             if (each == null) {
                 continue;
             }
             String key = each.known.name;
-            boolean isValue = isData
+            boolean isApplicationData = isEmbeddedInMessage
                     && (each.known.role == Role.TIME
                             || (each.known.role == Role.LEVEL && CharScanner.isDigit(CharScanner.at(each.value, 0))));
-            if (isValue || !applyField(each, entryBuilder, times, takesMessage)) {
+            if (isApplicationData || !applyField(each, entryBuilder, timestampParser, takesMessage)) {
                 entryBuilder.field(key, each.value);
             } else if (key.equals("instant.epochSecond")) {
                 entryBuilder.timeNanos += nanoOfSecond;
@@ -225,10 +234,10 @@ final class StructuredLogFields {
             } else if (each.known.role == Role.LEVEL) {
                 // The key "levelname" indicates Python, and a numeric level pino or Bunyan. They all call the logger
                 // "name".
-                namesLogger = key.equals("levelname") || CharScanner.isDigit(each.value.charAt(0));
+                nameFieldIsLogger = key.equals("levelname") || CharScanner.isDigit(each.value.charAt(0));
             }
         }
-        if (name != null && namesLogger && entryBuilder.logger.isEmpty()) {
+        if (name != null && nameFieldIsLogger && entryBuilder.logger.isEmpty()) {
             entryBuilder.logger = name;
         } else if (name != null) {
             entryBuilder.field("name", name);
@@ -269,12 +278,13 @@ final class StructuredLogFields {
     }
 
     /** Applies a field to the builder. Returns false if the value is invalid for its role. */
-    private boolean applyField(Found field, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
+    private boolean applyField(
+            RoleValue field, LogEntryBuilder entryBuilder, TimestampParser timestampParser, boolean takesMessage) {
         String value = field.value;
         switch (field.known.role) {
             case MESSAGE -> {
                 if (takesMessage) {
-                    boolean wraps = field.known.name.equals(WRAPPED);
+                    boolean wraps = field.known.name.equals(DOCKER_LOG_FIELD);
                     entryBuilder.isPartial = wraps && isSplit(value);
                     entryBuilder.message =
                             CharScanner.withoutColours(CharScanner.firstLine(wraps ? value : value.stripLeading()));
@@ -282,8 +292,9 @@ final class StructuredLogFields {
                 return takesMessage;
             }
             case TIME -> {
-                long nanos = times.parse(CharScanner.at(value, 2) == ':' ? withDate(value) : withTimeOfDay(value));
-                entryBuilder.time(nanos, times.isExact());
+                long nanos =
+                        timestampParser.parse(CharScanner.at(value, 2) == ':' ? withDate(value) : withTimeOfDay(value));
+                entryBuilder.time(nanos, timestampParser.isExact());
                 return nanos != 0;
             }
             case LEVEL -> {

@@ -26,18 +26,21 @@ public record SyslogMessage(
     /** The name of a program can contain blanks. */
     private static final int TAG_WORDS_MAX = 4;
 
-    /** Null if the text has neither a priority nor the header of a line in a file. */
+    /**
+     * Parses a syslog message. Returns null if the text has neither a protocol header nor the header that a syslog
+     * daemon writes to files.
+     */
     public static @Nullable SyslogMessage parse(String text) {
-        TimestampParser times = new TimestampParser();
-        SyslogMessage syslog = ofProtocol(text, times);
-        return syslog != null ? syslog : ofFile(text, times, times.scan(text, 0), "");
+        TimestampParser timestampParser = new TimestampParser();
+        SyslogMessage syslog = ofProtocol(text, timestampParser);
+        return syslog != null ? syslog : ofFile(text, timestampParser, timestampParser.scan(text, 0), "");
     }
 
     /**
      * Parses a message that starts with a priority or a version. The timestamp parser is left holding the message's
      * time, if any.
      */
-    static @Nullable SyslogMessage ofProtocol(String text, TimestampParser times) {
+    static @Nullable SyslogMessage ofProtocol(String text, TimestampParser timestampParser) {
         int close = CharScanner.at(text, 0) == '<' ? CharScanner.digitsEnd(text, 1) : 0;
         int priority = close > 1 && close <= 4 && CharScanner.at(text, close) == '>'
                 ? Integer.parseInt(text, 1, close, 10)
@@ -46,7 +49,8 @@ public record SyslogMessage(
             return null;
         }
         int start = priority < 0 ? 0 : close + 1;
-        SyslogMessage versioned = text.startsWith("1 ", start) ? ofVersion1(text, start + 2, priority, times) : null;
+        SyslogMessage versioned =
+                text.startsWith("1 ", start) ? parseRfc5424(text, start + 2, priority, timestampParser) : null;
         if (versioned != null || priority < 0) {
             return versioned;
         }
@@ -54,7 +58,7 @@ public record SyslogMessage(
         int numberEnd = CharScanner.digitsEnd(text, start);
         start = CharScanner.blanksEnd(
                 text, numberEnd > start && text.startsWith(": ", numberEnd) ? numberEnd + 1 : start);
-        int timeEnd = times.scan(text, start);
+        int timeEnd = timestampParser.scan(text, start);
         String time = timeEnd < 0 ? "" : text.substring(start, timeEnd);
         int next = timeEnd < 0 ? start : CharScanner.blanksEnd(text, CharScanner.wordEnd(text, timeEnd));
         // A sender on the same machine leaves the host out.
@@ -68,12 +72,13 @@ public record SyslogMessage(
      * @param timeEnd the end of the leading timestamp, which must be the last one scanned; -1 if there is none
      * @param knownHost lines from this host need no tag
      */
-    static @Nullable SyslogMessage ofFile(String text, TimestampParser times, int timeEnd, String knownHost) {
+    static @Nullable SyslogMessage ofFile(String text, TimestampParser timestampParser, int timeEnd, String knownHost) {
         if (timeEnd < 0 || CharScanner.at(text, timeEnd) != ' ' || !Character.isLetterOrDigit(text.charAt(0))) {
             return null;
         }
-        boolean isIso = times.shape() == TimestampParser.Shape.ISO_WITH_T;
-        int hostEnd = isIso || times.shape() == TimestampParser.Shape.MONTH_FIRST ? hostEnd(text, timeEnd + 1) : 0;
+        boolean isIso = timestampParser.shape() == TimestampParser.Shape.ISO_WITH_T;
+        int hostEnd =
+                isIso || timestampParser.shape() == TimestampParser.Shape.MONTH_FIRST ? hostEnd(text, timeEnd + 1) : 0;
         if (hostEnd <= timeEnd + 1 || LogEntryLevel.ofWord(text, timeEnd + 1, hostEnd) != LogEntryLevel.UNKNOWN) {
             return null;
         }
@@ -82,7 +87,7 @@ public record SyslogMessage(
                 withTag(text, -1, text.substring(0, timeEnd), host, CharScanner.blanksEnd(text, hostEnd));
         // In an application's line, "connection failed: reset" also looks like a host and a tag. Without a process id
         // or a known host, require a syslog daemon's timestamp style: month first, or ISO with a numeric offset.
-        boolean hasDaemonTimestamp = !isIso || (times.isExact() && text.charAt(timeEnd - 1) != 'Z');
+        boolean hasDaemonTimestamp = !isIso || (timestampParser.isExact() && text.charAt(timeEnd - 1) != 'Z');
         return !syslog.processId.isEmpty() || (hasDaemonTimestamp && !syslog.app.isEmpty()) || host.equals(knownHost)
                 ? syslog
                 : null;
@@ -131,7 +136,8 @@ public record SyslogMessage(
         return new SyslogMessage(priority, time, host, "", "", "", Map.of(), text.substring(start));
     }
 
-    private static @Nullable SyslogMessage ofVersion1(String text, int start, int priority, TimestampParser times) {
+    private static @Nullable SyslogMessage parseRfc5424(
+            String text, int start, int priority, TimestampParser timestampParser) {
         // The RFC 5424 header fields: timestamp, host, app name, process id and message id.
         String[] parts = new String[5];
         int next = start;
@@ -143,19 +149,21 @@ public record SyslogMessage(
             parts[i] = end == next + 1 && text.charAt(next) == '-' ? "" : text.substring(next, end);
             next = end + 1;
         }
-        boolean hasTime = times.scan(parts[0], 0) == parts[0].length();
-        if (priority < 0 && !(hasTime && times.isExact() && "-[".indexOf(CharScanner.at(text, next)) >= 0)) {
+        boolean hasTime = timestampParser.scan(parts[0], 0) == parts[0].length();
+        // Without a priority, require a timestamp with year and offset, and a structured data field, as evidence of RFC
+        // 5424.
+        if (priority < 0 && !(hasTime && timestampParser.isExact() && "-[".indexOf(CharScanner.at(text, next)) >= 0)) {
             return null;
         }
         Map<String, String> data = new LinkedHashMap<>();
-        int end = CharScanner.at(text, next) == '-' ? next + 1 : readData(text, next, data);
+        int end = CharScanner.at(text, next) == '-' ? next + 1 : readStructuredData(text, next, data);
         String message = end == next ? text.substring(next) : rest(text, end);
         return new SyslogMessage(
                 priority, hasTime ? parts[0] : "", parts[1], parts[2], parts[3], parts[4], data, message);
     }
 
     /** Returns the end of the last complete element; the rest counts as the message. */
-    private static int readData(String text, int start, Map<String, String> data) {
+    private static int readStructuredData(String text, int start, Map<String, String> data) {
         int end = start;
         while (CharScanner.at(text, end) == '[') {
             int next = nameEnd(text, end + 1);
@@ -167,7 +175,7 @@ public record SyslogMessage(
                 }
                 int close = CharScanner.quoteEnd(text, equals + 2);
                 if (data.size() < DATA_MAX) {
-                    data.put(id + "." + text.substring(next + 1, equals), value(text, equals + 2, close));
+                    data.put(id + "." + text.substring(next + 1, equals), unescapeValue(text, equals + 2, close));
                 }
                 next = close + 1;
             }
@@ -188,7 +196,7 @@ public record SyslogMessage(
     }
 
     /** Only a quote, a backslash and a closing bracket are escaped. */
-    private static String value(String text, int from, int to) {
+    private static String unescapeValue(String text, int from, int to) {
         StringBuilder value = new StringBuilder(to - from);
         for (int i = from; i < to; i++) {
             boolean escapes = text.charAt(i) == '\\' && i + 1 < to && "\"\\]".indexOf(text.charAt(i + 1)) >= 0;

@@ -43,6 +43,8 @@ public final class TimestampParser {
         "::", " - ", " -- ", " at ", " @ ", " | ", "] [", "][", "\",\"", "  ", ", "
     };
     private static final KeywordSet ORDINALS = new KeywordSet("st nd rd th");
+
+    /** Marks a missing year or UTC offset, or an empty offset cache. */
     private static final int NONE = TimeZoneOffsets.NONE;
 
     /** The group index of weekday names in {@link KeywordSet#DATES}, after the twelve months. */
@@ -55,27 +57,32 @@ public final class TimestampParser {
     private static final int AHEAD_SECONDS = 2 * DAY_SECONDS;
 
     private String text = "";
-    private int next;
+    private int position;
     /** The start of the cached last scan, which many formats repeat; -1 if the cache is invalid. */
     private int scannedFrom = -1;
 
     private int scannedEnd;
     /** The value of the digits that were read last. */
-    private int number;
+    private int lastNumber;
 
     private Shape shape = Shape.NO_DATE;
     private int year;
     private int month;
     private int day;
     private int secondOfDay;
-    private int nanos;
+    private int nanoOfSecond;
     private int offsetSeconds;
     /** Whether the last unambiguous date, such as 13/01/2026, was day-first. This resolves dates such as 01/02/2026. */
     private boolean dayFirst;
 
     private ZoneId zone = ZoneOffset.UTC;
     private long nowSeconds;
+
+    /**
+     * The local quarter hour, counted from the epoch, for which {@link #cachedOffsetSeconds} holds the zone's offset.
+     */
     private long cachedQuarterHour = NONE;
+
     private int cachedOffsetSeconds;
 
     TimestampParser() {}
@@ -102,13 +109,13 @@ public final class TimestampParser {
 
     /** Drops the reference to the last line. */
     void clear() {
-        start("", 0);
+        reset("", 0);
     }
 
     long parse(String value) {
         long epoch = EpochTime.nanos(value);
         if (epoch != 0) {
-            start(value, 0);
+            reset(value, 0);
             // Set a year and an offset, so that isExact() holds for an epoch timestamp.
             year = 1970;
             offsetSeconds = 0;
@@ -123,9 +130,9 @@ public final class TimestampParser {
                                 || (value.charAt(end) == '[' && value.endsWith("]"))))) {
             return nanos();
         }
-        start(value, 0);
+        reset(value, 0);
         boolean wasDayFirst = dayFirst;
-        if (readDate() && next == value.length() && year != NONE && isValidDate()) {
+        if (readDate() && position == value.length() && year != NONE && isValidDate()) {
             return nanos();
         }
         dayFirst = wasDayFirst;
@@ -154,41 +161,43 @@ public final class TimestampParser {
     }
 
     private int read(String line, int from) {
-        start(line, from);
+        reset(line, from);
         boolean hasDate = readDate();
         if (!hasDate) {
-            start(line, from);
+            reset(line, from);
         }
         if ((hasDate && !(isValidDate() && skipDateTimeSeparator())) || !readTimeOfDay()) {
             return -1;
         }
         readZone();
-        int end = next;
+        int end = position;
         // The year can follow the time, as in "Sun Mar 1 10:00:00 2026". A time with no date before it can be followed
         // by a full date; otherwise that lookahead is undone.
         if (year == NONE && (shape == Shape.WEEKDAY || shape == Shape.MONTH_FIRST)) {
-            boolean isYear = skip(' ') && readDigits() == 4 && number >= 1970;
+            boolean isYear = skip(' ') && readDigits() == 4 && lastNumber >= 1970;
+            // Without a weekday, the number could be message text, so it must be a recent year.
             if (isYear
                     && (shape == Shape.WEEKDAY
                             || (peek() != ':'
-                                    && isRecent((number - 1970) * 365L * DAY_SECONDS * EpochTime.NANOS_PER_SECOND)))) {
-                year = number;
+                                    && isRecent(
+                                            (lastNumber - 1970) * 365L * DAY_SECONDS * EpochTime.NANOS_PER_SECOND)))) {
+                year = lastNumber;
                 readZone();
             }
-            next = year == NONE ? end : next;
+            position = year == NONE ? end : position;
         } else if (!hasDate
                 && !(skip(' ')
-                        && CharScanner.digitsEnd(text, next) <= next + 4
+                        && CharScanner.digitsEnd(text, position) <= position + 4
                         && readDate()
                         && year != NONE
                         && shape != Shape.SHORT_YEAR
                         && isValidDate()
                         && !CharScanner.isAlphanumeric(peek()))) {
-            next = end;
+            position = end;
             year = NONE;
             shape = Shape.NO_DATE;
         }
-        return CharScanner.isAlphanumeric(peek()) || (hasDate && !isValidDate()) ? -1 : next;
+        return CharScanner.isAlphanumeric(peek()) || (hasDate && !isValidDate()) ? -1 : position;
     }
 
     boolean isDayFirst() {
@@ -215,27 +224,31 @@ public final class TimestampParser {
     long nanos() {
         long seconds;
         if (shape == Shape.NO_DATE) {
+            // Try tomorrow, today and yesterday, and take the first that is at most 12 hours ahead.
             long today = Math.floorDiv(nowSeconds, DAY_SECONDS);
-            seconds = seconds(today + 1);
+            seconds = toEpochSeconds(today + 1);
             for (long each = today; seconds > nowSeconds + DAY_SECONDS / 2 && each >= today - 1; each--) {
-                seconds = seconds(each);
+                seconds = toEpochSeconds(each);
             }
         } else if (year != NONE) {
-            seconds = seconds(LocalDate.of(year, month, day).toEpochDay());
+            seconds = toEpochSeconds(LocalDate.of(year, month, day).toEpochDay());
         } else {
+            // Go back year by year until the date exists and is not too far ahead.
             seconds = Long.MAX_VALUE;
             long latest = nowSeconds + AHEAD_SECONDS;
             for (int each = LocalDate.ofEpochDay(latest / DAY_SECONDS).getYear(); seconds > latest; each--) {
                 if (month != 2 || day != 29 || Year.isLeap(each)) {
                     long epochDay = LocalDate.of(each, month, day).toEpochDay();
-                    seconds = epochDay * DAY_SECONDS > latest ? seconds : seconds(epochDay);
+                    seconds = epochDay * DAY_SECONDS > latest ? seconds : toEpochSeconds(epochDay);
                 }
             }
         }
-        return seconds < 0 || seconds >= EpochTime.SECONDS_END ? 0 : seconds * EpochTime.NANOS_PER_SECOND + nanos;
+        return seconds < 0 || seconds >= EpochTime.SECONDS_END
+                ? 0
+                : seconds * EpochTime.NANOS_PER_SECOND + nanoOfSecond;
     }
 
-    private long seconds(long epochDay) {
+    private long toEpochSeconds(long epochDay) {
         long local = epochDay * DAY_SECONDS + secondOfDay;
         if (offsetSeconds != NONE) {
             return local - offsetSeconds;
@@ -247,15 +260,15 @@ public final class TimestampParser {
         return local - cachedOffsetSeconds;
     }
 
-    private void start(String line, int from) {
+    private void reset(String line, int from) {
         text = line;
         scannedFrom = -1;
-        next = from;
+        position = from;
         shape = Shape.NO_DATE;
         year = NONE;
         offsetSeconds = NONE;
         secondOfDay = 0;
-        nanos = 0;
+        nanoOfSecond = 0;
     }
 
     private boolean isValidDate() {
@@ -267,45 +280,47 @@ public final class TimestampParser {
 
     private boolean readDate() {
         if (CharScanner.isDigit(peek())) {
-            return dateFromDigits();
+            return readDateStartingWithDigit();
         }
-        int name = readMonthOrWeekday();
-        if (name != WEEKDAYS) {
-            return name >= 0 && dateAfterMonth(name + 1);
+        int nameIndex = readMonthOrWeekday();
+        if (nameIndex != WEEKDAYS) {
+            return nameIndex >= 0 && readDateAfterMonthName(nameIndex + 1);
         }
         skip(',');
         boolean found = skip(' ')
-                && (CharScanner.isDigit(peek()) ? dateFromDigits() : dateAfterMonth(readMonthOrWeekday() + 1));
+                && (CharScanner.isDigit(peek())
+                        ? readDateStartingWithDigit()
+                        : readDateAfterMonthName(readMonthOrWeekday() + 1));
         shape = Shape.WEEKDAY;
         return found;
     }
 
-    private boolean dateAfterMonth(int named) {
+    private boolean readDateAfterMonthName(int monthNumber) {
         shape = Shape.MONTH_FIRST;
-        month = named;
+        month = monthNumber;
         skip('.');
         if (!skip(' ') && !skip('-') && !skip('/')) {
             return false;
         }
         skip(' ');
-        int count = readDigits();
-        day = number;
-        next += ORDINALS.contains(text, next, CharScanner.lettersEnd(text, next)) ? 2 : 0;
-        int end = next;
+        int digitCount = readDigits();
+        day = lastNumber;
+        position += ORDINALS.contains(text, position, CharScanner.lettersEnd(text, position)) ? 2 : 0;
+        int end = position;
         skip(',');
-        year = (skip(' ') || skip('-') || skip('/')) && readDigits() == 4 ? number : NONE;
-        next = year == NONE ? end : next;
-        return count == 1 || count == 2;
+        year = (skip(' ') || skip('-') || skip('/')) && readDigits() == 4 ? lastNumber : NONE;
+        position = year == NONE ? end : position;
+        return digitCount == 1 || digitCount == 2;
     }
 
-    private boolean dateFromDigits() {
+    private boolean readDateStartingWithDigit() {
         int firstDigitCount = readDigits();
-        int first = number;
+        int first = lastNumber;
         char separator = peek();
         // For yyyyMMddHHmmss in 20xx, unread the six time digits. The number holds nine digits, so dropping one leaves
         // the date.
         if (firstDigitCount == 14 && first / 10_000_000 == 20) {
-            next -= 6;
+            position -= 6;
             firstDigitCount = 8;
             first /= 10;
         }
@@ -323,38 +338,39 @@ public final class TimestampParser {
                 || (separator != '-' && separator != '/' && separator != '.' && separator != ' ')) {
             return false;
         }
-        next++;
+        position++;
         boolean hasMonthName = !CharScanner.isDigit(peek());
-        int second = hasMonthName ? readMonthOrWeekday() + 1 : separator != ' ' && readDigits() <= 2 ? number : 0;
-        int end = next;
-        next += firstDigitCount == 4 && text.startsWith("  ", next) ? 1 : 0;
+        int second = hasMonthName ? readMonthOrWeekday() + 1 : separator != ' ' && readDigits() <= 2 ? lastNumber : 0;
+        int end = position;
+        position += firstDigitCount == 4 && text.startsWith("  ", position) ? 1 : 0;
         int thirdDigitCount = skip(separator) ? readDigits() : 0;
         if (firstDigitCount == 4) {
             shape = separator == '/' ? Shape.SLASHES : peek() == 'T' ? Shape.ISO_WITH_T : Shape.ISO;
-            return thirdDigitCount > 0 && thirdDigitCount <= 2 && setDate(first, second, number);
+            return thirdDigitCount > 0 && thirdDigitCount <= 2 && setDate(first, second, lastNumber);
         }
         // Only two parts: month and day, unless the second is a month name or the first exceeds 12.
         if (thirdDigitCount == 0 || (separator == ' ' && thirdDigitCount != 4)) {
-            next = end;
+            position = end;
             shape = Shape.NO_YEAR;
             return (hasMonthName || first > 12) ? setDate(NONE, second, first) : setDate(NONE, first, second);
         }
         if (hasMonthName) {
             shape = Shape.DAY_FIRST;
             return (thirdDigitCount == 2 || thirdDigitCount == 4)
-                    && setDate(thirdDigitCount == 2 ? fullYear(number) : number, second, first);
+                    && setDate(thirdDigitCount == 2 ? fullYear(lastNumber) : lastNumber, second, first);
         }
+        // This is yy/MM/dd. All remaining forms end with the year.
         if (thirdDigitCount == 2
                 && firstDigitCount == 2
                 && second <= 12
                 && separator != '.'
                 && !isShortYearLast(first)) {
             shape = Shape.SHORT_YEAR;
-            return setDate(fullYear(first), second, number);
+            return setDate(fullYear(first), second, lastNumber);
         }
         shape = thirdDigitCount == 2 ? Shape.SHORT_YEAR : Shape.YEAR_LAST;
         return (thirdDigitCount == 2 || thirdDigitCount == 4)
-                && setYearLast(first, second, thirdDigitCount == 2 ? fullYear(number) : number, separator);
+                && setYearLast(first, second, thirdDigitCount == 2 ? fullYear(lastNumber) : lastNumber, separator);
     }
 
     /**
@@ -363,26 +379,31 @@ public final class TimestampParser {
      */
     private boolean isShortYearLast(int first) {
         int currentYear = LocalDate.ofEpochDay(nowSeconds / DAY_SECONDS).getYear() % 100;
-        return first != currentYear && (number == currentYear || first > currentYear);
+        return first != currentYear && (lastNumber == currentYear || first > currentYear);
     }
 
-    private boolean setYearLast(int first, int second, int last, char separator) {
+    /**
+     * Stores a date such as 01/02/2026, and updates {@link #dayFirst}. A number above 12 decides the order. Failing
+     * that, closeness to today does; otherwise dots mean day-first, and other separators keep the previous order.
+     */
+    private boolean setYearLast(int first, int second, int fullYear, char separator) {
         if (first > 12 || second > 12) {
             dayFirst = first > 12;
         } else if (first > 0 && second > 0 && first != second) {
             // For a live log, prefer the day and month order that yields today's date.
             long today = nowSeconds / DAY_SECONDS;
-            dayFirst = Math.abs(LocalDate.of(last, second, first).toEpochDay() - today) <= 1
-                    || (Math.abs(LocalDate.of(last, first, second).toEpochDay() - today) > 1
+            dayFirst = Math.abs(LocalDate.of(fullYear, second, first).toEpochDay() - today) <= 1
+                    || (Math.abs(LocalDate.of(fullYear, first, second).toEpochDay() - today) > 1
                             && (dayFirst || separator == '.'));
         }
-        return dayFirst ? setDate(last, second, first) : setDate(last, first, second);
+        return dayFirst ? setDate(fullYear, second, first) : setDate(fullYear, first, second);
     }
 
     private static int fullYear(int shortYear) {
         return shortYear + (shortYear < 70 ? 2000 : 1900);
     }
 
+    /** Stores the date without validating it. Always returns true, so that callers can end a condition with it. */
     private boolean setDate(int newYear, int newMonth, int newDay) {
         year = newYear;
         month = newMonth;
@@ -392,13 +413,13 @@ public final class TimestampParser {
 
     /** Skips the separator between the date and the hour. */
     private boolean skipDateTimeSeparator() {
-        if (CharScanner.isDigit(CharScanner.at(text, next + 1))) {
+        if (CharScanner.isDigit(CharScanner.at(text, position + 1))) {
             return CharScanner.isDigit(peek())
-                    || (year == NONE ? " T:-_" : " T:-_\t,;|/.@").indexOf(text.charAt(next++)) >= 0;
+                    || (year == NONE ? " T:-_" : " T:-_\t,;|/.@").indexOf(text.charAt(position++)) >= 0;
         }
         for (String each : DATE_TIME_SEPARATORS) {
-            if (text.startsWith(each, next)) {
-                next += each.length();
+            if (text.startsWith(each, position)) {
+                position += each.length();
                 return true;
             }
         }
@@ -406,26 +427,27 @@ public final class TimestampParser {
     }
 
     private boolean readTimeOfDay() {
-        int count = readDigits();
-        int hour = number;
+        int digitCount = readDigits();
+        int hour = lastNumber;
         int minute;
         int second = 0;
         char separator = peek();
-        if (count == 6 && (shape == Shape.COMPACT || shape == Shape.ISO_WITH_T)) {
-            hour = number / 10_000;
-            minute = number / 100 % 100;
-            second = number % 100;
-        } else if ((count == 1 || count == 2)
+        if (digitCount == 6 && (shape == Shape.COMPACT || shape == Shape.ISO_WITH_T)) {
+            hour = lastNumber / 10_000;
+            minute = lastNumber / 100 % 100;
+            second = lastNumber % 100;
+        } else if ((digitCount == 1 || digitCount == 2)
                 && (separator == ':' || (year != NONE && (separator == '.' || separator == '-')))) {
-            next++;
-            minute = twoDigits();
+            position++;
+            minute = readOneOrTwoDigits();
             // Seconds may be omitted only in HH:mm after a date with a year; -1 fails the check below.
-            second = skip(separator) ? twoDigits() : year != NONE && separator == ':' ? 0 : -1;
+            second = skip(separator) ? readOneOrTwoDigits() : year != NONE && separator == ':' ? 0 : -1;
         } else {
             return false;
         }
         readFraction();
-        int amPmStart = next + (peek() == ' ' || peek() == NARROW_BLANK ? 1 : 0);
+        // Accept AM or PM as a word of its own. OR with 0x20 converts a letter to lower case.
+        int amPmStart = position + (peek() == ' ' || peek() == NARROW_BLANK ? 1 : 0);
         boolean isAfternoon = (CharScanner.at(text, amPmStart) | 0x20) == 'p';
         if ((isAfternoon || (CharScanner.at(text, amPmStart) | 0x20) == 'a')
                 && (CharScanner.at(text, amPmStart + 1) | 0x20) == 'm'
@@ -433,7 +455,7 @@ public final class TimestampParser {
                 && hour <= 12
                 && CharScanner.lettersEnd(text, amPmStart) == amPmStart + 2) {
             hour = hour % 12 + (isAfternoon ? 12 : 0);
-            next = amPmStart + 2;
+            position = amPmStart + 2;
         }
         secondOfDay = hour * 3600 + minute * 60 + second;
         return hour < 24 && minute >= 0 && minute < 60 && second >= 0 && second <= 60;
@@ -442,93 +464,101 @@ public final class TimestampParser {
     private void readFraction() {
         char separator = peek();
         if ((separator == '.' || separator == ',' || (separator == ':' && shape != Shape.NO_DATE))
-                && CharScanner.isDigit(CharScanner.at(text, next + 1))) {
-            next++;
-            int count = readDigits();
-            nanos = number;
+                && CharScanner.isDigit(CharScanner.at(text, position + 1))) {
+            position++;
+            int digitCount = readDigits();
+            nanoOfSecond = lastNumber;
             // A colon is followed by milliseconds, which are not always zero-padded.
-            for (int i = separator == ':' ? Math.max(3, count) : count; i < 9; i++) {
-                nanos *= 10;
+            for (int i = separator == ':' ? Math.max(3, digitCount) : digitCount; i < 9; i++) {
+                nanoOfSecond *= 10;
             }
         }
     }
 
+    /** Reads an optional zone abbreviation, region or numeric UTC offset. Consumes nothing if there is none. */
     private void readZone() {
-        int end = next;
+        int end = position;
         boolean hasLeadingSpace = skip(' ');
-        int start = next;
+        int start = position;
         if (CharScanner.isUpper(peek())) {
-            next = CharScanner.lettersEnd(text, start);
-            int name = CharScanner.isUpper(text.charAt(next - 1)) ? TimeZoneOffsets.NAMES.group(text, start, next) : -1;
-            if (name < 0 || (hasLeadingSpace && next - start == 1) || CharScanner.isDigit(peek())) {
-                next = readRegion(start) ? next : end;
+            position = CharScanner.lettersEnd(text, start);
+            int zoneIndex = CharScanner.isUpper(text.charAt(position - 1))
+                    ? TimeZoneOffsets.NAMES.group(text, start, position)
+                    : -1;
+            if (zoneIndex < 0 || (hasLeadingSpace && position - start == 1) || CharScanner.isDigit(peek())) {
+                position = readRegion(start) ? position : end;
                 return;
             }
-            offsetSeconds = TimeZoneOffsets.ofName(name);
-            end = next;
+            offsetSeconds = TimeZoneOffsets.ofName(zoneIndex);
+            end = position;
         }
-        boolean isShortAllowed = !hasLeadingSpace || next > start;
+        // An offset of one or three digits must directly follow the time or a zone name, as in GMT+2.
+        boolean isShortAllowed = !hasLeadingSpace || position > start;
         int sign = skip('+') ? 1 : skip('-') ? -1 : 0;
-        int count = sign == 0 ? 0 : readDigits();
+        int digitCount = sign == 0 ? 0 : readDigits();
         // Four digits are hhmm. Three digits are minutes, as Db2 writes them. Fewer are hours.
-        int hours = count == 4 ? number / 100 : count == 3 ? number / 60 : number;
-        int minutes = count == 4 ? number % 100 : count == 3 ? number % 60 : count == 2 && skip(':') ? twoDigits() : 0;
-        boolean isOffset = count == 4 || count == 2 || ((count == 1 || count == 3) && isShortAllowed);
+        int hours = digitCount == 4 ? lastNumber / 100 : digitCount == 3 ? lastNumber / 60 : lastNumber;
+        int minutes = digitCount == 4
+                ? lastNumber % 100
+                : digitCount == 3 ? lastNumber % 60 : digitCount == 2 && skip(':') ? readOneOrTwoDigits() : 0;
+        boolean isOffset =
+                digitCount == 4 || digitCount == 2 || ((digitCount == 1 || digitCount == 3) && isShortAllowed);
         if (isOffset && hours <= 14 && minutes >= 0 && minutes < 60 && minutes % 15 == 0) {
             offsetSeconds = sign * (hours * 3600 + minutes * 60);
             // Go writes the name after the offset.
-            int nameEnd = peek() == ' ' ? CharScanner.lettersEnd(text, next + 1) : next;
-            end = nameEnd - next > 3
+            int nameEnd = peek() == ' ' ? CharScanner.lettersEnd(text, position + 1) : position;
+            end = nameEnd - position > 3
                             && CharScanner.isUpper(text.charAt(nameEnd - 1))
-                            && TimeZoneOffsets.NAMES.contains(text, next + 1, nameEnd)
+                            && TimeZoneOffsets.NAMES.contains(text, position + 1, nameEnd)
                     ? nameEnd
-                    : next;
+                    : position;
         }
-        next = end;
+        position = end;
     }
 
+    /** Reads a region id such as Europe/Berlin, and returns whether its offset is known. */
     private boolean readRegion(int start) {
-        next = peek() == '/' && year != NONE && isValidDate() ? TimeZoneOffsets.regionEnd(text, start) : start;
-        if (next > start) {
+        position = peek() == '/' && year != NONE && isValidDate() ? TimeZoneOffsets.regionEnd(text, start) : start;
+        if (position > start) {
             long local = LocalDate.of(year, month, day).toEpochDay() * DAY_SECONDS + secondOfDay;
-            offsetSeconds = TimeZoneOffsets.ofRegion(text.substring(start, next), local);
+            offsetSeconds = TimeZoneOffsets.ofRegion(text.substring(start, position), local);
         }
-        return next > start && offsetSeconds != NONE;
+        return position > start && offsetSeconds != NONE;
     }
 
     /** The index of the month, {@link #WEEKDAYS}, or -1. */
     private int readMonthOrWeekday() {
-        int start = next;
-        next = CharScanner.lettersEnd(text, start);
-        return KeywordSet.DATES.group(text, start, next);
+        int start = position;
+        position = CharScanner.lettersEnd(text, start);
+        return KeywordSet.DATES.group(text, start, position);
     }
 
     /** The value of one or two digits; -1 for any other count. */
-    private int twoDigits() {
-        int count = readDigits();
-        return count == 1 || count == 2 ? number : -1;
+    private int readOneOrTwoDigits() {
+        int digitCount = readDigits();
+        return digitCount == 1 || digitCount == 2 ? lastNumber : -1;
     }
 
-    /** Reads digits and returns their count; {@link #number} is the value of the first nine. */
+    /** Reads digits and returns their count; {@link #lastNumber} is the value of the first nine. */
     private int readDigits() {
-        int start = next;
+        int start = position;
         int end = start;
         int value = 0;
         for (; CharScanner.isDigit(CharScanner.at(text, end)); end++) {
             value = end - start < 9 ? value * 10 + text.charAt(end) - '0' : value;
         }
-        number = value;
-        next = end;
+        lastNumber = value;
+        position = end;
         return end - start;
     }
 
     private char peek() {
-        return CharScanner.at(text, next);
+        return CharScanner.at(text, position);
     }
 
     private boolean skip(char expected) {
         boolean found = peek() == expected;
-        next += found ? 1 : 0;
+        position += found ? 1 : 0;
         return found;
     }
 }

@@ -176,7 +176,12 @@ public record LogProjectRooms(SynapClient client, String project) {
         return awaitCommit(append(List.of(NewEvent.of(data).type(kind.type())), /* durable= */ true), timeout);
     }
 
-    /** As {@link #sendControlMessage}, for an event that is in the input already. */
+    /**
+     * Waits until the worker has committed the input event at this offset.
+     *
+     * @return false on timeout
+     * @throws SynapException if the worker rejected the event
+     */
     public boolean awaitCommit(long offset, Duration timeout) {
         MiningCheckpoint checkpoint = awaitCheckpoint(candidate -> candidate.inputOffset() > offset, timeout);
         MiningCheckpoint.Refusal refusal = checkpoint.refusals().get(offset);
@@ -196,6 +201,7 @@ public record LogProjectRooms(SynapClient client, String project) {
             if (condition.test(checkpoint) || !remaining.isPositive()) {
                 return checkpoint;
             }
+            // Block until the state room has another event.
             var _ = state().read(ReadOptions.from(From.offset(next)).limit(1).waitFor(remaining));
         }
     }
@@ -258,6 +264,10 @@ public record LogProjectRooms(SynapClient client, String project) {
         return progressBySource;
     }
 
+    /**
+     * Returns the state room offsets of all sources' progress events. Sources changed by the last checkpoint directly
+     * precede it; the checkpoint lists the others.
+     */
     private List<Long> sourceOffsets() {
         List<Long> offsets = new ArrayList<>();
         checkpointEvent().ifPresent(event -> {

@@ -134,6 +134,7 @@ public record LogProjectStore(
     public void createRequestRoom(LogProjectDefinition project) {
         long limit =
                 project.hasHistory() ? settings.history().requestRetentionBytes() : settings.requestRetentionBytes();
+        // Take the smaller of the two limits, where 0 means unlimited.
         long bytes = LongStream.of(project.retentionBytes(), limit)
                 .filter(candidate -> candidate > 0)
                 .min()

@@ -55,7 +55,10 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
     private static final Map<String, LogEntryLevel> LEVELS = Stream.of(LogEntryLevel.values())
             .collect(Collectors.toUnmodifiableMap(LogEntryLevel::text, level -> level));
 
-    /** The value of {@link #TIMES}. */
+    /**
+     * Returns the value of the {@link #TIMES} field: the earliest and latest record time in milliseconds, separated by
+     * a space.
+     */
     public static String timesOf(List<LogRecord> records, long receivedMillis) {
         LongSummaryStatistics times = records.stream()
                 .mapToLong(record -> record.entry.timeNanos())
@@ -107,7 +110,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
         });
     }
 
-    /** The indexes in the field {@link #FIRST}. */
+    /** Returns the indexes of the event's records that are the first occurrence of their pattern. */
     public static Set<Integer> firstOfPatterns(RoomEvent<byte[]> event) {
         String first = event.fields().get(FIRST);
         return first == null

@@ -18,8 +18,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Stores small items such as projects, sources and files in a compacted room, with a full cache on the heap. Only the
- * primary writes. Methods block on the server. Thread-safe.
+ * Stores small items such as projects, sources and files in a room (a stream) that is compacted by key, with a full
+ * cache on the heap. Only the primary writes. Methods block on the server. Thread-safe.
  */
 public final class ProjectMetadataStore {
     public static final String ROOM = ReservedNames.PREFIX + "catalogue";
@@ -61,7 +61,10 @@ public final class ProjectMetadataStore {
     private final NavigableMap<String, Item> items = new TreeMap<>();
     private String lastStreamId = "";
 
-    /** The room's epoch when the cache was loaded; 0 if the cache is not loaded or the room does not exist. */
+    /**
+     * The room's epoch when the cache was loaded, which changes if the room is recreated; 0 if the cache is not loaded
+     * or the room does not exist.
+     */
     private long epoch;
 
     private long nextOffset;

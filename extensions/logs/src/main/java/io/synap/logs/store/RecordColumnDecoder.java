@@ -64,13 +64,16 @@ final class RecordColumnDecoder {
     private final byte[] digits = new byte[FRACTION_DIGITS];
 
     /** The start and the end of each slot in the body; -1 if it is in the column of values. */
-    private int[] spans = new int[32];
+    private int[] slotSpans = new int[32];
 
+    /** The start of the message in the body; -1 if the message is in the values column. */
     private int messageStart;
+
     private int messageEnd;
     private int valueBytes;
 
     private RecordColumnDecoder(ColumnBatch batch) {
+        // A batch has two column groups: group 0 has three numeric columns, and group 1 has four text columns.
         List<ColumnReader> numbers = batch.columns(0, 3);
         times = numbers.get(0);
         shapeNumbers = numbers.get(1);
@@ -87,16 +90,17 @@ final class RecordColumnDecoder {
      */
     static void decode(byte[] data, int endIndex, IntPredicate isSelected, LogRecord.RecordVisitor visitor) {
         RecordColumnDecoder decoder = new RecordColumnDecoder(new ColumnBatch(data));
+        // The time column starts with its unit, followed by one delta per record.
         long unitNanos = decoder.times.readVarint();
-        long time = 0;
+        long timeInUnits = 0;
         for (int index = 0; index < endIndex && decoder.times.hasMore(); index++) {
             require(index < RECORDS_MAX);
-            time += decoder.times.readZigZag();
+            timeInUnits += decoder.times.readZigZag();
             Shape shape = decoder.nextShape();
             decoder.nextLabels();
-            decoder.nextBody(shape, time * unitNanos);
+            decoder.nextBody(shape, timeInUnits * unitNanos);
             if (isSelected.test(index)) {
-                LogRecord record = decoder.readRecord(shape, time * unitNanos);
+                LogRecord record = decoder.readRecord(shape, timeInUnits * unitNanos);
                 visitor.visit(index, record, decoder.estimateBytes(shape));
             } else {
                 decoder.skipValues(shape);
@@ -148,13 +152,15 @@ final class RecordColumnDecoder {
      */
     private void nextBody(Shape shape, long timeNanos) {
         int slots = FIXED_SLOTS + shape.names().size();
-        spans = spans.length < 2 * slots ? new int[2 * slots] : spans;
-        Arrays.fill(spans, 0, 2 * slots, -1);
+        slotSpans = slotSpans.length < 2 * slots ? new int[2 * slots] : slotSpans;
+        Arrays.fill(slotSpans, 0, 2 * slots, -1);
         body.clear();
         messageStart = -1;
         messageEnd = -1;
         int openSlot = -1;
         int timeMarkers = 0;
+        // Markers are the byte values from CLOCK up, which UTF-8 never uses. copyBelow copies the text before the next
+        // marker and returns that marker.
         for (int marker; (marker = bodies.copyBelow(CLOCK, body)) != END; ) {
             // CLOCK and FRACTION, the two lowest markers, expand to timestamp digits. A body has at most two of them.
             require(marker > FRACTION || ++timeMarkers <= 2);
@@ -170,11 +176,11 @@ final class RecordColumnDecoder {
                 case VALUE_START -> {
                     require(openSlot < 0);
                     openSlot = bodies.readVarintBelow(slots);
-                    spans[2 * openSlot] = body.length();
+                    slotSpans[2 * openSlot] = body.length();
                 }
                 case VALUE_END -> {
                     require(openSlot >= 0);
-                    spans[2 * openSlot + 1] = body.length();
+                    slotSpans[2 * openSlot + 1] = body.length();
                     openSlot = -1;
                 }
                 case MESSAGE_START -> messageStart = body.length();
@@ -216,11 +222,11 @@ final class RecordColumnDecoder {
         if (!shape.has(slot)) {
             return "";
         }
-        if (spans[2 * slot] < 0) {
+        if (slotSpans[2 * slot] < 0) {
             return nextValue();
         }
-        valueBytes += spans[2 * slot + 1] - spans[2 * slot];
-        return body.toText(spans[2 * slot], spans[2 * slot + 1]);
+        valueBytes += slotSpans[2 * slot + 1] - slotSpans[2 * slot];
+        return body.toText(slotSpans[2 * slot], slotSpans[2 * slot + 1]);
     }
 
     private String nextValue() {
@@ -235,7 +241,7 @@ final class RecordColumnDecoder {
             var _ = values.skipBelow(END);
         }
         for (int slot = 0; slot < FIXED_SLOTS + shape.names().size(); slot++) {
-            if (shape.has(slot) && spans[2 * slot] < 0) {
+            if (shape.has(slot) && slotSpans[2 * slot] < 0) {
                 var _ = values.skipBelow(END);
             }
         }

@@ -37,6 +37,12 @@ import java.util.Optional;
  * in the body go to the values column.
  */
 final class RecordColumnEncoder {
+    /** The bit offset of the marker byte in a packed mark. */
+    private static final int MARKER_SHIFT = 16;
+
+    /** The bit offset of the marker's argument in a packed mark. */
+    private static final int ARGUMENT_SHIFT = 8;
+
     /** The length of "mm:ss". */
     private static final int CLOCK_CHARS = 5;
 
@@ -55,7 +61,7 @@ final class RecordColumnEncoder {
     private final ColumnWriter labels = new ColumnWriter(512);
     private final Map<Shape, Integer> shapes = new HashMap<>();
     private LokiStreamLabels senderLabels = LokiStreamLabels.NONE;
-    private int attributes;
+    private int attributeCount;
 
     // Scratch state for the record being encoded.
     private final List<String> slots = new ArrayList<>();
@@ -98,7 +104,7 @@ final class RecordColumnEncoder {
             previous = time;
             encoder.add(record);
         }
-        return encoder.attributes > ATTRIBUTES_MAX
+        return encoder.attributeCount > ATTRIBUTES_MAX
                 ? Optional.empty()
                 : ColumnBatch.encode(List.of(
                         List.of(encoder.times, encoder.shapeNumbers, encoder.patternIds),
@@ -111,9 +117,9 @@ final class RecordColumnEncoder {
         slots.add(entry.thread());
         slots.add(entry.traceId());
         slots.add(entry.spanId());
-        int fixedSlots = 0;
+        int presentFixedSlots = 0;
         for (int slot = 0; slot < FIXED_SLOTS; slot++) {
-            fixedSlots |= slots.get(slot).isEmpty() ? 0 : 1 << slot;
+            presentFixedSlots |= slots.get(slot).isEmpty() ? 0 : 1 << slot;
         }
         List<String> names = new ArrayList<>(entry.fields().size());
         entry.fields().forEach((name, value) -> {
@@ -122,7 +128,7 @@ final class RecordColumnEncoder {
                 slots.add(value);
             }
         });
-        attributes += names.size();
+        attributeCount += names.size();
         Shape shape = new Shape(
                 entry.format(),
                 entry.level(),
@@ -131,7 +137,7 @@ final class RecordColumnEncoder {
                 record.template(),
                 entry.lines(),
                 entry.continuation(),
-                fixedSlots,
+                presentFixedSlots,
                 names);
         Integer shapeNumber = shapes.putIfAbsent(shape, shapes.size());
         // Write 0 if the shape's definition follows, otherwise the 1-based number of the earlier shape.
@@ -153,10 +159,10 @@ final class RecordColumnEncoder {
         timeEnd = 0;
         markTime(text, entry.timeNanos());
         markMessage(text, isAscii, entry.message());
-        int first = markCount;
+        int firstValueMark = markCount;
         for (int slot = 0; slot < slots.size(); slot++) {
             boolean isSearched = slot < MARKED_SLOTS_MAX && (long) slot * body.length < SEARCHED_CHARS_MAX;
-            if (shape.has(slot) && !(isSearched && markValue(text, isAscii, slot, first))) {
+            if (shape.has(slot) && !(isSearched && markValue(text, isAscii, slot, firstValueMark))) {
                 addValue(slots.get(slot));
             }
         }
@@ -164,18 +170,23 @@ final class RecordColumnEncoder {
         int from = 0;
         for (int i = 0; i < markCount; i++) {
             int position = position(marks[i]);
-            int marker = (int) (marks[i] >> 16) & 0xff;
+            int marker = (int) (marks[i] >> MARKER_SHIFT) & 0xff;
             bodies.put(body, from, position);
             bodies.put(marker);
             if (marker == VALUE_START || marker == FRACTION) {
-                bodies.put((int) (marks[i] >> 8) & 0xff);
+                bodies.put((int) (marks[i] >> ARGUMENT_SHIFT) & 0xff);
             }
+            // Skip the body bytes that the marker replaces.
             from = position + ((int) marks[i] & 0xff);
         }
         bodies.put(body, from, body.length);
         bodies.put(END);
     }
 
+    /**
+     * Marks the timestamp's "mm:ss" and fraction digits in the body for replacement by CLOCK and FRACTION markers. The
+     * decoder restores them from the record's time.
+     */
     private void markTime(String text, long timeNanos) {
         RecordColumnFormat.clock(timeNanos, digits);
         int start = timeNanos == 0 ? -1 : text.indexOf(new String(digits, 0, CLOCK_CHARS, ISO_8859_1));
@@ -221,9 +232,9 @@ final class RecordColumnEncoder {
      * Marks the value if it occurs in the body as a whole word that overlaps no other value, and returns whether it
      * did.
      *
-     * @param first the index of the first value mark
+     * @param firstValueMark the index in {@link #marks} from which start and end marks of values alternate
      */
-    private boolean markValue(String text, boolean isAscii, int slot, int first) {
+    private boolean markValue(String text, boolean isAscii, int slot, int firstValueMark) {
         String needle = isAscii ? slots.get(slot) : utf8AsLatin1(slots.get(slot));
         int start = needle.isEmpty() ? -1 : text.indexOf(needle);
         for (int attempt = 0;
@@ -234,7 +245,7 @@ final class RecordColumnEncoder {
                     && !isWordPart(text, end)
                     && !isInsideTimestamp(start)
                     && !isInsideTimestamp(end);
-            for (int i = first; i < markCount && canMark; i += 2) {
+            for (int i = firstValueMark; i < markCount && canMark; i += 2) {
                 canMark = end <= position(marks[i]) || start >= position(marks[i + 1]);
             }
             if (canMark) {
@@ -263,9 +274,13 @@ final class RecordColumnEncoder {
      * the marker, its argument and the number of body bytes that it replaces (8 bits each). At the same position, value
      * ends sort first and replacements last.
      */
-    private void mark(int position, int marker, int argument, int replaced) {
-        long rank = replaced > 0 ? 2 : marker == VALUE_END ? 0 : 1;
-        marks[markCount++] = (long) position << 32 | rank << 24 | (long) marker << 16 | (long) argument << 8 | replaced;
+    private void mark(int position, int marker, int argument, int replacedBytes) {
+        long rank = replacedBytes > 0 ? 2 : marker == VALUE_END ? 0 : 1;
+        marks[markCount++] = (long) position << 32
+                | rank << 24
+                | (long) marker << MARKER_SHIFT
+                | (long) argument << ARGUMENT_SHIFT
+                | replacedBytes;
     }
 
     private static int position(long mark) {
@@ -290,7 +305,7 @@ final class RecordColumnEncoder {
             labels.writeVarint(0);
             return;
         }
-        attributes += texts.size();
+        attributeCount += texts.size();
         labels.writeVarint(texts.size() + 1L);
         texts.forEach((name, value) -> {
             labels.writeString(JsonLineWriter.storedName(name));

@@ -23,10 +23,12 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Confined to one thread. Loads an hour of history with an incident, then places one order a second. Keys come from a fixed set, and
- * everything else has a retention limit, so the data is bounded.
+ * Simulates an online shop that fills the demo cluster with data. It loads an hour of history with a payment incident,
+ * then places one order a second. Keys come from a fixed set, and everything else has a retention limit, so the data is
+ * bounded. Confined to one thread.
  */
 public final class DemoShop {
+    private static final int SLOW_COMMAND_INTERVAL_SECONDS = 30;
     private static final int HISTORY_SECONDS = 3600;
     private static final int BATCH_SECONDS = 600;
     private static final int INCIDENT_START_SECOND = 2880;
@@ -47,6 +49,8 @@ public final class DemoShop {
     private final InstantSource clock = InstantSource.system();
     private final SplittableRandom random = new SplittableRandom(1);
     private final Set<String> failingTasks = new HashSet<>();
+
+    /** The number of orders so far, which also counts the simulated seconds. */
     private long orderCount;
 
     /** Takes the {@code HOST:PORT} addresses of all members, and a callback that prints messages for the user. */
@@ -85,6 +89,7 @@ public final class DemoShop {
                 JsonObject.of(
                         "username", "admin", "password", UUID.randomUUID().toString(), "roles", List.of("admin")));
         try (InputStream file = Objects.requireNonNull(DemoShop.class.getResourceAsStream("setup.txt"))) {
+            // Each line is a request "METHOD PATH BODY". An indented line continues the previous line.
             for (String line : new String(file.readAllBytes(), UTF_8)
                     .replaceAll("\\R +", "")
                     .lines()
@@ -118,7 +123,8 @@ public final class DemoShop {
                 }
             }
             api.post(PROJECT + "/logs?source=storefront", logs);
-            // API monitoring does not aggregate requests that are half an hour late.
+            // Send only the last two batches, because API monitoring does not aggregate requests that are half an hour
+            // late.
             if (orderCount > HISTORY_SECONDS - 2 * BATCH_SECONDS) {
                 api.post(PROJECT + "/requests", requests);
             }
@@ -133,7 +139,7 @@ public final class DemoShop {
     }
 
     private void tick() throws InterruptedException {
-        if (orderCount % 30 == 0) {
+        if (orderCount % SLOW_COMMAND_INTERVAL_SECONDS == 0) {
             for (String address : respAddresses) {
                 runTask("the Redis client of " + address, () -> sendSlowCommands(address));
             }

@@ -66,6 +66,7 @@ public final class GroupDiscovery {
         String lastWarning = "";
         while (true) {
             SignedGrid.Status status = grid.status();
+            // The grace period does not run while the grid is still starting.
             if (!status.running() && status.failure().isEmpty()) {
                 startNanos = System.nanoTime();
             }
@@ -95,6 +96,7 @@ public final class GroupDiscovery {
     public DiscoveredMembers tryDiscover() throws IOException {
         checkGridDirectory();
         ShardGroupNameClient registry = registry(grid, raftClient);
+        // A placement lists the group's members, and says whether they bootstrap the group or this node joins it.
         Placement placement = config.group().equals(GridConfig.FIRST_GROUP)
                 ? new Placement(registry.firstGroup(), /* bootstraps= */ false)
                 : registry.requestPlacement(config.group(), self);

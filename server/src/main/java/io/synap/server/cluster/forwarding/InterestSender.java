@@ -24,8 +24,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers the subscriptions of this node's clients with the leader: each key once, with its subscriber count. When a
- * link comes up, all keys are sent. Only one batch is in flight at a time, so changes to a key coalesce. Thread-safe.
+ * Registers the subscriptions of this node's clients with the leader, over the persistent member link. A key identifies
+ * one subscription target, and is sent with its subscriber count. When a link comes up, all keys are sent (the initial
+ * sync). Only one batch is in flight at a time, so changes to a key coalesce. Thread-safe.
  *
  * @see InterestReceiver
  */
@@ -41,12 +42,15 @@ public abstract class InterestSender<K> implements MemberLink.Handler {
 
     // Guarded by this.
     private final Map<K, Integer> subscriberCounts = new LinkedHashMap<>();
+
+    /** The keys whose current subscriber count has not been sent on this link. */
     private final SequencedSet<K> dirtyKeys = new LinkedHashSet<>();
+
     private final List<Waiter> waiters = new ArrayList<>();
     private @Nullable MemberLink link;
-    private long sentKeys;
-    private long initialKeys;
-    private boolean inFlight;
+    private long sentKeyCount;
+    private long initialKeyCount;
+    private boolean isBatchInFlight;
     private boolean initialSyncDone;
 
     protected InterestSender(DataNode node, MemberLink.Kind kind) {
@@ -90,36 +94,37 @@ public abstract class InterestSender<K> implements MemberLink.Handler {
         if (subscriberCounts.merge(key, delta, Integer::sum) == 0) {
             subscriberCounts.remove(key);
         }
-        if (link != null && dirtyKeys.add(key) && !inFlight) {
+        if (link != null && dirtyKeys.add(key) && !isBatchInFlight) {
             sendBatch(link);
         }
     }
 
     /** Completes when the leader has all changes so far, or fails with NO_LEADER; null if there is nothing to wait for. */
     public final synchronized @Nullable CompletionStage<Void> registered() {
-        if (!isFollowing() || (link != null && !inFlight)) {
+        if (!isFollowing() || (link != null && !isBatchInFlight)) {
             return null;
         }
         while (!waiters.isEmpty() && waiters.getFirst().confirmed.isDone()) {
             waiters.removeFirst();
         }
         CompletableFuture<Void> confirmed = new CompletableFuture<>();
-        waiters.add(new Waiter(sentKeys + dirtyKeys.size(), confirmed));
+        waiters.add(new Waiter(sentKeyCount + dirtyKeys.size(), confirmed));
         return confirmed
                 .orTimeout(LeaderTracker.LEADER_WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS)
                 .exceptionallyCompose(_ -> CompletableFuture.failedFuture(new SynapException(ErrorCode.NO_LEADER)));
     }
 
     private void sendBatch(MemberLink leaderLink) {
-        inFlight = true;
+        isBatchInFlight = true;
         var _ = leaderLink.send(kind, InterestReceiver.encode(out -> {
             while (!dirtyKeys.isEmpty() && out.size() < BATCH_BYTES) {
                 K key = dirtyKeys.removeFirst();
                 out.writeInt(subscriberCounts.getOrDefault(key, 0));
                 write(key, out);
-                sentKeys++;
+                sentKeyCount++;
             }
-            out.writeInt(sentKeys < initialKeys ? InterestReceiver.INCOMPLETE : InterestReceiver.COMPLETE);
+            // The batch's end marker tells the leader whether it has all initial keys.
+            out.writeInt(sentKeyCount < initialKeyCount ? InterestReceiver.INCOMPLETE : InterestReceiver.COMPLETE);
         }));
     }
 
@@ -128,15 +133,17 @@ public abstract class InterestSender<K> implements MemberLink.Handler {
         onLinkUp(openedLink);
         link = openedLink;
         dirtyKeys.addAll(subscriberCounts.keySet());
-        sentKeys = 0;
-        initialKeys = dirtyKeys.size();
+        sentKeyCount = 0;
+        initialKeyCount = dirtyKeys.size();
         initialSyncDone = false;
-        waiters.replaceAll(waiter -> new Waiter(initialKeys, waiter.confirmed));
+        // Counting restarts with each link, and the initial sync covers all earlier changes.
+        waiters.replaceAll(waiter -> new Waiter(initialKeyCount, waiter.confirmed));
         sendBatch(openedLink);
     }
 
     @Override
     public final void onMessage(MemberLink leaderLink, ByteBuffer message) {
+        // An empty message acknowledges the batch in flight.
         if (!message.hasRemaining()) {
             onBatchAcknowledged(leaderLink).forEach(waiter -> waiter.confirmed.complete(null));
             return;
@@ -149,12 +156,12 @@ public abstract class InterestSender<K> implements MemberLink.Handler {
     }
 
     private synchronized List<Waiter> onBatchAcknowledged(MemberLink leaderLink) {
-        if (!initialSyncDone && sentKeys >= initialKeys) {
+        if (!initialSyncDone && sentKeyCount >= initialKeyCount) {
             initialSyncDone = true;
             onInitialSyncDone();
         }
-        List<Waiter> confirmed = takeWaiters(sentKeys);
-        inFlight = false;
+        List<Waiter> confirmed = takeWaiters(sentKeyCount);
+        isBatchInFlight = false;
         if (!dirtyKeys.isEmpty()) {
             sendBatch(leaderLink);
         }

@@ -109,6 +109,7 @@ public final class LeaderRouter {
         this.vertx = vertx;
         this.context = context;
         LeaderTracker leaderTracker = node.leadership();
+        // A standalone server has no tracker. OWN is an alias for the number of this node's group.
         if (leaderTracker != null) {
             leaderTracker.onLeader(name ->
                     context.runOnContext(changed -> abortRequestsToFormerLeaders(ShardGroupTopology.OWN, name)));
@@ -150,6 +151,7 @@ public final class LeaderRouter {
 
     /** Aborts the in-flight requests to groups that have had no leader for too long. */
     private void abortLeaderlessRequests(LeaderTracker leaderTracker, long nowNanos) {
+        // This node's group has a leader if another member leads, or this node does.
         if (leaderTracker.otherLeader() != null || !node.isNonLeaderMember()) {
             leaderSeenNanos.put(ShardGroupTopology.OWN, nowNanos);
         }
@@ -165,6 +167,10 @@ public final class LeaderRouter {
         });
     }
 
+    /**
+     * Renews the tickets in flight, keeps this node's session on the leader alive, and expires the sessions of other
+     * members on this node.
+     */
     private void sweepSessions(LeaderTracker leaderTracker) {
         // Abort the requests whose session has ended. The leader has closed their connections, but during a partition
         // this node would not notice.
@@ -210,40 +216,42 @@ public final class LeaderRouter {
      * @param request executed locally if this node's own group serves the shard
      */
     public void findLeader(int shard, Request request) {
+        // This pseudo-shard addresses the leader of this node's own group.
         if (shard == ShardGroupTopology.LEADER) {
             findLeader(request);
         } else {
-            poll(shard, request, deadline());
+            pollShardLeader(shard, request, deadline());
         }
     }
 
-    private void poll(int shard, Request request, long deadline) {
+    private void pollShardLeader(int shard, Request request, long deadline) {
         int group = node.groups().servingGroup(shard);
         Server leader = node.groups().leader(group);
         Runnable retry = () -> {
+            // Report that the cached leader of this group may be outdated.
             node.groups().suspect(group);
-            vertx.setTimer(LeaderTracker.LEADER_POLL_MILLIS, timer -> poll(shard, request, deadline));
+            vertx.setTimer(LeaderTracker.LEADER_POLL_MILLIS, timer -> pollShardLeader(shard, request, deadline));
         };
-        decide(request, group == node.groups().ownGroup(), leader, retry, deadline);
+        routeOrRetry(request, group == node.groups().ownGroup(), leader, retry, deadline);
     }
 
     /** Polls for the leader of this node's group, until the request's deadline. */
     public void findLeader(Request request) {
-        poll(request, deadline());
+        pollOwnLeader(request, deadline());
     }
 
     private static long deadline() {
         return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
     }
 
-    private void poll(Request request, long deadline) {
+    private void pollOwnLeader(Request request, long deadline) {
         LeaderTracker leaderTracker = node.leadership();
         Server leader = leaderTracker == null ? null : leaderTracker.otherLeader();
-        Runnable retry = () -> scheduleRetry(() -> poll(request, deadline));
-        decide(request, node.role() == ReplicationRole.PRIMARY, leader, retry, deadline);
+        Runnable retry = () -> scheduleRetry(() -> pollOwnLeader(request, deadline));
+        routeOrRetry(request, node.role() == ReplicationRole.PRIMARY, leader, retry, deadline);
     }
 
-    private static void decide(
+    private static void routeOrRetry(
             Request request, boolean isLocal, @Nullable Server leader, Runnable retry, long deadline) {
         if (isLocal) {
             request.executeLocally();
@@ -265,6 +273,7 @@ public final class LeaderRouter {
     public void acquireTicket(Server leader, Consumer<Ticket> onSuccess, Runnable retry) {
         int ownGroup = node.groups().ownGroup();
         int group = leader.group() == ShardGroupTopology.OWN ? ownGroup : leader.group();
+        // The last argument says whether the target group's feature level supports sessions.
         CompletableFuture<Ticket> ticket = Objects.requireNonNull(node.leadership())
                 .sessionClient()
                 .requestTicket(leader, ownGroup, node.groups().allows(group, FeatureLevel.MEMBER_SESSIONS));

@@ -46,7 +46,10 @@ public final class MemberLinkConnector implements MemberLinks.Client {
     private @Nullable Server target;
 
     private @Nullable MemberLinkSocket link;
+
+    /** The number of the latest connection attempt. Callbacks of earlier attempts are ignored. */
     private long latestAttempt;
+
     private long lastContactNanos = System.nanoTime();
     private long lastLinkedNanos = lastContactNanos;
     private boolean probing;
@@ -69,12 +72,16 @@ public final class MemberLinkConnector implements MemberLinks.Client {
                 .links()
                 .asLeader()
                 .setHandler(MemberLink.Kind.FENCE, new ReadFenceResponder(node, VertxInternals.eventLoop(context)));
-        Runnable scheduleUpdate = () -> context.runOnContext(_ -> update());
+        Runnable scheduleUpdate = () -> context.runOnContext(_ -> reconcileLink());
         leaderTracker.onChange(scheduleUpdate);
         node.onServingChange(0, scheduleUpdate);
-        context.owner().setPeriodic(RETRY_MILLIS, _ -> update());
+        context.owner().setPeriodic(RETRY_MILLIS, _ -> reconcileLink());
     }
 
+    /**
+     * Returns whether links are usable: the cluster's feature level supports them, and the leader, if known, has an
+     * HTTP port.
+     */
     @Override
     public boolean isEnabled() {
         Server leader = leaderTracker.leader();
@@ -106,6 +113,8 @@ public final class MemberLinkConnector implements MemberLinks.Client {
             probing = true;
             var _ = fence.request().whenComplete((_, failure) -> {
                 probing = false;
+                // A successful probe proves contact as of the time it was sent, unless a later contact is already
+                // recorded.
                 lastContactNanos = failure == null && nowNanos - lastContactNanos > 0 ? nowNanos : lastContactNanos;
             });
         }
@@ -121,7 +130,8 @@ public final class MemberLinkConnector implements MemberLinks.Client {
                         && leaderTracker.stalenessMillis() > LeaderTracker.LEADER_WAIT_MILLIS_MAX);
     }
 
-    private void update() {
+    /** Checks the leader contact, and reconnects if the leader has changed or the link was lost. */
+    private void reconcileLink() {
         checkContact(System.nanoTime());
         Server leader = leaderTracker.leader();
         Server desiredTarget =
@@ -145,12 +155,13 @@ public final class MemberLinkConnector implements MemberLinks.Client {
 
     private void onSocketOpened(MemberLinkSocket.Upgraded socket, Server leader, long attempt) {
         if (attempt != latestAttempt) {
-            socket.close().run();
+            socket.closeConnection().run();
             return;
         }
         MemberLinkSocket openedLink = new MemberLinkSocket(
                 socket, context, leader.name(), leaderTracker.links().asMember());
         link = openedLink;
+        // The leader sends its first heartbeat only when it accepts writes.
         openedLink.firstHeartbeat().onSuccess(_ -> {
             lastContactNanos = System.nanoTime();
             cutOff = false;

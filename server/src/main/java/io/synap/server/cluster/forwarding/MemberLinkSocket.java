@@ -29,37 +29,50 @@ public final class MemberLinkSocket implements MemberLink {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberLinkSocket.class);
     private static final List<Kind> KINDS = List.of(Kind.values());
+
+    /** The backpressure threshold of the send queue. Above {@link #QUEUED_BYTES_MAX} the link is closed. */
     private static final int WRITABLE_BYTES_MAX = 4 << 20;
+
     private static final long QUEUED_BYTES_MAX = RetainedHeapLimit.scaled(64 << 20);
     private static final int FRAME_BYTES_MAX = 1 << 30;
     private static final int SILENT_SECONDS_MAX = 10;
 
     /** An HTTP connection after the upgrade, and how to close it. */
-    public record Upgraded(NetSocket socket, Runnable close) {}
+    public record Upgraded(NetSocket socket, Runnable closeConnection) {}
 
     private final NetSocket socket;
-    private final Runnable close;
+    private final Runnable closeConnection;
     private final Context context;
     private final String peer;
+
+    /** The handlers of this end of the link, which is either the member's or the leader's. */
     private final MemberLinks.Side side;
+
     private final RecordParser parser = RecordParser.newFixed(Integer.BYTES);
     private final Promise<Void> firstHeartbeat = Promise.promise();
     private final Promise<Void> ended = Promise.promise();
     private final long heartbeatTimerId;
     private boolean expectsBody;
-    private boolean up;
-    private boolean down;
+
+    /** Set by {@link #start} and never cleared. Periodic heartbeats are sent from then on. */
+    private boolean started;
+
+    /** Set when the link has ended or this leader has stepped down. Incoming frames are ignored from then on. */
+    private boolean receiveClosed;
+
     private boolean peerResigned;
     private int silentSeconds;
 
     // Guarded by this.
     private @Nullable Buffer batch;
     private long queuedBytes;
-    private boolean closed;
+
+    /** Whether {@link #send} refuses further messages. */
+    private boolean sendClosed;
 
     MemberLinkSocket(Upgraded upgraded, Context context, String peer, MemberLinks.Side side) {
         this.socket = upgraded.socket();
-        this.close = upgraded.close();
+        this.closeConnection = upgraded.closeConnection();
         this.context = context;
         this.peer = peer;
         this.side = side;
@@ -86,7 +99,7 @@ public final class MemberLinkSocket implements MemberLink {
     }
 
     boolean isUp() {
-        return up;
+        return started;
     }
 
     void sendHeartbeat() {
@@ -97,9 +110,9 @@ public final class MemberLinkSocket implements MemberLink {
     void resign() {
         var _ = send(Kind.CONTROL, new byte[1]);
         synchronized (this) {
-            closed = true;
+            sendClosed = true;
         }
-        down = true;
+        receiveClosed = true;
         side.onClose(this);
     }
 
@@ -109,7 +122,7 @@ public final class MemberLinkSocket implements MemberLink {
 
     /** Marks the link as up and notifies the handlers. */
     void start() {
-        up = true;
+        started = true;
         side.onOpen(this);
     }
 
@@ -117,14 +130,14 @@ public final class MemberLinkSocket implements MemberLink {
         if (++silentSeconds > SILENT_SECONDS_MAX) {
             LOG.info("the member link with {} was silent for {} seconds", peer, SILENT_SECONDS_MAX);
             closeNow();
-        } else if (up) {
+        } else if (started) {
             sendHeartbeat();
         }
     }
 
     /** Handles the parser's output, which alternates between a length prefix and a frame body. */
     private void onRecord(Buffer chunk) {
-        if (down) {
+        if (receiveClosed) {
             return;
         }
         try {
@@ -159,11 +172,11 @@ public final class MemberLinkSocket implements MemberLink {
     @SuppressWarnings(
             "EnumOrdinal") // Ordinals are stable on the wire, because kinds are only added at the end of the enum.
     public synchronized boolean send(Kind kind, byte[] message) {
-        if (!closed && queuedBytes > QUEUED_BYTES_MAX) {
+        if (!sendClosed && queuedBytes > QUEUED_BYTES_MAX) {
             LOG.warn("closing the member link with {}: its send queue is full", peer);
             close();
         }
-        if (closed) {
+        if (sendClosed) {
             return false;
         }
         if (batch == null) {
@@ -200,25 +213,25 @@ public final class MemberLinkSocket implements MemberLink {
 
     @Override
     public synchronized boolean isWritable() {
-        return !closed && queuedBytes <= WRITABLE_BYTES_MAX;
+        return !sendClosed && queuedBytes <= WRITABLE_BYTES_MAX;
     }
 
     @Override
     public synchronized void close() {
-        closed = true;
+        sendClosed = true;
         context.runOnContext(_ -> closeNow());
     }
 
     /** Closes the socket and notifies the handlers. Idempotent; must run on the event loop. */
     void closeNow() {
         synchronized (this) {
-            closed = true;
+            sendClosed = true;
         }
-        down = true;
+        receiveClosed = true;
         if (ended.tryComplete()) {
             flush();
             context.owner().cancelTimer(heartbeatTimerId);
-            close.run();
+            closeConnection.run();
             side.onClose(this);
         }
     }

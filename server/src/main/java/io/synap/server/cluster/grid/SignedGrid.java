@@ -89,7 +89,10 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     private volatile Map<Long, Peer> peers = Map.of();
 
     private volatile List<GridNode> others = List.of();
+
+    /** Whether the last directory from the transport contained this node. */
     private volatile boolean listsSelf;
+
     private volatile int foreignNodes;
     private volatile String failure = "";
     private volatile BooleanSupplier isSuspended = () -> false;
@@ -149,10 +152,12 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
         } catch (IOException | RuntimeException | LinkageError e) {
             failure = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();
             LOG.debug("the grid has failed", e);
-            // After a restart within the process, the former grid can hold the ports for a moment.
+            // Do not warn of the first failures: after a restart within the process, the former grid can hold the ports
+            // for a moment.
             if (++consecutiveFailures == FAILURES_BEFORE_WARNING + 1) {
                 LOG.warn("the grid is not running; retrying with backoff: {}", failure);
             }
+            // Exponential backoff. The exponent is capped at 8, so that the shift cannot overflow.
             return Math.min(RETRY_MILLIS_MAX, RETRY_MILLIS << Math.min(consecutiveFailures, Byte.SIZE));
         }
     }
@@ -212,6 +217,8 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
             return;
         }
         Peer sender = message == null ? null : peers.get(message.incarnation());
+        // Reject a message with an invalid signature, from an unknown node, or whose sequence is not above the sender's
+        // last.
         if (message == null
                 || sender == null
                 || sender.lastSequence().getAndAccumulate(message.sequence(), Math::max) >= message.sequence()) {

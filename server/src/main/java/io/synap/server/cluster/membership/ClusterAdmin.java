@@ -25,7 +25,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The admin operations of a cluster: status, drain and membership changes. Thread-safe; its methods never block. */
+/**
+ * The admin operations of a cluster: status, drain (leadership transfer), membership changes, shard migration and
+ * rebalancing. A shard group is one Raft group that owns some of the shards; a spare is a non-voting standby server.
+ * Thread-safe; its methods never block.
+ */
 public final class ClusterAdmin {
     private static final long ELECTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -38,7 +42,7 @@ public final class ClusterAdmin {
     private final RebalanceClient rebalanceClient;
     private final ShardLeaderClientFactory clientFactory;
 
-    /** @param self the name of this member */
+    /** Creates the admin interface of one member. @param self the name of this member */
     public ClusterAdmin(RaftGroupClient raftClient, String self, DataNode node) {
         this.clientFactory = new ShardLeaderClientFactory(node, raftClient);
         this.groupAdmin = new ShardGroupAdmin(clientFactory);
@@ -66,6 +70,7 @@ public final class ClusterAdmin {
         Objects.requireNonNull(clientFactory.node().leadership())
                 .servers()
                 .forEach(server -> ports.put(server.name(), server.ports().http()));
+        // The empty name excludes no member.
         return raftClient.otherMembers("").stream()
                 .map(member -> member.host() + ":" + ports.getOrDefault(member.name(), ports.getOrDefault(self, 0)))
                 .distinct()
@@ -80,7 +85,7 @@ public final class ClusterAdmin {
      */
     public record Overview(
             ClusterStatus status, Map<String, MemberCapabilities> capabilities, Map<String, MemberStatus> responses) {
-        /** The highest feature level that a member knows. */
+        /** Returns the highest feature level (cluster-wide format version) that any member reports as active. */
         public int featureLevel() {
             return capabilities.values().stream()
                     .mapToInt(MemberCapabilities::level)
@@ -157,6 +162,7 @@ public final class ClusterAdmin {
                 ensureMember(status, member);
             }
             String leader = status.leader();
+            // No transfer is needed if the successor leads already, or the member to drain is not the leader.
             if (member == null ? leader.equals(successor) : !leader.equals(member)) {
                 return false;
             }
@@ -206,52 +212,68 @@ public final class ClusterAdmin {
         });
     }
 
-    /** See {@link ShardGroupAdmin#list}. */
+    /** Fetches the status of all shard groups from their leaders. */
     public CompletionStage<List<ShardGroupAdmin.GroupOverview>> groups() {
         return runAsync(groupAdmin::list);
     }
 
-    /** See {@link ShardGroupAdmin#add}. */
+    /**
+     * Adds an empty cluster as a shard group, and completes with its group number.
+     *
+     * @param members some or all of its members, separated by commas, in the format of {@code cluster.nodes}
+     */
     public CompletionStage<Integer> addGroup(String members) {
         return runAsync(() -> groupAdmin.add(members));
     }
 
-    /** See {@link ShardGroupAdmin#remove}. */
+    /** Removes a shard group that owns no shards. */
     public CompletionStage<Boolean> removeGroup(int groupNumber) {
         return runAsync(() -> groupAdmin.remove(groupNumber));
     }
 
-    /** See {@link ShardGroupAdmin#takeOver}. */
+    /**
+     * Makes the target group serve, as empty shards, all shards that no reachable group owns. Completes with their
+     * count.
+     *
+     * @param lostGroups the groups that are declared permanently lost; all others must respond
+     */
     public CompletionStage<Integer> takeOver(int targetGroup, List<Integer> lostGroups) {
         return runAsync(() -> groupAdmin.takeOver(targetGroup, lostGroups));
     }
 
-    /** See {@link ShardGroupAdmin#stopWaiting}. */
+    /**
+     * Makes a group that was restored from a backup stop waiting for groups that are temporarily down. Always completes
+     * with 0, the number of shards taken over.
+     */
     public CompletionStage<Integer> stopWaiting(int restoredGroup, List<Integer> downGroups) {
         return runAsync(() -> groupAdmin.stopWaiting(restoredGroup, downGroups));
     }
 
-    /** See {@link ShardGroupAdmin#discard}. */
+    /** Deletes a group's stale copies of shards that other groups have taken over, and completes with their count. */
     public CompletionStage<Integer> discard(int group) {
         return runAsync(() -> groupAdmin.discard(group));
     }
 
-    /** See {@link ShardGroupAdmin#move}. */
+    /** Migrates a shard. Completes with false if the target group already owns it. */
     public CompletionStage<Boolean> move(int shard, int targetGroup) {
         return runAsync(() -> groupAdmin.move(shard, targetGroup));
     }
 
-    /** See {@link RebalanceClient#start}. */
+    /**
+     * Starts a rebalance, or only plans it in a dry run.
+     *
+     * @param excludedGroups the groups that must end up with no shards
+     */
     public CompletionStage<Rebalance> rebalance(List<Integer> excludedGroups, boolean isDryRun) {
         return runAsync(() -> rebalanceClient.start(excludedGroups, isDryRun));
     }
 
-    /** See {@link RebalanceClient#status}. */
+    /** Fetches the running or the last rebalance. */
     public CompletionStage<Rebalance> rebalanceStatus() {
         return runAsync(rebalanceClient::status);
     }
 
-    /** See {@link RebalanceClient#cancel}. */
+    /** Cancels the running rebalance. Its current migration still finishes. */
     public CompletionStage<Rebalance> cancelRebalance() {
         return runAsync(rebalanceClient::cancel);
     }
@@ -310,6 +332,7 @@ public final class ClusterAdmin {
         });
     }
 
+    /** Runs a blocking task on a virtual thread, and maps an I/O failure to CLUSTER_REFUSED. */
     private static <T> CompletionStage<T> runAsync(IoTask<T> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
         Thread.ofVirtual().name("synap-cluster-admin").start(() -> {

@@ -113,13 +113,16 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
     private final DivergenceDetector divergenceDetector;
     private final MemberCapabilitiesCache capabilitiesCache;
-    private final MemberStatusPoller poller;
+    private final MemberStatusPoller statusPoller;
     private final LeadershipTransfer transfer;
     private final ShardGroupRpcServer shardGroupRpcServer;
     private final LongAdder leaderChanges = new LongAdder();
 
-    // Confined to the thread that checks the leader.
+    // Decides when a slow or full disk justifies another leadership transfer attempt. Confined to the thread that
+    // checks the leader.
     private final DiskHandoverPolicy diskPolicy = new DiskHandoverPolicy(System::nanoTime);
+
+    /** The last attempt to transfer leadership because of the disk. Confined to the same thread. */
     private CompletableFuture<Void> diskTransfer = CompletableFuture.completedFuture(null);
 
     /**
@@ -131,7 +134,10 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     private final CountDownLatch closing = new CountDownLatch(1);
     /** The followers that this leader has logged as unreachable. */
     private final Set<String> unreachableMembers = ConcurrentHashMap.newKeySet();
-    /** Ratis can elect this member before {@link #start} has set {@link #raftNode}. */
+    /**
+     * Released at the end of {@link #start}. Needed because Ratis can elect this member before {@link #raftNode} is
+     * set.
+     */
     private final CountDownLatch started = new CountDownLatch(1);
 
     public ClusterMemberRuntime(Dependencies dependencies) {
@@ -148,7 +154,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 member -> submitRoleChange(() -> startFullSync(member, /* diverged= */ true)));
         this.capabilitiesCache = new MemberCapabilitiesCache(
                 dependencies.raftClient(), leaderTracker.self(), dependencies.capabilities());
-        this.poller = new MemberStatusPoller(dependencies.raftClient(), node, capabilitiesCache);
+        this.statusPoller = new MemberStatusPoller(dependencies.raftClient(), node, capabilitiesCache);
         this.transfer = new LeadershipTransfer(node, log, capabilitiesCache);
         this.shardGroupRpcServer = new ShardGroupRpcServer(
                 node, dependencies.raftClient(), storage().log());
@@ -162,7 +168,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         leaderTracker.add(new LeaderTracker.Server(
                 self, ownMember.host(), dependencies.clientPorts().get(), leaderTracker.token()));
         if (!AppliedIndex.isMember(storage().directory())) {
-            poller.markBootstrapping();
+            statusPoller.markBootstrapping();
         }
         shardGroupRpcServer.start();
         log.onStepDown(reason -> submitRoleChange(() -> stepDown(reason)));
@@ -188,7 +194,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         Thread.ofVirtual()
                 .name("synap-certificate-check")
                 .start(() -> dependencies.raftClient().checkCertificate(ownMember));
-        poller.start();
+        statusPoller.start();
         Thread.ofVirtual().name("synap-leader-check").start(this::monitorLeader);
         started.countDown();
     }
@@ -228,7 +234,10 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         if (node.role() != ReplicationRole.PRIMARY || status.successors().isEmpty() || !diskTransfer.isDone()) {
             return;
         }
+        // The disk counts as slow if followers with much faster disks could form a quorum.
         boolean isSlow = !diskLatencies().fasterQuorum().isEmpty();
+        // The reserve is the free space that history files must leave. It matters only if streams need to write such
+        // files.
         boolean isBelowReserve = !historyFiles.hasDiskSpace() && node.history().needsDiskSpace();
         Reason reason = diskPolicy.nextAttempt(isSlow, log.capacity() != LogCapacity.ENOUGH, isBelowReserve);
         if (reason != null) {
@@ -356,7 +365,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         }
         closing.countDown();
         divergenceDetector.close();
-        poller.close();
+        statusPoller.close();
         shardGroupRpcServer.close();
         RaftNode currentRaftNode = raftNode;
         if (currentRaftNode != null) {
@@ -373,6 +382,10 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         }
     }
 
+    /**
+     * Runs a leadership transfer on the role change thread. It succeeds without effect if this member is not the
+     * leader.
+     */
     private CompletableFuture<Void> transferAsync(Request request) {
         CompletableFuture<Void> result = new CompletableFuture<>();
         submitRoleChange(() -> {
@@ -420,12 +433,16 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                         + " larger member takes over; raise memory.max, or delete data");
             }
             try {
-                poller.onElected();
+                statusPoller.onElected();
+                // With cluster.keep_data the data may come from a backup, so shard ownership must be checked with the
+                // other groups.
                 shardGroupRpcServer.onElected(dependencies.config().keepData());
-                int level = poller.levelAtElection();
+                // The feature level is the cluster-wide format version. Enable it locally before the first client
+                // write; storing it requires the primary role.
+                int level = statusPoller.levelAtElection();
                 node.featureLevel().confirm(level);
                 node.become(ReplicationRole.PRIMARY);
-                poller.raiseLevel(level);
+                statusPoller.raiseLevel(level);
             } catch (IOException error) {
                 log.stepDown(error);
             }
@@ -464,7 +481,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         try {
             for (int attempt = 1; leaderTracker.isLeader(name); attempt++) {
                 try {
-                    MemberStatus response = poller.syncWithLeader(name);
+                    MemberStatus response = statusPoller.syncWithLeader(name);
                     ClientPorts ports = response.clients();
                     String host = dependencies.raftClient().member(name).host();
                     leaderTracker.add(new LeaderTracker.Server(name, host, ports, response.token()));
@@ -578,7 +595,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
         @Override
         public CompletableFuture<byte[]> handleRpc(ByteBuffer request) {
-            return shardGroupRpcServer.handle(request);
+            return shardGroupRpcServer.decodeAndDispatch(request);
         }
 
         @Override

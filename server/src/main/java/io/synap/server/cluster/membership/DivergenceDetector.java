@@ -33,10 +33,13 @@ import org.slf4j.LoggerFactory;
  */
 final class DivergenceDetector implements AutoCloseable {
     /** Identifies a digest entry by its leader's term and its number within that term. */
-    private record Check(long term, long number) {}
+    private record DigestCheck(long term, long number) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(DivergenceDetector.class);
+
+    /** Each step digests one shard, so that all shards are covered once a minute. */
     private static final long STEP_MILLIS = TimeUnit.MINUTES.toMillis(1) / HashSlots.SHARDS;
+
     private static final int STEPS_PER_REPORT = 5;
     private static final int CHECKS_REMEMBERED = 1_024;
 
@@ -45,13 +48,13 @@ final class DivergenceDetector implements AutoCloseable {
     private final ReplicatedLog log;
     private final LeaderTracker leaderTracker;
     private final Consumer<String> fullSync;
-    private final Map<String, Long> reports = new ConcurrentHashMap<>();
+    private final Map<String, Long> reportCounts = new ConcurrentHashMap<>();
     private final CountDownLatch closing = new CountDownLatch(1);
     private final Thread thread = Thread.ofVirtual().name("synap-comparison").unstarted(this::run);
     /** The most recent checks in which this member matched the leader. Guarded by itself. */
-    private final ArrayDeque<Check> matchedChecks = new ArrayDeque<>();
+    private final ArrayDeque<DigestCheck> matchedChecks = new ArrayDeque<>();
     /** The most recent check that failed; null unless this member has diverged. */
-    private volatile @Nullable Check mismatch;
+    private volatile @Nullable DigestCheck mismatch;
     /** Consecutive matching checks of the current leader. Confined to the thread that applies entries. */
     private int consecutiveMatches;
 
@@ -87,7 +90,7 @@ final class DivergenceDetector implements AutoCloseable {
 
     /** Returns the number of divergence reports that this leader has received from each member. */
     Map<String, Long> reports() {
-        return reports;
+        return reportCounts;
     }
 
     /**
@@ -99,19 +102,19 @@ final class DivergenceDetector implements AutoCloseable {
             if (raftClient.otherMembers(leaderTracker.self()).stream()
                     .anyMatch(other -> other.name().equals(member))) {
                 LOG.error("the data of the member {} differs from the data of this leader", member);
-                reports.merge(member, 1L, Long::sum);
+                reportCounts.merge(member, 1L, Long::sum);
             }
             return log.term() == term;
         }
         synchronized (matchedChecks) {
-            return matchedChecks.contains(new Check(term, number));
+            return matchedChecks.contains(new DigestCheck(term, number));
         }
     }
 
     private void run() {
         try {
             for (long step = 0; !closing.await(STEP_MILLIS, TimeUnit.MILLISECONDS); step++) {
-                Check failedCheck = mismatch;
+                DigestCheck failedCheck = mismatch;
                 try {
                     if (node.role() == ReplicationRole.PRIMARY) {
                         appendDigest((int) (step % HashSlots.SHARDS), step / HashSlots.SHARDS);
@@ -127,17 +130,22 @@ final class DivergenceDetector implements AutoCloseable {
         }
     }
 
-    private void appendDigest(int index, long round) {
+    /**
+     * Appends the digest of one shard to the log.
+     *
+     * @param round the number of completed passes over all shards, which selects the sample
+     */
+    private void appendDigest(int shardIndex, long round) {
         if (!log.hasCapacity(ShardDigest.BYTES)) {
             return;
         }
-        Shard shard = node.engine().shard(index);
+        Shard shard = node.engine().shard(shardIndex);
         shard.lock();
         try {
             if (node.role() == ReplicationRole.PRIMARY) {
                 ShardDigestRange range = shard.sampleRange(round);
                 log.append(new ShardDigest(
-                        index,
+                        shardIndex,
                         shard.sequence(),
                         range,
                         shard.digest(range),
@@ -158,7 +166,7 @@ final class DivergenceDetector implements AutoCloseable {
         } finally {
             shard.unlock();
         }
-        Check currentCheck = new Check(log.term(), log.lastEntryNumber());
+        DigestCheck currentCheck = new DigestCheck(log.term(), log.lastEntryNumber());
         if (currentCheck.term() != comparedTerm) {
             comparedTerm = currentCheck.term();
             consecutiveMatches = 0;
@@ -180,14 +188,14 @@ final class DivergenceDetector implements AutoCloseable {
         leaderTracker.links().setDiverged(true);
     }
 
-    private void recordMatch(Check check) {
+    private void recordMatch(DigestCheck check) {
         synchronized (matchedChecks) {
             if (matchedChecks.size() == CHECKS_REMEMBERED) {
                 matchedChecks.remove();
             }
             matchedChecks.add(check);
         }
-        Check failedCheck = mismatch;
+        DigestCheck failedCheck = mismatch;
         // If this member matches a later leader in all shards, the former leader had diverged, not this member.
         if (failedCheck != null && failedCheck.term() != check.term() && consecutiveMatches >= HashSlots.SHARDS) {
             mismatch = null;
@@ -196,7 +204,7 @@ final class DivergenceDetector implements AutoCloseable {
     }
 
     /** Reports the mismatch to the other members, and starts a full sync if a majority matches the leader. */
-    private void resolveDivergence(Check failedCheck) {
+    private void resolveDivergence(DigestCheck failedCheck) {
         LeaderTracker.Server leader = leaderTracker.otherLeader();
         if (leader == null || log.term() != failedCheck.term()) {
             return;
@@ -213,6 +221,7 @@ final class DivergenceDetector implements AutoCloseable {
                 LOG.debug("{} does not say whether its data differs", other.name(), e);
             }
         }
+        // Require a majority of all members, counting this one.
         if (2 * matching > others.size() + 1) {
             fullSync.accept(leader.name());
         } else {

@@ -135,8 +135,8 @@ final class LeadershipTransfer {
         MemberDiskLatencies diskLatencies = raftNode.diskLatencies();
         List<String> successors = selectSuccessors(status, request, diskLatencies);
         stopWrites(request);
-        // Other shard groups fence (reject) the requests of a leader once its successor contacts them. Stop reporting
-        // as the leader, so that this member's in-flight requests can complete.
+        // Other shard groups reject a leader's in-flight requests once its successor contacts them. Announce that this
+        // member is no longer the leader, so that its requests count as a follower's and can complete.
         MemberSessionClient sessions = Objects.requireNonNull(node.leadership()).sessionClient();
         sessions.setLeadingTerm(SessionHeartbeat.NOT_LEADING);
         long startNanos = System.nanoTime();
@@ -154,8 +154,9 @@ final class LeadershipTransfer {
         boolean useShortTimeout =
                 request.reason() == Reason.SHUTDOWN || 2 * diskLatencies.ownMillis() > SLOW_COMMIT_TIMEOUT_MILLIS;
         boolean committed = log.prepareTransfer(useShortTimeout ? COMMIT_TIMEOUT_MILLIS : SLOW_COMMIT_TIMEOUT_MILLIS);
-        // The LeaderStallWatchdog can have ended the leadership during the wait.
+        // A watchdog ends the leadership of a stalled leader, and may have done so during the wait.
         boolean isStillLeader = committed || raftNode.status().leader().equals(status.leader());
+        // If a quorum of followers has much faster disks, the commit is blocked by this member's own disk.
         boolean waitsForOwnDisk = !committed && !diskLatencies.fasterQuorum().isEmpty();
         if (request.reason() != Reason.SHUTDOWN && (!isStillLeader || waitsForOwnDisk)) {
             // This member will not complete its requests to other shard groups, so the successor must fence them.
@@ -168,6 +169,8 @@ final class LeadershipTransfer {
             return;
         }
         if (committed) {
+            // If this node cannot serve its clients as a follower, disconnect all except the client that requested the
+            // transfer.
             if (!LeaderForwardingPolicy.servesOwnClients(node)) {
                 var _ = node.clients().disconnect(client -> client.id() != request.clientId());
             }
@@ -194,6 +197,7 @@ final class LeadershipTransfer {
      * would consider this leader failed, and abort its in-flight requests.
      */
     private void awaitStepDownAcks(long deadlineNanos) {
+        // This counts the members whose link to this leader is still open. They acknowledge by closing it.
         AtomicInteger dependents =
                 Objects.requireNonNull(node.leadership()).links().dependents();
         while (dependents.get() > 0 && System.nanoTime() - deadlineNanos < 0) {
@@ -201,6 +205,10 @@ final class LeadershipTransfer {
         }
     }
 
+    /**
+     * Switches the node to the role LOADING, which accepts no writes. Waits for long-running scripts until the request
+     * expires.
+     */
     private void stopWrites(Request request) throws IOException {
         if (request.isExpired()) {
             throw new IOException("the leader is busy, and has not started the leadership transfer; retry later");
@@ -274,6 +282,7 @@ final class LeadershipTransfer {
      * order.
      */
     private static List<String> votersInRoundRobinOrder(ClusterStatus status) {
+        // All up-to-date voters tie on lag. Among them, names that sort before the leader's come first.
         Comparator<String> byLag = Comparator.comparingLong(name ->
                 Math.max(UP_TO_DATE_LAG_MAX, status.member(name).orElseThrow().lag()));
         return status.successors().stream()
@@ -282,6 +291,10 @@ final class LeadershipTransfer {
                 .toList();
     }
 
+    /**
+     * Returns whether a successor's limit holds the data. If not, the limit must be larger than this member's for
+     * OUT_OF_MEMORY, and otherwise not smaller.
+     */
     private boolean hasEnoughMemory(long limitBytes, Reason reason) {
         long ownLimitBytes = capabilitiesCache.own().memoryBytesMax();
         return limitBytes >= node.budget().usedBytes()

@@ -63,12 +63,17 @@ public final class MemberFullSync implements AutoCloseable {
     /** Whether the source was a member of this cluster at the last check. */
     private boolean isSourceMember;
 
-    /** Whether a member has accepted this server's data since the start. */
-    private boolean isAccepted;
+    /**
+     * Whether a member has streamed its log to this server since the start, which proves that the local data belongs to
+     * this cluster.
+     */
+    private boolean isDataAccepted;
 
     private boolean hasLoggedStandby;
     private boolean hasLoggedMissingFiles;
     private boolean hasLoggedMissingEntries;
+
+    /** The remaining polls at the short interval after the link to the leader was lost. */
     private int fastPollsLeft;
 
     /**
@@ -97,6 +102,7 @@ public final class MemberFullSync implements AutoCloseable {
         this.restart = restart;
     }
 
+    /** Creates the policy that decides whether this server may become a voter. */
     static VoterPromotion promotion(ClusterConfig config, ReplicationStorage storage) {
         return new VoterPromotion(storage.files(), storage.directory(), config.spare(), config.replaceAfterSeconds());
     }
@@ -108,17 +114,18 @@ public final class MemberFullSync implements AutoCloseable {
     private void run() {
         MemberStatus catchUpTarget = null;
         String clusterId = raftClient.id();
-        // The first check is due at once: it fetches the token that the source can require.
+        // The first source check is due at once, because it fetches the authentication token that the source may
+        // require.
         long lastCheckNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(SOURCE_CHECK_MILLIS);
         try (leaderTracker) {
             leaderTracker.start();
             while (awaitPoll()) {
-                isAccepted |= isStreamingFromMember();
-                SpareLeaderTracker.LeaderView view =
-                        leaderTracker.poll(storage().sequences(), isAccepted);
-                if (isReplicationStalled(view)
+                isDataAccepted |= isStreamingFromMember();
+                SpareLeaderTracker.LeaderView leaderView =
+                        leaderTracker.poll(storage().sequences(), isDataAccepted);
+                if (isReplicationStalled(leaderView)
                         || System.nanoTime() - lastCheckNanos > TimeUnit.MILLISECONDS.toNanos(SOURCE_CHECK_MILLIS)) {
-                    switchSourceIfLost(view);
+                    switchSourceIfLost(leaderView);
                     lastCheckNanos = System.nanoTime();
                 }
                 if (!clusterId.equals(raftClient.id())) {
@@ -128,16 +135,18 @@ public final class MemberFullSync implements AutoCloseable {
                     catchUpTarget = null;
                     continue;
                 }
+                // The role becomes REPLICA only when the copied data is consistent.
                 if (node.role() != ReplicationRole.REPLICA) {
                     continue;
                 }
-                if (view == null && isNeededForElection()) {
+                // A null view means that no leader has responded, so the target must come from another member.
+                if (leaderView == null && isNeededForElection()) {
                     catchUpTarget = fetchMemberStatus(true);
                 } else if (catchUpTarget == null) {
-                    catchUpTarget = view == null ? fetchMemberStatus(false) : view.memberStatus();
+                    catchUpTarget = leaderView == null ? fetchMemberStatus(false) : leaderView.memberStatus();
                 }
                 if (catchUpTarget != null && hasCaughtUpWith(catchUpTarget)) {
-                    ClusterStatus status = view == null ? fetchClusterStatus() : view.status();
+                    ClusterStatus status = leaderView == null ? fetchClusterStatus() : leaderView.status();
                     AppliedIndex index = Objects.requireNonNull(catchUpTarget.appliedIndex());
                     if (status != null
                             && hasClusterData(status)
@@ -162,9 +171,9 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     /**
-     * Sleeps until the next poll, and returns false once closed. After the connection to the leader is lost, it polls
-     * faster to find the next leader, which delays publishes only briefly for this server's subscribers to register
-     * again.
+     * Sleeps until the next poll, and returns false once closed. After the link to the leader is lost, it polls faster
+     * for a while. The next leader holds back published messages only briefly, and this server must register its
+     * subscribers within that time.
      */
     private boolean awaitPoll() throws InterruptedException {
         for (long waitedMillis = 0; waitedMillis < POLL_MILLIS; waitedMillis += LeaderTracker.LEADER_POLL_MILLIS) {
@@ -192,8 +201,8 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     /** Whether a leader exists but replication from the source has stalled, so that subscribers get no events. */
-    private boolean isReplicationStalled(SpareLeaderTracker.@Nullable LeaderView view) {
-        return view != null
+    private boolean isReplicationStalled(SpareLeaderTracker.@Nullable LeaderView leaderView) {
+        return leaderView != null
                 && node.role() == ReplicationRole.REPLICA
                 && (!replication.isConnected()
                         || !Objects.requireNonNull(node.leadership()).hasLeaderContact());
@@ -217,6 +226,7 @@ public final class MemberFullSync implements AutoCloseable {
         return isSourceMember && replication.isStreaming();
     }
 
+    /** Returns whether the cluster lists this server already, or needs another voter. */
     private boolean canVote(ClusterStatus status) {
         try {
             if (status.member(self).isPresent()
@@ -269,13 +279,13 @@ public final class MemberFullSync implements AutoCloseable {
      * Switches to another source if the current one has been unreachable for some time, is cut off from the leader, or
      * has changed its port.
      */
-    private void switchSourceIfLost(SpareLeaderTracker.@Nullable LeaderView view) throws IOException {
+    private void switchSourceIfLost(SpareLeaderTracker.@Nullable LeaderView leaderView) throws IOException {
         String candidateAddress = null;
         String token = "";
         isSourceMember = false;
         for (ClusterMember member : raftClient.otherMembers(self)) {
             try {
-                if ((view != null && view.isUnreachable(member.name()))
+                if ((leaderView != null && leaderView.isUnreachable(member.name()))
                         || raftClient.discover(member) != RaftGroupClient.BootstrapStage.EXISTS) {
                     continue;
                 }
@@ -298,10 +308,10 @@ public final class MemberFullSync implements AutoCloseable {
             }
         }
         failedSourceChecks++;
-        if (failedSourceChecks == FAILED_CHECKS_BEFORE_WARNING && view != null && !isAccepted) {
+        if (failedSourceChecks == FAILED_CHECKS_BEFORE_WARNING && leaderView != null && !isDataAccepted) {
             LOG.warn("no member has all data of this server; if its data directory is from another cluster, empty it");
         }
-        if (candidateAddress == null || (failedSourceChecks < FAILED_CHECKS_MAX && !isReplicationStalled(view))) {
+        if (candidateAddress == null || (failedSourceChecks < FAILED_CHECKS_MAX && !isReplicationStalled(leaderView))) {
             return;
         }
         LOG.info(
@@ -376,6 +386,7 @@ public final class MemberFullSync implements AutoCloseable {
                 self,
                 node.groups().ownGroup(),
                 status.term());
+        // An empty primary address ends the replica mode.
         storeAndRestart(persistence.replicaOfState().withPrimary("", /* replaceData= */ false));
     }
 

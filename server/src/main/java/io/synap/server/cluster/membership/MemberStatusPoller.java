@@ -43,6 +43,7 @@ final class MemberStatusPoller implements AutoCloseable {
      */
     private static final long ROUND_MILLIS = 250;
 
+    /** A follower syncs its clock and compares limits once in this many rounds, which is every ten seconds. */
     private static final int ROUNDS_PER_COMPARISON = 40;
 
     /** Spares report only to the leader, and find a newly elected leader within this time. */
@@ -83,13 +84,16 @@ final class MemberStatusPoller implements AutoCloseable {
         return node.featureLevel().get() == bootstrapLevel && !capabilitiesCache.isAnyBelow(FeatureLevel.MAX);
     }
 
+    /**
+     * Returns whether this member has led long enough for every spare to have reported. A bootstrap needs no such wait.
+     */
     private boolean knowsAllSpares() {
         return node.role() == ReplicationRole.PRIMARY
                 && (isBootstrapping() || System.nanoTime() - electedNanos > SPARE_DISCOVERY_NANOS);
     }
 
     void start() {
-        Thread.ofVirtual().name("synap-other-members").start(this::run);
+        Thread.ofVirtual().name("synap-other-members").start(this::pollFeatureLevelAndLeader);
         Thread.ofVirtual().name("synap-running-members").start(this::pollLiveMembers);
     }
 
@@ -135,11 +139,11 @@ final class MemberStatusPoller implements AutoCloseable {
             }
         }
         // Report a member with a full disk only if no majority has space; "" means none.
-        node.history().setFullMember(2 * membersWithSpace > others.size() + 1 ? "" : fullMember);
+        node.history().setMemberWithFullDisk(2 * membersWithSpace > others.size() + 1 ? "" : fullMember);
         return liveMembers;
     }
 
-    private void run() {
+    private void pollFeatureLevelAndLeader() {
         try {
             for (int round = 1;
                     !closing.await(ROUND_MILLIS, TimeUnit.MILLISECONDS);
@@ -148,7 +152,7 @@ final class MemberStatusPoller implements AutoCloseable {
                 try {
                     if (leaderTracker.isLeader(leaderTracker.self())) {
                         if (knowsAllSpares()) {
-                            raiseLevel(commonLevel());
+                            raiseLevel(commonFeatureLevel());
                         }
                     } else if (leader != null && round == 0) {
                         compareLimits(syncWithLeader(leader.name()).capabilities(), leader.name());
@@ -176,6 +180,11 @@ final class MemberStatusPoller implements AutoCloseable {
         return response;
     }
 
+    /**
+     * Adopts the leader's time, unless the leader has changed meanwhile.
+     *
+     * @param ageMillisMax the maximum age of the reading, which is the round-trip time
+     */
     private synchronized void followTime(String leader, ClusterTime time, long ageMillisMax) {
         if (leaderTracker.isLeader(leader)) {
             node.time().follow(time, ageMillisMax);
@@ -230,15 +239,15 @@ final class MemberStatusPoller implements AutoCloseable {
     }
 
     /**
-     * Returns the feature level that this member can use from its first command as the leader. It exceeds the stored
-     * level only during the bootstrap, which waits for starting members, so that a cluster whose members all run the
-     * same version refuses no command.
+     * Returns the feature level that this member can use from its first command as the leader. Normally that is the
+     * stored level. During a bootstrap, it waits briefly for all members and returns their common level, so that a
+     * fresh cluster supports all commands at once.
      */
     int levelAtElection() {
         long deadline = System.nanoTime() + MEMBER_START_TIMEOUT_NANOS;
         while (isBootstrapping() && System.nanoTime() - deadline < 0 && closing.getCount() > 0) {
             try {
-                return commonLevel();
+                return commonFeatureLevel();
             } catch (IOException e) {
                 LOG.debug("cannot fetch the feature level of a member", e);
                 LockSupport.parkNanos(RETRY_NANOS);
@@ -248,7 +257,7 @@ final class MemberStatusPoller implements AutoCloseable {
     }
 
     /** The highest feature level that all members and spares understand. */
-    private int commonLevel() throws IOException {
+    private int commonFeatureLevel() throws IOException {
         int level = FeatureLevel.MAX;
         if (node.featureLevel().allows(level)) {
             return level;

@@ -32,11 +32,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicated settings of a cluster, stored in one system record. Thread-safe. Any member sends its changes to the
- * leader of group 1, and each member applies its own group's copy of the record.
+ * The replicated settings of a cluster, stored in one system record (an internal, Raft-replicated value). Thread-safe.
+ * Any member sends its changes to the leader of shard group 1. The other groups pull the record from there, and each
+ * member applies its own group's copy.
  *
- * <p>A direct change always overwrites the stored value. A pending change, which a member applied locally because it
- * could not be replicated yet, overwrites only an older value.
+ * <p>A direct change, for which a client is waiting, always overwrites the stored value. A pending change, which a
+ * member applied locally because it could not be replicated yet, overwrites only a value with an older timestamp.
  */
 public final class ReplicatedSettingsStore {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedSettingsStore.class);
@@ -72,7 +73,7 @@ public final class ReplicatedSettingsStore {
     public void connect(GlobalStateSync sync) {
         sync.rpc().on(READ_RPC, in -> handleRead(sync, in));
         sync.rpc().on(WRITE_RPC, in -> handleWrite(sync, in));
-        sync.onPull(RECORD, () -> pull(sync));
+        sync.onPull(RECORD, () -> pullFromFirstGroup(sync));
         sync.schedulePeriodic("pending settings", () -> {
             Map<String, TimedValue> pending = liveSettings.pending();
             if (sync.isEnabled()
@@ -114,14 +115,15 @@ public final class ReplicatedSettingsStore {
                 LeaderTracker.LEADER_WAIT_MILLIS_MAX - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
         Supplier<byte[]> attempt = RpcAttempts.newRequest();
         try {
-            Map<String, TimedValue> committed =
-                    read(sync.rpc().callWithRetry(() -> ShardGroupTopology.FIRST, timeoutMillis, WRITE_RPC, out -> {
+            Map<String, TimedValue> committed = readValues(
+                    sync.rpc().callWithRetry(() -> ShardGroupTopology.FIRST, timeoutMillis, WRITE_RPC, out -> {
                         out.writeBoolean(direct);
-                        write(out, changes);
+                        writeValues(out, changes);
                         out.write(attempt.get());
                     }));
             sync.notifyGroups(RECORD);
-            // A follower applies the commit a moment later, and its client must read its own write.
+            // Wait until the local record contains the committed values, so that merging them changes nothing. A
+            // follower applies the commit a moment later, and its client must read its own write.
             await(
                     LeaderTracker.STALENESS_MILLIS_MAX,
                     () -> storedValues().equals(mergeWithStored(committed, /* direct= */ false)));
@@ -153,16 +155,17 @@ public final class ReplicatedSettingsStore {
 
     private Body handleWrite(GlobalStateSync sync, DataInputStream in) throws IOException, InterruptedException {
         await(FEATURE_LEVEL_TIMEOUT_MILLIS, sync::isEnabled);
+        // This throws unless all members support replicated settings.
         node.featureLevel().use(FeatureLevel.SHARED_STATE, /* isMember= */ true);
         writeLock.lockInterruptibly();
         try {
             boolean direct = in.readBoolean();
-            Map<String, TimedValue> values = mergeWithStored(read(in), direct);
+            Map<String, TimedValue> values = mergeWithStored(readValues(in), direct);
             if (attempts.isSuperseded(in)) {
                 throw new IOException("a later attempt of this change has arrived before");
             }
             store(values);
-            return out -> write(out, values);
+            return out -> writeValues(out, values);
         } catch (SynapException e) {
             if (node.role() != ReplicationRole.PRIMARY) {
                 // The sender retries the RPC on the next leader.
@@ -174,20 +177,21 @@ public final class ReplicatedSettingsStore {
         }
     }
 
+    /** Responds with the stored values. If they differ from the caller's, it first waits until they are committed. */
     private Body handleRead(GlobalStateSync sync, DataInputStream in) throws IOException, InterruptedException {
         Map<String, TimedValue> values = storedValues();
-        if (!values.equals(read(in))) {
+        if (!values.equals(readValues(in))) {
             sync.rpc().awaitCommitted();
         }
-        return out -> write(out, values);
+        return out -> writeValues(out, values);
     }
 
-    private void pull(GlobalStateSync sync) throws IOException, InterruptedException {
+    private void pullFromFirstGroup(GlobalStateSync sync) throws IOException, InterruptedException {
         writeLock.lockInterruptibly();
         try {
             Map<String, TimedValue> localValues = storedValues();
-            Map<String, TimedValue> firstGroupValues =
-                    read(sync.rpc().call(ShardGroupTopology.FIRST, READ_RPC, out -> write(out, localValues)));
+            Map<String, TimedValue> firstGroupValues = readValues(
+                    sync.rpc().call(ShardGroupTopology.FIRST, READ_RPC, out -> writeValues(out, localValues)));
             if (!firstGroupValues.equals(localValues)) {
                 store(firstGroupValues);
             }
@@ -197,7 +201,7 @@ public final class ReplicatedSettingsStore {
     }
 
     private void store(Map<String, TimedValue> values) throws IOException, InterruptedException {
-        Bytes encoded = Bytes.of(ShardGroupRpcCodec.encode(out -> write(out, values)));
+        Bytes encoded = Bytes.of(ShardGroupRpcCodec.encode(out -> writeValues(out, values)));
         GlobalStateSync.await(node.records().put(RECORD, encoded, SystemRecordService.ANY_VERSION));
         LOG.info("the replicated settings are {}", values);
     }
@@ -209,6 +213,10 @@ public final class ReplicatedSettingsStore {
         notifyAll();
     }
 
+    /**
+     * Returns the stored values with the changes applied. A winning change gets a timestamp after that of the value it
+     * replaces.
+     */
     private Map<String, TimedValue> mergeWithStored(Map<String, TimedValue> changes, boolean direct) {
         Map<String, TimedValue> values = new TreeMap<>(storedValues());
         changes.forEach((path, change) ->
@@ -221,14 +229,14 @@ public final class ReplicatedSettingsStore {
         try {
             return record == null
                     ? Map.of()
-                    : read(new DataInputStream(
+                    : readValues(new DataInputStream(
                             new ByteArrayInputStream(record.value().toArray())));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static void write(DataOutputStream out, Map<String, TimedValue> values) throws IOException {
+    private static void writeValues(DataOutputStream out, Map<String, TimedValue> values) throws IOException {
         out.writeInt(values.size());
         for (var entry : values.entrySet()) {
             ShardGroupRpcCodec.write(out, entry.getKey());
@@ -237,7 +245,7 @@ public final class ReplicatedSettingsStore {
         }
     }
 
-    private static Map<String, TimedValue> read(DataInputStream in) throws IOException {
+    private static Map<String, TimedValue> readValues(DataInputStream in) throws IOException {
         Map<String, TimedValue> values = new TreeMap<>();
         for (int remaining = in.readInt(); remaining > 0; remaining--) {
             values.put(

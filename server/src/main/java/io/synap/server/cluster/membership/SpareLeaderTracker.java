@@ -47,7 +47,7 @@ final class SpareLeaderTracker implements Closeable {
     private record CatchUpTarget(LeaderView view, long nanos) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(SpareLeaderTracker.class);
-    private static final long AGE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.STALENESS_MILLIS_MAX);
+    private static final long STALENESS_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.STALENESS_MILLIS_MAX);
     /**
      * How long another spare may use this spare's name. The leader lists a stopped spare for a few seconds, so a spare
      * that restarts at another address briefly conflicts with its own former entry.
@@ -67,7 +67,7 @@ final class SpareLeaderTracker implements Closeable {
     /** The last time at which no name conflict was seen. */
     private long nameUniqueNanos = System.nanoTime();
     /** The last time at which the local data was up to date. Read by any thread. */
-    private volatile long freshNanos = System.nanoTime() - AGE_NANOS_MAX;
+    private volatile long freshNanos = System.nanoTime() - STALENESS_NANOS_MAX;
 
     /**
      * Creates the tracker, without starting it.
@@ -124,6 +124,7 @@ final class SpareLeaderTracker implements Closeable {
     }
 
     private SpareToLeaderConnection connect() throws IOException {
+        // Before the first successful poll, learn the cluster's id and members from any member that responds.
         for (ClusterMember other : raftClient.otherMembers(self.name())) {
             try {
                 if (lastView != null || raftClient.discover(other) == RaftGroupClient.BootstrapStage.EXISTS) {
@@ -143,6 +144,10 @@ final class SpareLeaderTracker implements Closeable {
         return leaderConnection;
     }
 
+    /**
+     * Fetches the leader's state, publishes its address for forwarding, and sets the next catch-up target if none is
+     * pending.
+     */
     private LeaderView fetchView(SpareToLeaderConnection leaderConnection) throws IOException {
         ClusterMember leader = leaderConnection.leader();
         long startNanos = System.nanoTime();

@@ -37,7 +37,7 @@ public final class RebalanceClient {
      * @param isDryRun whether to plan only
      */
     public Rebalance start(List<Integer> drainedGroups, boolean isDryRun) throws IOException {
-        return call(RebalanceCoordinator.START, out -> {
+        return call(RebalanceCoordinator.START_RPC, out -> {
             RebalanceCodec.writeNumbers(out, drainedGroups);
             out.writeBoolean(isDryRun);
         });
@@ -45,12 +45,12 @@ public final class RebalanceClient {
 
     /** The running or the last rebalance. */
     public Rebalance status() throws IOException {
-        return call(RebalanceCoordinator.STATUS, Body.NONE);
+        return call(RebalanceCoordinator.STATUS_RPC, Body.NONE);
     }
 
     /** Cancels the running rebalance; its current migration still finishes. */
     public Rebalance cancel() throws IOException {
-        return call(RebalanceCoordinator.CANCEL, Body.NONE);
+        return call(RebalanceCoordinator.CANCEL_RPC, Body.NONE);
     }
 
     private Rebalance call(String rpcName, Body body) throws IOException {

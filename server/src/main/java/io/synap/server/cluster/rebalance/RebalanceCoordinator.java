@@ -39,9 +39,9 @@ import org.slf4j.LoggerFactory;
  * and a joining group therefore only drop the pending moves.
  */
 public final class RebalanceCoordinator {
-    static final String START = "start rebalance";
-    static final String STATUS = "rebalance status";
-    static final String CANCEL = "cancel rebalance";
+    static final String START_RPC = "start rebalance";
+    static final String STATUS_RPC = "rebalance status";
+    static final String CANCEL_RPC = "cancel rebalance";
 
     private static final Logger LOG = LoggerFactory.getLogger(RebalanceCoordinator.class);
     private static final long INTERVAL_MILLIS = 500;
@@ -81,10 +81,10 @@ public final class RebalanceCoordinator {
      */
     public static MetricSource start(ShardGroupRpcClient rpc, ShardGroupAdmin admin, boolean isAutomatic) {
         RebalanceCoordinator coordinator = new RebalanceCoordinator(rpc, admin, isAutomatic);
-        rpc.on(START, coordinator::handleStart);
-        rpc.on(STATUS, _ -> coordinator.respond(coordinator.store.get()));
+        rpc.on(START_RPC, coordinator::handleStart);
+        rpc.on(STATUS_RPC, _ -> coordinator.respond(coordinator.store.get()));
         rpc.on(
-                CANCEL,
+                CANCEL_RPC,
                 _ -> coordinator.respond(
                         coordinator.store.change(last -> last.isRunning() ? last.withState(State.CANCELLED) : last)));
         var _ = rpc.run(coordinator::run);
@@ -98,6 +98,7 @@ public final class RebalanceCoordinator {
         List<Integer> drainedGroups =
                 RebalanceCodec.readNumbers(in).stream().distinct().sorted().toList();
         boolean isDryRun = in.readBoolean();
+        // This throws unless all members support rebalancing.
         node.featureLevel().use(FeatureLevel.REBALANCE, /* isMember= */ true);
         List<Integer> groupNumbers = allGroups();
         if (!groupNumbers.containsAll(drainedGroups) || drainedGroups.containsAll(groupNumbers)) {
@@ -116,6 +117,7 @@ public final class RebalanceCoordinator {
                     new Rebalance(0, State.PLANNED, /* isAutomatic= */ false, groupNumbers, drainedGroups, plan, ""));
         }
         State state = plan.moves().isEmpty() && !distribution.isMigrating() ? State.DONE : State.RUNNING;
+        // without() lists the groups to drain, and the empty string means that the rebalance waits for nothing.
         return respond(store.change(last -> last.isRunning()
                         && last.groups().equals(groupNumbers)
                         && last.without().equals(drainedGroups)
@@ -159,6 +161,7 @@ public final class RebalanceCoordinator {
             LOG.info("the groups {} have joined, so the shards are rebalanced", joined);
             var _ = store.change(last -> withJoinedGroups(last, joined));
         }
+        // Check the cached state first, so that an idle coordinator need not read the stored record.
         if (!store.cached().isRunning()) {
             return;
         }
@@ -172,7 +175,7 @@ public final class RebalanceCoordinator {
         if (!remaining.equals(rebalance.groups())) {
             updateIfRunning(rebalance, current -> current.withGroups(remaining));
         } else if (pending.isEmpty()) {
-            plan(rebalance);
+            replanOrFinish(rebalance);
         } else {
             migrate(rebalance, pending.getFirst());
         }
@@ -224,8 +227,8 @@ public final class RebalanceCoordinator {
                 .toList());
     }
 
-    private void plan(Rebalance rebalance) throws IOException, InterruptedException {
-        ShardDistribution distribution = measureOrWait(rebalance);
+    private void replanOrFinish(Rebalance rebalance) throws IOException, InterruptedException {
+        ShardDistribution distribution = measureOrRecordBlocker(rebalance);
         if (distribution == null) {
             return;
         }
@@ -265,13 +268,14 @@ public final class RebalanceCoordinator {
      * migration is running.
      */
     private void onFailure(Rebalance rebalance, Move move, String reason) throws IOException, InterruptedException {
-        if (!isActiveCoordinator() || measureOrWait(rebalance) == null) {
+        if (!isActiveCoordinator() || measureOrRecordBlocker(rebalance) == null) {
             retriedMove = null;
         } else if (!move.equals(retriedMove)) {
             retriedMove = move;
         } else {
             retriedMove = null;
             LOG.warn("the rebalance leaves shard {} in group {}: {}", move.shard(), move.from(), reason);
+            // Drop the pending moves too, so that the next step plans again without this shard.
             updateIfRunning(
                     rebalance,
                     current -> current.withMoveEnded(move, MoveState.FAILED, reason)
@@ -283,7 +287,8 @@ public final class RebalanceCoordinator {
      * Measures the shard sizes. While a group is unavailable or a shard is migrating, it records that reason in the
      * rebalance and returns null.
      */
-    private @Nullable ShardDistribution measureOrWait(Rebalance rebalance) throws IOException, InterruptedException {
+    private @Nullable ShardDistribution measureOrRecordBlocker(Rebalance rebalance)
+            throws IOException, InterruptedException {
         String reason;
         try {
             ShardDistribution distribution = measure(rebalance.groups(), rebalance.failedShards());

@@ -52,14 +52,17 @@ final class RebalancePlanner {
      */
     private static final double MOVE_FRACTION_MAX = 0.9;
 
-    /** A swap costs two migrations, so it must halve the difference. */
+    /**
+     * A swap costs two migrations, so it must at least halve the load difference. That holds if its net weight is
+     * between 1/4 and 3/4 of the difference.
+     */
     private static final double SWAP_FRACTION_MIN = 0.25;
 
     /** Below this total weight, shard sizes do not predict future sizes, and all shards count as almost empty. */
     private static final long TOTAL_BYTES_MIN = 256 << 10;
 
     /** A shard is almost empty below this fraction of the mean. */
-    private static final double ALMOST_EMPTY = 1.0 / 32;
+    private static final double ALMOST_EMPTY_FRACTION = 1.0 / 32;
 
     /**
      * A target is filled only to this fraction, which leaves headroom for writes. It does not apply to the shards of a
@@ -102,7 +105,8 @@ final class RebalancePlanner {
                 .toList();
         long total = shards.stream().mapToLong(Shard::weight).sum();
         largeShards = shards.stream()
-                .filter(shard -> total >= TOTAL_BYTES_MIN && shard.weight() >= ALMOST_EMPTY * total / HashSlots.SHARDS)
+                .filter(shard ->
+                        total >= TOTAL_BYTES_MIN && shard.weight() >= ALMOST_EMPTY_FRACTION * total / HashSlots.SHARDS)
                 .toList();
         shards.forEach(shard -> placement[shard.index()] = shard.group());
     }
@@ -140,8 +144,9 @@ final class RebalancePlanner {
         }
     }
 
+    /** Moves a shard out of a group being drained, to the first allowed target in this order. */
     private void drain(Shard shard, Comparator<Integer> order) {
-        if (!targets.contains(groupOf(shard))) {
+        if (!targets.contains(plannedGroupOf(shard))) {
             targets.stream().filter(to -> canMove(shard, to)).min(order).ifPresent(to -> placement[shard.index()] = to);
         }
     }
@@ -157,7 +162,7 @@ final class RebalancePlanner {
         double bestGain = 0;
         Map<Integer, Long> loads = loads();
         for (Shard shard : largeShards) {
-            long sourceLoad = loads.getOrDefault(groupOf(shard), 0L);
+            long sourceLoad = loads.getOrDefault(plannedGroupOf(shard), 0L);
             for (Map.Entry<Integer, Long> to : loads.entrySet()) {
                 long difference = sourceLoad - to.getValue();
                 // Moving weight w between groups whose loads differ by d lowers the sum of squares by 2w(d - w).
@@ -183,16 +188,17 @@ final class RebalancePlanner {
         double bestGain = 0;
         Map<Integer, Long> loads = loads();
         for (Shard larger : largeShards) {
-            long sourceLoad = loads.getOrDefault(groupOf(larger), 0L);
+            long sourceLoad = loads.getOrDefault(plannedGroupOf(larger), 0L);
             for (Shard smaller : largeShards) {
-                long difference = sourceLoad - loads.getOrDefault(groupOf(smaller), sourceLoad);
-                long bytes = larger.weight() - smaller.weight();
-                double gain = (double) bytes * (difference - bytes);
+                long difference = sourceLoad - loads.getOrDefault(plannedGroupOf(smaller), sourceLoad);
+                // A swap acts like a move of the difference between the two weights, so the same gain formula applies.
+                long netWeight = larger.weight() - smaller.weight();
+                double gain = (double) netWeight * (difference - netWeight);
                 if (difference > GOAL_SPREAD * sourceLoad
-                        && Math.min(bytes, difference - bytes) >= SWAP_FRACTION_MIN * difference
+                        && Math.min(netWeight, difference - netWeight) >= SWAP_FRACTION_MIN * difference
                         && gain > bestGain
-                        && canMove(larger, groupOf(smaller))
-                        && canMove(smaller, groupOf(larger))) {
+                        && canMove(larger, plannedGroupOf(smaller))
+                        && canMove(smaller, plannedGroupOf(larger))) {
                     best = List.of(larger, smaller);
                     bestGain = gain;
                 }
@@ -201,8 +207,8 @@ final class RebalancePlanner {
         if (best.isEmpty()) {
             return false;
         }
-        int first = groupOf(best.getFirst());
-        placement[best.getFirst().index()] = groupOf(best.getLast());
+        int first = plannedGroupOf(best.getFirst());
+        placement[best.getFirst().index()] = plannedGroupOf(best.getLast());
         placement[best.getLast().index()] = first;
         return true;
     }
@@ -223,7 +229,7 @@ final class RebalancePlanner {
                     break;
                 }
                 for (Shard shard : smallShards) {
-                    if (groupOf(shard) == from && !(isOverloaded && shard.weight() > 0) && canMove(shard, to)) {
+                    if (plannedGroupOf(shard) == from && !(isOverloaded && shard.weight() > 0) && canMove(shard, to)) {
                         placement[shard.index()] = to;
                         return true;
                     }
@@ -250,7 +256,7 @@ final class RebalancePlanner {
         if (target.featureLevel() < level) {
             return "group " + to + " does not have feature level " + level + "; upgrade it";
         }
-        Predicate<Shard> isIncoming = other -> groupOf(other) == to && other.group() != to;
+        Predicate<Shard> isIncoming = other -> plannedGroupOf(other) == to && other.group() != to;
         long incomingBytes = sum(shards, isIncoming, Shard::bytes);
         double fraction = targets.contains(shard.group()) ? FILL_FRACTION_MAX : 1;
         if (target.maxBytes() > 0
@@ -271,12 +277,13 @@ final class RebalancePlanner {
     private List<String> obstaclesTo(RebalancePlanner unconstrained) {
         TreeSet<String> obstacles = new TreeSet<>();
         for (Shard shard : shards) {
-            boolean isDraining = !targets.contains(groupOf(shard));
+            boolean isDraining = !targets.contains(plannedGroupOf(shard));
             if (targets.isEmpty()) {
                 obstacles.add("no group is left for the shards");
-            } else if (unconstrained.groupOf(shard) != groupOf(shard)
+            } else if (unconstrained.plannedGroupOf(shard) != plannedGroupOf(shard)
                     && (isDraining || largeShards.isEmpty() || largeShards.contains(shard))) {
-                Stream.ofNullable(obstacle(shard, unconstrained.groupOf(shard))).forEach(obstacles::add);
+                Stream.ofNullable(obstacle(shard, unconstrained.plannedGroupOf(shard)))
+                        .forEach(obstacles::add);
             }
         }
         return List.copyOf(obstacles);
@@ -284,11 +291,11 @@ final class RebalancePlanner {
 
     private List<Move> moves() {
         return shards.stream()
-                .filter(shard -> groupOf(shard) != shard.group())
+                .filter(shard -> plannedGroupOf(shard) != shard.group())
                 .map(shard -> new Move(
                         shard.index(),
                         shard.group(),
-                        groupOf(shard),
+                        plannedGroupOf(shard),
                         shard.bytes(),
                         MoveState.PENDING,
                         "",
@@ -296,6 +303,7 @@ final class RebalancePlanner {
                 .toList();
     }
 
+    /** Returns each group's shard count, memory bytes and disk bytes, before and after the plan. */
     private List<GroupShare> shares() {
         return groups.keySet().stream()
                 .map(group -> new GroupShare(
@@ -303,9 +311,9 @@ final class RebalancePlanner {
                         count(shard -> shard.group() == group),
                         sum(shards, shard -> shard.group() == group, Shard::bytes),
                         shardCount(group),
-                        sum(shards, shard -> groupOf(shard) == group, Shard::bytes),
+                        sum(shards, shard -> plannedGroupOf(shard) == group, Shard::bytes),
                         sum(shards, shard -> shard.group() == group, Shard::diskBytes),
-                        sum(shards, shard -> groupOf(shard) == group, Shard::diskBytes)))
+                        sum(shards, shard -> plannedGroupOf(shard) == group, Shard::diskBytes)))
                 .toList();
     }
 
@@ -313,7 +321,11 @@ final class RebalancePlanner {
         return Objects.requireNonNull(groups.get(number));
     }
 
-    private int groupOf(Shard shard) {
+    /**
+     * Returns the shard's group in the plan so far. In contrast, {@code shard.group()} is its group before the
+     * rebalance.
+     */
+    private int plannedGroupOf(Shard shard) {
         return placement[shard.index()];
     }
 
@@ -324,12 +336,13 @@ final class RebalancePlanner {
         return loads;
     }
 
+    /** Returns the total weight of the large shards that are planned for a group. */
     private long load(int group) {
-        return sum(largeShards, shard -> groupOf(shard) == group, Shard::weight);
+        return sum(largeShards, shard -> plannedGroupOf(shard) == group, Shard::weight);
     }
 
     private int shardCount(int group) {
-        return count(shard -> groupOf(shard) == group);
+        return count(shard -> plannedGroupOf(shard) == group);
     }
 
     private int count(Predicate<Shard> filter) {

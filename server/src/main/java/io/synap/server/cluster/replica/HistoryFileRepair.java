@@ -24,7 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches missing and damaged history files from other servers, on a dedicated thread. Thread-safe.
+ * Fetches missing and damaged history files (immutable files of older stream events) from other servers, called
+ * sources, on a dedicated thread. Thread-safe.
  *
  * <p>An attempt tries each source once. Files that reads are waiting for have priority. Failed attempts are retried
  * indefinitely, because a server with the file can return at any time. The backoff doubles up to five minutes, but is
@@ -58,6 +59,7 @@ final class HistoryFileRepair {
      * @param problems why each source did not supply all files
      */
     private record Attempt(int sources, int located, int responded, String problems) {
+        /** Returns whether every running source has responded, so that an immediate retry would not help. */
         boolean isConclusive() {
             return responded > 0 && responded == located;
         }
@@ -133,6 +135,7 @@ final class HistoryFileRepair {
         return failed.sum();
     }
 
+    /** Makes one repair attempt if any file is due. Returns the nanoseconds until the next call. */
     private long step() {
         HistoryFileSources fileSources = Objects.requireNonNull(sources);
         List<String> names = new ArrayList<>(fileSources.names());
@@ -186,6 +189,7 @@ final class HistoryFileRepair {
                 located++;
                 fetch(endpoint, missing);
                 responded++;
+                // This text is reported only for files that are still missing afterwards.
                 problems.add(name + ": it has no intact file either");
             } catch (IOException
                     | IllegalArgumentException
@@ -225,6 +229,7 @@ final class HistoryFileRepair {
         if (!missing.isEmpty()) {
             failed.increment();
         }
+        // Warn only when a file fails for the first time.
         if (!failures.keySet().containsAll(missing)) {
             LOG.warn(
                     "{} cannot be repaired yet, such as {}: {}",
@@ -232,10 +237,10 @@ final class HistoryFileRepair {
                     missing.getFirst(),
                     attempt.problems());
         }
-        fileIds.forEach(fileId -> recordOutcome(fileId, attempt));
+        fileIds.forEach(fileId -> recordFileOutcome(fileId, attempt));
     }
 
-    private void recordOutcome(HistoryFileId fileId, Attempt attempt) {
+    private void recordFileOutcome(HistoryFileId fileId, Attempt attempt) {
         WaitingRead read = waitingReads.get(fileId);
         if (store.isStored(fileId)) {
             failures.remove(fileId);

@@ -38,7 +38,10 @@ final class ReplicationPortListener {
     private final @Nullable ReplicaRegistry replicas;
     private final ReplicationClocks clocks;
     private final SecureRandom random;
-    private final Supplier<String> path;
+
+    /** Supplies the ids of the servers from the first primary to this server, with which replicas detect cycles. */
+    private final Supplier<String> replicationChain;
+
     private final Set<ReplicationThread> threads = ConcurrentHashMap.newKeySet();
     private final Runnable wake = this::wakeThreads;
 
@@ -52,13 +55,13 @@ final class ReplicationPortListener {
             @Nullable ReplicaRegistry replicas,
             ReplicationClocks clocks,
             SecureRandom random,
-            Supplier<String> path) {
+            Supplier<String> replicationChain) {
         this.dependencies = dependencies;
         this.storage = storage;
         this.replicas = replicas;
         this.clocks = clocks;
         this.random = random;
-        this.path = path;
+        this.replicationChain = replicationChain;
     }
 
     private void wakeThreads() {
@@ -103,7 +106,7 @@ final class ReplicationPortListener {
         TcpReplicationLink link = new TcpReplicationLink(socket);
         ReplicationStorage currentStorage = storage;
         ReplicaRegistry registry = replicas;
-        String refusal = refusal();
+        String refusal = refusalReason();
         if (currentStorage == null || registry == null || !refusal.isEmpty()) {
             ReplicationSender.refuse(link, refusal);
             return;
@@ -112,6 +115,7 @@ final class ReplicationPortListener {
         random.nextBytes(nonce);
         ReplicationSender sender = new ReplicationSender(currentStorage, registry, options(), clocks, link, nonce);
         ReplicationThread[] threadHolder = new ReplicationThread[1];
+        // The step function returns the delay until its next call, or -1 to end the thread.
         ReplicationThread thread = new ReplicationThread(
                 "synap-replica " + link.peer(),
                 () -> sender.isFinished() ? -1 : sender.step(),
@@ -126,10 +130,11 @@ final class ReplicationPortListener {
      * Returns why a replica is currently refused, or an empty string. The replica shows the text, in which "it" means
      * this server.
      */
-    private String refusal() {
+    private String refusalReason() {
         if (storage == null) {
             return "it stores nothing, and replicas need its log: set persistence.enabled there";
         }
+        // A standalone server with accounts needs a configured secret. A cluster member can use its token instead.
         if (dependencies.node().leadership() == null
                 && dependencies.needsSecret().getAsBoolean()) {
             return ReplicationSecret.REQUIRED;
@@ -151,7 +156,7 @@ final class ReplicationPortListener {
                         : dependencies.secret(),
                 () -> dependencies.config().get().bytesPerSecondMax(),
                 () -> dependencies.node().role() != ReplicationRole.PRIMARY,
-                path,
+                replicationChain,
                 dependencies.clientPorts(),
                 dependencies.node().featureLevel()::inUse,
                 wake);

@@ -109,7 +109,7 @@ public final class ReplicationService implements ReplicationAdmin {
 
     private volatile String sourceToken = "";
 
-    /** Guarded by this. */
+    /** Set by {@link #stopFollowing} when the server stops or is about to restart in another role. Guarded by this. */
     private boolean closed;
 
     public ReplicationService(Dependencies dependencies) {
@@ -213,7 +213,7 @@ public final class ReplicationService implements ReplicationAdmin {
                 dependencies.persistence().operations(),
                 listener.port(),
                 registry == null ? List.of() : registry.status(),
-                link == null ? leader() : link.receiver().status(),
+                link == null ? leaderAsPrimaryStatus() : link.receiver().status(),
                 link == null ? NO_PORTS : link.clientPorts());
     }
 
@@ -221,7 +221,7 @@ public final class ReplicationService implements ReplicationAdmin {
      * Describes the cluster's leader as the primary of a member, which has no {@link PrimaryLink}. Returns null if this
      * server is a primary.
      */
-    private @Nullable PrimaryStatus leader() {
+    private @Nullable PrimaryStatus leaderAsPrimaryStatus() {
         if (node.role() == ReplicationRole.PRIMARY) {
             return null;
         }
@@ -286,7 +286,7 @@ public final class ReplicationService implements ReplicationAdmin {
     @Override
     public CompletionStage<Boolean> follow(String address, boolean replace) {
         PeerAddress primaryAddress = PeerAddress.parse(address);
-        return runAsync(/* restarts= */ true, storage -> followNow(storage, primaryAddress, replace));
+        return runAsync(/* restarts= */ true, storage -> probeAndFollow(storage, primaryAddress, replace));
     }
 
     @Override
@@ -300,11 +300,17 @@ public final class ReplicationService implements ReplicationAdmin {
                     } catch (IOException e) {
                         throw cannotFollow(respAddress, e);
                     }
-                    return followNow(storage, replicationAddress, /* replace= */ false);
+                    return probeAndFollow(storage, replicationAddress, /* replace= */ false);
                 });
     }
 
-    private boolean followNow(ReplicationStorage storage, PeerAddress address, boolean replace) throws IOException {
+    /**
+     * Makes a trial handshake with the primary, and then stores the replica role. Returns false if nothing has changed.
+     *
+     * @param replace whether local data that is unrelated to the primary's may be discarded
+     */
+    private boolean probeAndFollow(ReplicationStorage storage, PeerAddress address, boolean replace)
+            throws IOException {
         ReplicaOfState current = dependencies.persistence().replicaOfState();
         if (current.primary().equals(address.toString()) && !replace) {
             return false;
@@ -317,6 +323,7 @@ public final class ReplicationService implements ReplicationAdmin {
         } catch (IOException e) {
             throw cannotFollow(address, e);
         }
+        // If the probe found local operations that the primary lacks, they must be discarded too.
         becomeReplica(address, replace || needsRollback);
         return true;
     }
@@ -345,7 +352,8 @@ public final class ReplicationService implements ReplicationAdmin {
         ReplicationPersistence persistence = dependencies.persistence();
         ReplicaOfState state = persistence.replicaOfState();
         if (node.role() == ReplicationRole.REPLICA) {
-            // The replica has caught up, possibly without reaching the sequences that it loaded at startup.
+            // completeAt holds the sequences from which the data counts as consistent. This replica is consistent
+            // already, even if it never reached them, so lower them to the applied sequences.
             state = state.afterFullSync(state.completeAt().min(persistence.applied()));
         }
         persistence.storeReplicaOfState(state.withPrimary(address, replace));

@@ -50,7 +50,7 @@ public final class ColocationRules {
     private ColocationRules() {}
 
     /** The shards that cannot migrate; bit i is shard i. All shards must be locked. */
-    static long pinned(DataNode node) {
+    static long pinnedShards(DataNode node) {
         boolean canShare = canShareTopics(node.groups());
         return constraints(node).stream()
                 .filter(constraint -> !(constraint.isTopic() && canShare))
@@ -116,6 +116,9 @@ public final class ColocationRules {
         });
     }
 
+    /**
+     * Returns a constraint for each unshared topic and each exclusive consumer group that spans more than one shard.
+     */
     private static List<Constraint> constraints(DataNode node) {
         List<Constraint> constraints = new ArrayList<>();
         NativeByteString name = new NativeByteString();

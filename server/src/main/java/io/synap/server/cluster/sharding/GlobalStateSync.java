@@ -41,7 +41,7 @@ public final class GlobalStateSync {
     /** Fewer failures in a row are normal during an election. */
     private static final int FAILURES_BEFORE_WARNING = 10;
 
-    private static final String PULL = "pull ";
+    private static final String PULL_RPC_PREFIX = "pull ";
 
     private final ShardGroupRpcClient rpc;
     private final DataNode node;
@@ -78,6 +78,7 @@ public final class GlobalStateSync {
     public void onPull(String subject, Task pull) {
         ShardGroupHints.PollSchedule schedule = rpc.hints().schedule(ShardGroupTopology.FIRST);
         tasks.add(new PeriodicSync(subject, ROUNDS_PER_PULL, () -> {
+            // The schedule skips the pull while group 1 is known to be unchanged since the last completed pull.
             if (schedule.tryBegin()
                     && shouldPull()
                     && node.groups().allows(ShardGroupTopology.FIRST, FeatureLevel.SHARED_STATE)) {
@@ -85,7 +86,7 @@ public final class GlobalStateSync {
                 schedule.complete();
             }
         }));
-        rpc.on(PULL + subject, _ -> {
+        rpc.on(PULL_RPC_PREFIX + subject, _ -> {
             if (shouldPull()) {
                 pull.run();
             }
@@ -106,7 +107,7 @@ public final class GlobalStateSync {
         groups.removeIf(group -> group == ShardGroupTopology.FIRST);
         for (int group : groups) {
             try {
-                var _ = rpc.call(group, PULL + subject, Body.NONE);
+                var _ = rpc.call(group, PULL_RPC_PREFIX + subject, Body.NONE);
             } catch (IOException | SynapException e) {
                 LOG.warn("group {} has not received the {}; will retry: {}", group, subject, e.getMessage());
             }
@@ -142,7 +143,7 @@ public final class GlobalStateSync {
         });
     }
 
-    /** Confined to the thread of the periodic tasks. */
+    /** A periodic task with its count of consecutive failures. Confined to the thread of the periodic tasks. */
     private static final class PeriodicSync {
         private final String subject;
         private final int intervalRounds;
@@ -165,6 +166,7 @@ public final class GlobalStateSync {
             } catch (IOException | RuntimeException e) {
                 failures++;
                 LOG.debug("the {} cannot be synchronized", subject, e);
+                // Warn at the tenth consecutive failure, and then once in every 300 failures.
                 if (failures % FAILURES_PER_WARNING == FAILURES_BEFORE_WARNING) {
                     LOG.warn("the {} cannot be synchronized with group 1: {}", subject, e.getMessage());
                 }

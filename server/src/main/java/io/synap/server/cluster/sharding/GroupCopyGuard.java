@@ -70,6 +70,7 @@ final class GroupCopyGuard {
         if (recognition.isCopy() && !isPoll) {
             throw new RpcRefusedException(recognition.notice());
         }
+        // Without a leader, this node's member list may be outdated and cannot be compared.
         if (node.role() != ReplicationRole.PRIMARY
                 && Objects.requireNonNull(node.leadership()).leader() == null) {
             throw new UndecidedException();
@@ -92,10 +93,10 @@ final class GroupCopyGuard {
         }
         ClusterTopology ownTopology = clientFactory.topology();
         boolean isListed = peerTopology.members().containsKey(ownTopology.self());
-        List<ClusterMember> original =
+        List<ClusterMember> listedMembers =
                 (isListed ? peerTopology : ownTopology).members().get(ownTopology.self());
-        if (original != null && !sharesAddress(original, clientFactory.members(ownTopology.self()))) {
-            String notice = ownTopology.describeCopy("the original is at " + ClusterTopology.encode(original));
+        if (listedMembers != null && !sharesAddress(listedMembers, clientFactory.members(ownTopology.self()))) {
+            String notice = ownTopology.describeCopy("the original is at " + ClusterTopology.encode(listedMembers));
             if (recognition.markRejectedBy(group, notice)) {
                 LOG.warn("{}", notice);
             }

@@ -48,7 +48,7 @@ final class MigrationFileSender {
      * files, the call is only a heartbeat.
      */
     @FunctionalInterface
-    interface Holder {
+    interface TargetFileHold {
         long hold(List<HistoryFileId> fileIds) throws IOException;
     }
 
@@ -73,19 +73,20 @@ final class MigrationFileSender {
     private final Shard shard;
     private final ShardLeaderClient target;
     private final int targetGroup;
-    private final Holder holder;
+    private final TargetFileHold targetHold;
 
     /** The files that the target has stored and put on hold. */
     private final Set<HistoryFileId> copied = new HashSet<>();
 
     private final Set<ClusterMember> failedVoters = new HashSet<>();
 
-    MigrationFileSender(DataNode node, int index, ShardLeaderClient target, int targetGroup, Holder holder) {
+    MigrationFileSender(
+            DataNode node, int index, ShardLeaderClient target, int targetGroup, TargetFileHold targetHold) {
         this.node = node;
         this.shard = node.engine().shard(index);
         this.target = target;
         this.targetGroup = targetGroup;
-        this.holder = holder;
+        this.targetHold = targetHold;
     }
 
     /** Returns the IDs of the history files that a shard references. Takes the shard's lock. */
@@ -113,7 +114,7 @@ final class MigrationFileSender {
                     long neededBytes = 0;
                     long spareBytes = 0;
                     for (List<HistoryFileId> page : pages) {
-                        Inventory inventory = inventory(voter, MigrationFileReceiver.ANY_STEP, page);
+                        Inventory inventory = fetchInventory(voter, MigrationFileReceiver.ANY_STEP, page);
                         neededBytes += inventory.missing().stream()
                                 .mapToLong(store()::fileBytes)
                                 .sum();
@@ -127,7 +128,8 @@ final class MigrationFileSender {
     }
 
     /**
-     * Copies the files in rounds while more are being sealed, until only a few remain to be sent with the shard image.
+     * Copies the files in rounds, because the shard keeps creating more, until only a few remain to be sent with its
+     * image (snapshot).
      */
     void copyInRounds() throws IOException, InterruptedException {
         int sent = Integer.MAX_VALUE;
@@ -163,11 +165,11 @@ final class MigrationFileSender {
                 fileIds.stream().filter(fileId -> !copied.contains(fileId)).toList());
         int sent = 0;
         for (List<HistoryFileId> page : pages) {
-            long step = holder.hold(page);
+            long step = targetHold.hold(page);
             sent += runOnVoters(
                     /* sendsHeartbeats= */ true, voter -> {
                         List<HistoryFileId> missing =
-                                inventory(voter, step, page).missing();
+                                fetchInventory(voter, step, page).missing();
                         for (HistoryFileId fileId : missing) {
                             send(voter, fileId);
                         }
@@ -184,9 +186,11 @@ final class MigrationFileSender {
         return sent;
     }
 
+    /** A voter's usable disk space, and the requested files that it lacks. */
     private record Inventory(long spareBytes, List<HistoryFileId> missing) {}
 
-    private Inventory inventory(ShardLeaderClient voter, long step, List<HistoryFileId> fileIds) throws IOException {
+    private Inventory fetchInventory(ShardLeaderClient voter, long step, List<HistoryFileId> fileIds)
+            throws IOException {
         DataInputStream in = voter.call(MigrationFileReceiver.MISSING_FILES_RPC, out -> {
             out.writeInt(shard.index());
             out.writeLong(step);
@@ -219,6 +223,7 @@ final class MigrationFileSender {
                 var _ = voter.call(MigrationFileReceiver.CHUNK_RPC, out -> {
                     out.writeInt(shard.index());
                     ShardGroupRpcCodec.writeHistoryFileIds(out, List.of(fileId));
+                    // This flag tells the voter that the cutover has begun.
                     out.writeBoolean(!shard.isServed());
                     out.writeLong(file.size());
                     out.writeLong(position);
@@ -275,7 +280,7 @@ final class MigrationFileSender {
             throws IOException, InterruptedException, ExecutionException {
         while (true) {
             if (sendsHeartbeats) {
-                var _ = holder.hold(List.of());
+                var _ = targetHold.hold(List.of());
             }
             try {
                 return result.get(HEARTBEAT_SECONDS, TimeUnit.SECONDS);
@@ -285,6 +290,10 @@ final class MigrationFileSender {
         }
     }
 
+    /**
+     * Records a failed voter. Throws unless the cutover has begun (the shard is no longer served) and a majority of the
+     * voters remains.
+     */
     private void onFailure(ClusterMember voter, List<ClusterMember> voters, Throwable cause) throws IOException {
         String message = "the history of shard " + shard.index() + " cannot be copied to " + voter.name() + " of group "
                 + targetGroup + ": " + cause.getMessage();
@@ -302,6 +311,7 @@ final class MigrationFileSender {
         return Objects.requireNonNull(node.history().store(), "a member has persistence");
     }
 
+    /** Splits the ids into batches that each fit into one hold operation. */
     private static List<List<HistoryFileId>> pages(Collection<HistoryFileId> fileIds) {
         return fileIds.stream().gather(Gatherers.windowFixed(Hold.FILES_MAX)).toList();
     }

@@ -62,7 +62,9 @@ final class MigrationSource {
     private static final int ROUNDS_MAX = 20;
     private static final long LOG_WAIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** The estimated heap size of one stream. The next constants are those of a queue and of a consumer group. */
     private static final long ROOM_HEAP_BYTES = 400;
+
     private static final long QUEUE_HEAP_BYTES = 2_400;
     private static final long GROUP_HEAP_BYTES = 1_500;
 
@@ -73,7 +75,10 @@ final class MigrationSource {
     private final int shardIndex;
     private final int targetGroup;
     private final NativeBuffer header = new NativeBuffer(ShardMigrationFrames.HEADER_BYTES);
+
+    /** Collects frames (image data or operations) until they are sent to the target in one RPC. */
     private final NativeBuffer chunk = new NativeBuffer(ShardMigrationCommitter.CHUNK_BYTES_MAX);
+
     private final MigrationFileSender fileSender;
     private int chunkBytes;
 
@@ -81,15 +86,15 @@ final class MigrationSource {
      * Whether an operation since the last {@link #sendAndLoad} may have copied a stream from another shard. Its history
      * files must then be sent first.
      */
-    private boolean hasCopiedRoom;
+    private boolean hasCopiedStream;
 
     /**
      * The fencing token of this attempt: the sequence of the target's last migration operation. Each response updates
      * it, and the next request must carry it.
      */
-    private long step;
+    private long fencingToken;
 
-    /** The feature level that the target has accepted. */
+    /** The feature level (data format version) that the target has accepted. */
     private int acceptedFeatureLevel;
 
     // The sequence and time that the frames added so far have reached.
@@ -109,9 +114,13 @@ final class MigrationSource {
         this.target = target;
         this.shardIndex = shardIndex;
         this.targetGroup = targetGroup;
-        this.fileSender = new MigrationFileSender(node, shardIndex, target, targetGroup, this::hold);
+        this.fileSender = new MigrationFileSender(node, shardIndex, target, targetGroup, this::holdFilesOnTarget);
     }
 
+    /**
+     * Runs the migration. If the shard is already {@code LEAVING}, it resumes an interrupted cutover by sending the
+     * whole image again.
+     */
     void run() throws IOException, InterruptedException {
         Shard shard = node.engine().shard(shardIndex);
         ShardPlacement initialPlacement = shard.placement();
@@ -124,6 +133,8 @@ final class MigrationSource {
             Set<Bytes> topics = new LinkedHashSet<>();
             // The first argument is a bit mask of the shards to lock; -1L locks all.
             committer.commit(-1L, operations -> topics.addAll(ColocationRules.topicsToShare(node, shardIndex)));
+            // A topic that spans this shard and others must first be converted, so that its partitions may be in
+            // different groups.
             ColocationRules.share(node, topics, shardIndex, targetGroup);
         }
         // Wait for a commit: the following steps must rely on committed state, not on operations that only this node
@@ -131,28 +142,31 @@ final class MigrationSource {
         committer.commit(isLeaving ? 1L << shardIndex : -1L, operations -> ensureMovable(initialPlacement));
         acceptedFeatureLevel = node.featureLevel().inUse();
         DataInputStream beginResponse = begin(leaving.moves() - 1, isLeaving, shard);
-        step = beginResponse.readLong();
-        if (step == MigrationTarget.ALREADY_MIGRATED && !isLeaving) {
+        fencingToken = beginResponse.readLong();
+        if (fencingToken == MigrationTarget.ALREADY_MIGRATED && !isLeaving) {
             throw new RpcRefusedException("group " + targetGroup + " knows of later moves of shard " + shardIndex
                     + "; one of the groups has the data of an earlier time");
         }
-        if (step == MigrationTarget.ALREADY_MIGRATED
+        if (fencingToken == MigrationTarget.ALREADY_MIGRATED
                 && beginResponse.available() > 0
                 && MigrationTarget.isAfterTakeOver(beginResponse.readLong(), leaving)) {
-            // The target's migration count shows a forced take-over, so the target may lack the data.
+            // The target's migration count shows a take-over: an operator assigned the shard without its data. Keep the
+            // local data as a superseded copy.
             committer.supersede(shardIndex, leaving, targetGroup);
             return;
         }
-        if (step == MigrationTarget.ALREADY_MIGRATED && beginResponse.available() > 0 && beginResponse.readBoolean()) {
+        if (fencingToken == MigrationTarget.ALREADY_MIGRATED
+                && beginResponse.available() > 0
+                && beginResponse.readBoolean()) {
             if (!node.featureLevel().allows(FeatureLevel.SUPERSEDED_SHARDS)) {
                 // An older Synap version does not know superseded copies. It would serve this one, and later delete it
                 // with the writes that it had accepted.
                 throw new IOException("the shard has left that group again; upgrade all members of this group");
             }
-            // The target received the shard, but has passed it on. Keep the data as a superseded copy (SERVED with
-            // another group's number): if this group was restored from a backup taken during the cutover, the shard may
-            // have migrated back after that backup, so that no other copy exists. Otherwise the copy is removed when
-            // the owner is next polled.
+            // The target received the shard, but it has since migrated elsewhere. If this group was restored from a
+            // backup taken during the cutover, the shard may have returned here after that backup, and this copy may be
+            // the only one. So keep it as superseded, which is encoded as SERVED with another group's number. It is
+            // removed once a poll finds another owner.
             committer.setPlacement(shardIndex, leaving, new ShardPlacement(State.SERVED, targetGroup, leaving.moves()));
             LOG.warn(
                     "shard {} has left group {} again, so this group keeps its copy until the owner answers; if the"
@@ -162,7 +176,7 @@ final class MigrationSource {
                     node.groups().ownGroup());
             return;
         }
-        if (step != MigrationTarget.ALREADY_MIGRATED) {
+        if (fencingToken != MigrationTarget.ALREADY_MIGRATED) {
             if (isLeaving) {
                 sendImage();
                 // Check the placement again. ShardGroupPoller may have deleted the local data meanwhile, and the target
@@ -202,8 +216,15 @@ final class MigrationSource {
         }
     }
 
+    /**
+     * Asks the target to start receiving the shard. The response has the fencing token or {@code ALREADY_MIGRATED}, the
+     * target's migration count, and whether the shard has left the target again. Older versions omit the last two
+     * fields.
+     *
+     * @param moves the shard's migration count before this migration
+     */
     private DataInputStream begin(long moves, boolean isLeaving, Shard shard) throws IOException {
-        return target.call(MigrationTarget.BEGIN, out -> {
+        return target.call(MigrationTarget.BEGIN_RPC, out -> {
             out.writeInt(shardIndex);
             out.writeInt(node.groups().ownGroup());
             out.writeLong(moves);
@@ -223,6 +244,10 @@ final class MigrationSource {
                         * (shard.streams().groupCount() + shard.topics().groupCount());
     }
 
+    /**
+     * Sends the image and the log while clients use the shard, and then performs the cutover. A retention hold keeps
+     * the log segments meanwhile.
+     */
     private void sendWhileServed(ShardPlacement initialPlacement, ShardPlacement leaving)
             throws IOException, InterruptedException {
         String holdName = "move of shard " + shardIndex;
@@ -270,13 +295,13 @@ final class MigrationSource {
         try (ShardImage image = node.engine().openImage(shardIndex)) {
             Set<HistoryFileId> fileIds = image.historyFiles().keySet();
             try (HistoryFileStore.Pin _ = fileSender.pinFiles(fileIds)) {
-                addItems(image);
+                addImageFrames(image);
                 var _ = fileSender.copy(fileIds);
             }
         }
     }
 
-    private void addItems(ShardImage image) throws IOException, InterruptedException {
+    private void addImageFrames(ShardImage image) throws IOException, InterruptedException {
         try (image) {
             while (image.next(
                     (items, length) -> addFrame(ShardMigrationFrames.ITEMS, items, Math.toIntExact(length)))) {
@@ -327,7 +352,7 @@ final class MigrationSource {
             time = Math.max(time, tailer.time());
             long operation = tailer.operation();
             byte type = EncodedOperation.type(operation);
-            hasCopiedRoom |= type == OperationType.ROOM_LOAD_PART;
+            hasCopiedStream |= type == OperationType.ROOM_LOAD_PART;
             // System records and migration operations belong to this group, and do not migrate.
             if (!OperationType.isSystemRecordType(type) && !OperationType.isMigrationType(type)) {
                 addFrame(sequence, operation, EncodedOperation.length(operation));
@@ -355,24 +380,29 @@ final class MigrationSource {
         }
     }
 
-    /** Asks the target not to delete these history files, and returns its migration step. */
-    private long hold(List<HistoryFileId> fileIds) throws IOException {
+    /** Asks the target not to delete these history files, and returns the updated fencing token. */
+    private long holdFilesOnTarget(List<HistoryFileId> fileIds) throws IOException {
         // Copying files can take longer than this leader's term.
         if (node.role() != ReplicationRole.PRIMARY) {
             throw new IOException("this server is not the leader any more");
         }
-        step = target.call(MigrationTarget.HOLD, out -> {
+        fencingToken = target.call(MigrationTarget.HOLD_RPC, out -> {
                     out.writeInt(shardIndex);
-                    out.writeLong(step);
+                    out.writeLong(fencingToken);
                     ShardGroupRpcCodec.writeHistoryFileIds(out, fileIds);
                 })
                 .readLong();
-        return step;
+        return fencingToken;
     }
 
+    /**
+     * Sends the buffered frames, and makes the target apply all frames received.
+     *
+     * @param action {@code THEN_LOAD}, or {@code THEN_SERVE} if the target must then serve the shard
+     */
     private void sendAndLoad(int action) throws IOException, InterruptedException {
-        if (hasCopiedRoom) {
-            hasCopiedRoom = false;
+        if (hasCopiedStream) {
+            hasCopiedStream = false;
             var _ = fileSender.copyCurrentFiles();
         }
         sendChunk(action);
@@ -382,9 +412,9 @@ final class MigrationSource {
         if (node.engine().shard(shardIndex).isServed()) {
             ensureAcceptedLevel();
         }
-        step = target.call(MigrationTarget.CHUNK, out -> {
+        fencingToken = target.call(MigrationTarget.CHUNK_RPC, out -> {
                     out.writeInt(shardIndex);
-                    out.writeLong(step);
+                    out.writeLong(fencingToken);
                     out.writeByte(action);
                     out.writeLong(sequence);
                     out.write(RawMemory.toArray(chunk.address(), chunkBytes));

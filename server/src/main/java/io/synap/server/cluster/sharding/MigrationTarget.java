@@ -39,21 +39,21 @@ import org.slf4j.LoggerFactory;
  */
 final class MigrationTarget {
 
-    static final String BEGIN = "begin shard";
-    static final String CHUNK = "piece of shard";
-    static final String HOLD = "hold history files";
+    static final String BEGIN_RPC = "begin shard";
+    static final String CHUNK_RPC = "piece of shard";
+    static final String HOLD_RPC = "hold history files";
 
-    static final String TAKE_OVER = "take over shards";
-    static final String DISCARD = "discard superseded shards";
+    static final String TAKE_OVER_RPC = "take over shards";
+    static final String DISCARD_RPC = "discard superseded shards";
 
     /**
      * The minimum jump of a shard's migration count in a take-over. A normal migration adds only 1, so a jump of this
      * size identifies a take-over.
      */
-    private static final long TAKEN_OVER_MOVES = 1 << 16;
+    private static final long TAKE_OVER_EPOCH_JUMP = 1 << 16;
 
     /**
-     * The response to {@link #BEGIN} if this group has already received the shard. It is followed by the shard's
+     * The response to {@link #BEGIN_RPC} if this group has already received the shard. It is followed by the shard's
      * migration count, and by whether the shard has left this group again; earlier versions omit both.
      */
     static final long ALREADY_MIGRATED = -1;
@@ -97,45 +97,46 @@ final class MigrationTarget {
 
     /** Starts or restarts a migration. Any data already received for the shard is discarded, except history files. */
     Body begin(DataInputStream in) throws IOException, InterruptedException {
-        int index = in.readInt();
+        int shardIndex = in.readInt();
+        // The two fields are the source group and the shard's migration count there.
         ShardPlacement arriving = new ShardPlacement(State.ARRIVING, in.readInt(), in.readLong());
-        boolean isLeaving = in.readBoolean();
+        boolean isResumingCutover = in.readBoolean();
         long bytes = in.readLong();
-        long time = in.readLong();
-        int level = in.readInt();
+        long sourceTimeMillis = in.readLong();
+        int sourceFeatureLevel = in.readInt();
         // Earlier versions do not send the heap estimate.
         long heapBytes = in.available() > 0 ? in.readLong() : 0;
-        Shard shard = node.engine().shard(index);
+        Shard shard = node.engine().shard(shardIndex);
         // Skip the capacity checks during a cutover, because no other group can serve the shard.
-        if (isLeaving) {
-            beforeFirstLoad.remove(index);
+        if (isResumingCutover) {
+            beforeFirstLoad.remove(shardIndex);
         } else {
-            ensureFits(bytes - shard.usedBytes(), heapBytes, time, level);
-            beforeFirstLoad.add(index);
+            ensureCanAccept(bytes - shard.usedBytes(), heapBytes, sourceTimeMillis, sourceFeatureLevel);
+            beforeFirstLoad.add(shardIndex);
         }
-        lastRequestNanos.set(index, System.nanoTime());
+        lastRequestNanos.set(shardIndex, System.nanoTime());
         long[] step = {ALREADY_MIGRATED};
         long[] moves = new long[1];
         boolean[] hasLeft = new boolean[1];
-        committer.commit(1L << index, operations -> {
+        committer.commit(1L << shardIndex, operations -> {
             ShardPlacement current = shard.placement();
             moves[0] = current.moves();
             hasLeft[0] = current.state() == State.AWAY || current.state() == State.ARRIVING;
-            // A higher local count means that this migration has already completed.
+            // Start receiving, unless a higher local migration count shows that this migration has already completed.
             if (shard.placement().moves() <= arriving.moves()) {
                 if (shard.placement().state() == State.SERVED) {
                     throw new RpcRefusedException(
                             shard.placement().isSuperseded()
-                                    ? node.groups().describeSuperseded(index)
-                                    : "group " + node.groups().ownGroup() + " serves shard " + index + " too");
+                                    ? node.groups().describeSuperseded(shardIndex)
+                                    : "group " + node.groups().ownGroup() + " serves shard " + shardIndex + " too");
                 }
                 // Do not overwrite a local copy from before a take-over, which may hold the only version of its data.
                 // It is marked as superseded when this group next polls the source.
                 if (shard.placement().isOwned() && isAfterTakeOver(arriving.moves(), shard.placement())) {
-                    throw new IOException("group " + node.groups().ownGroup() + " has a copy of shard " + index
+                    throw new IOException("group " + node.groups().ownGroup() + " has a copy of shard " + shardIndex
                             + " from before its take-over");
                 }
-                operations.execute(index, new ShardControlOperation.SetPlacement(arriving));
+                operations.execute(shardIndex, new ShardControlOperation.SetPlacement(arriving));
                 step[0] = shard.lastMigrationSequence();
             }
         });
@@ -146,7 +147,12 @@ final class MigrationTarget {
         };
     }
 
-    private void ensureFits(long bytes, long heapBytes, long time, int level) throws IOException {
+    /**
+     * Checks memory, heap, disk space, feature level and clock skew. An {@link RpcRefusedException} is permanent; the
+     * source retries other failures.
+     */
+    private void ensureCanAccept(long bytes, long heapBytes, long sourceTimeMillis, int sourceFeatureLevel)
+            throws IOException {
         String group = "group " + node.groups().ownGroup();
         DataMemoryBudget budget = node.budget();
         if (budget.maxBytes() > 0 && budget.usedBytes() + bytes > budget.maxBytes()) {
@@ -157,14 +163,14 @@ final class MigrationTarget {
                     + " groups; set a larger one with SYNAP_JAVA_OPTS=-Xmx");
         }
         committer.ensureDiskSpace();
-        if (!node.featureLevel().allows(level)) {
-            String message = group + " does not have feature level " + level;
+        if (!node.featureLevel().allows(sourceFeatureLevel)) {
+            String message = group + " does not have feature level " + sourceFeatureLevel;
             // A leader raises the level a moment after its election, so the sender tries again.
-            throw level <= FeatureLevel.MAX
+            throw sourceFeatureLevel <= FeatureLevel.MAX
                     ? new IOException(message + " yet; upgrade and start all of its members")
                     : new RpcRefusedException(message + "; upgrade it first");
         }
-        long skewMillis = Math.abs(node.time().now() - time);
+        long skewMillis = Math.abs(node.time().now() - sourceTimeMillis);
         if (skewMillis > CLOCK_SKEW_MILLIS_MAX) {
             throw new IOException("the time of " + group + " differs by " + skewMillis + " ms; it approaches slowly");
         }
@@ -175,19 +181,19 @@ final class MigrationTarget {
      * the idle timeout.
      */
     Body hold(DataInputStream in) throws IOException, InterruptedException {
-        int index = in.readInt();
+        int shardIndex = in.readInt();
         long expectedStep = in.readLong();
         List<HistoryFileId> fileIds = ShardGroupRpcCodec.readHistoryFileIds(in);
-        Shard shard = node.engine().shard(index);
+        Shard shard = node.engine().shard(shardIndex);
         long[] step = new long[1];
         node.featureLevel().use(FeatureLevel.HISTORY, /* isMember= */ true);
-        committer.commit(1L << index, operations -> {
+        committer.commit(1L << shardIndex, operations -> {
             var _ = requireArrivingAtStep(shard, expectedStep);
             if (!fileIds.isEmpty()) {
-                operations.execute(index, new ShardControlOperation.Hold(fileIds));
+                operations.execute(shardIndex, new ShardControlOperation.Hold(fileIds));
             }
             step[0] = shard.lastMigrationSequence();
-            lastRequestNanos.set(index, System.nanoTime());
+            lastRequestNanos.set(shardIndex, System.nanoTime());
         });
         return out -> out.writeLong(step[0]);
     }
@@ -206,40 +212,41 @@ final class MigrationTarget {
      * shard.
      */
     Body receiveChunk(DataInputStream in) throws IOException, InterruptedException {
-        int index = in.readInt();
+        int shardIndex = in.readInt();
         long expectedStep = in.readLong();
         int action = in.readByte();
         long sequence = in.readLong();
         Bytes chunk = Bytes.of(in.readNBytes(ShardMigrationCommitter.CHUNK_BYTES_MAX));
         // Check the disk space only for chunks that are known to precede the cutover. The cutover must finish, so it
         // may use the log's disk reserve.
-        if (action == THEN_LOAD || (action == THEN_NOTHING && beforeFirstLoad.contains(index))) {
+        if (action == THEN_LOAD || (action == THEN_NOTHING && beforeFirstLoad.contains(shardIndex))) {
             committer.ensureDiskSpace();
         }
         if (action != THEN_NOTHING) {
-            beforeFirstLoad.remove(index);
+            beforeFirstLoad.remove(shardIndex);
         }
-        Shard shard = node.engine().shard(index);
+        Shard shard = node.engine().shard(shardIndex);
         long[] step = new long[1];
-        committer.commit(1L << index, operations -> {
+        committer.commit(1L << shardIndex, operations -> {
             ShardPlacement current = requireArrivingAtStep(shard, expectedStep);
             if (chunk.length() > 0) {
-                operations.execute(index, new ShardControlOperation.MigrationChunk(chunk));
+                operations.execute(shardIndex, new ShardControlOperation.MigrationChunk(chunk));
             }
             if (action != THEN_NOTHING) {
-                operations.execute(index, new ShardControlOperation.Load(sequence));
+                operations.execute(shardIndex, new ShardControlOperation.Load(sequence));
             }
             if (action == THEN_SERVE) {
+                // Group 0 means that no other group is involved any more.
                 operations.execute(
-                        index,
+                        shardIndex,
                         new ShardControlOperation.SetPlacement(
                                 new ShardPlacement(State.SERVED, 0, current.moves() + 1)));
             }
             step[0] = shard.lastMigrationSequence();
-            lastRequestNanos.set(index, System.nanoTime());
+            lastRequestNanos.set(shardIndex, System.nanoTime());
         });
         if (action == THEN_SERVE) {
-            LOG.info("this group serves shard {}", index);
+            LOG.info("this group serves shard {}", shardIndex);
         }
         return out -> out.writeLong(step[0]);
     }
@@ -249,7 +256,7 @@ final class MigrationTarget {
      * those that only a lost group knows, so it is derived from the current time.
      */
     static ShardPlacement takeOverPlacement(DataNode node) {
-        return new ShardPlacement(State.SERVED, 0, node.time().now() * TAKEN_OVER_MOVES);
+        return new ShardPlacement(State.SERVED, 0, node.time().now() * TAKE_OVER_EPOCH_JUMP);
     }
 
     /**
@@ -257,7 +264,7 @@ final class MigrationTarget {
      * shard's data.
      */
     static boolean isAfterTakeOver(long moves, ShardPlacement localPlacement) {
-        return moves - localPlacement.moves() >= TAKEN_OVER_MOVES;
+        return moves - localPlacement.moves() >= TAKE_OVER_EPOCH_JUMP;
     }
 
     /**
@@ -271,24 +278,27 @@ final class MigrationTarget {
         long shards = in.readLong();
         List<Integer> lostGroups = ShardGroupRpcCodec.readGroupNumbers(in);
         ShardPlacement served = takeOverPlacement(node);
-        int[] emptied = new int[1];
+        int[] emptyShardCount = new int[1];
         committer.commit(shards, operations -> {
             for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
-                int index = Long.numberOfTrailingZeros(remaining);
-                ShardPlacement current = node.engine().shard(index).placement();
+                int shardIndex = Long.numberOfTrailingZeros(remaining);
+                ShardPlacement current = node.engine().shard(shardIndex).placement();
                 if (current.state() == State.AWAY || current.state() == State.ARRIVING) {
+                    // Set AWAY first, which deletes any partly received data.
                     operations.execute(
-                            index,
+                            shardIndex,
                             new ShardControlOperation.SetPlacement(
                                     new ShardPlacement(State.AWAY, current.group(), current.moves())));
-                    operations.execute(index, new ShardControlOperation.SetPlacement(served));
-                    emptied[0]++;
-                } else if (current.state() == State.SERVED && node.engine().isFenced(index)) {
-                    operations.execute(index, new ShardControlOperation.SetPlacement(served));
+                    operations.execute(shardIndex, new ShardControlOperation.SetPlacement(served));
+                    emptyShardCount[0]++;
+                } else if (current.state() == State.SERVED && node.engine().isFenced(shardIndex)) {
+                    operations.execute(shardIndex, new ShardControlOperation.SetPlacement(served));
                 }
             }
         });
-        LOG.warn("this group has taken over {} without data", Plural.of(emptied[0], "shard"));
+        LOG.warn("this group has taken over {} without data", Plural.of(emptyShardCount[0], "shard"));
+        // A restored group serves only after it has compared shard ownership with all other groups. Stop waiting for
+        // the lost groups.
         fence.markReconciled(lostGroups);
         return Body.NONE;
     }
@@ -301,18 +311,19 @@ final class MigrationTarget {
         long ownedShardMask = in.readLong();
         Map<Integer, ShardPlacement> removed = new TreeMap<>();
         committer.commit(-1L, operations -> {
-            for (int index = 0; index < HashSlots.SHARDS; index++) {
-                ShardPlacement current = node.engine().shard(index).placement();
+            for (int shardIndex = 0; shardIndex < HashSlots.SHARDS; shardIndex++) {
+                ShardPlacement current = node.engine().shard(shardIndex).placement();
                 if (!current.isSuperseded()) {
                     continue;
                 }
-                if ((ownedShardMask & 1L << index) == 0) {
-                    throw new RpcRefusedException("no other group that answers has shard " + index
+                if ((ownedShardMask & 1L << shardIndex) == 0) {
+                    throw new RpcRefusedException("no other group that answers has shard " + shardIndex
                             + ", so this copy can be the only one; start its owner, or take the shard over");
                 }
-                removed.put(index, new ShardPlacement(State.AWAY, current.group(), current.moves()));
+                removed.put(shardIndex, new ShardPlacement(State.AWAY, current.group(), current.moves()));
             }
-            removed.forEach((index, away) -> operations.execute(index, new ShardControlOperation.SetPlacement(away)));
+            removed.forEach(
+                    (shardIndex, away) -> operations.execute(shardIndex, new ShardControlOperation.SetPlacement(away)));
         });
         LOG.warn("this group has discarded its copies of the shards {}", removed.keySet());
         return out -> out.writeInt(removed.size());
@@ -323,13 +334,13 @@ final class MigrationTarget {
      * start again.
      */
     void removeAbandoned() throws IOException, InterruptedException {
-        for (int index = 0; index < HashSlots.SHARDS; index++) {
-            ShardPlacement current = node.engine().shard(index).placement();
+        for (int shardIndex = 0; shardIndex < HashSlots.SHARDS; shardIndex++) {
+            ShardPlacement current = node.engine().shard(shardIndex).placement();
             if (current.state() == State.ARRIVING
-                    && System.nanoTime() - lastRequestNanos.get(index) > IDLE_TIMEOUT_NANOS) {
-                LOG.warn("group {} has not completed the move of shard {}", current.group(), index);
+                    && System.nanoTime() - lastRequestNanos.get(shardIndex) > IDLE_TIMEOUT_NANOS) {
+                LOG.warn("group {} has not completed the move of shard {}", current.group(), shardIndex);
                 committer.setPlacement(
-                        index, current, new ShardPlacement(State.AWAY, current.group(), current.moves()));
+                        shardIndex, current, new ShardPlacement(State.AWAY, current.group(), current.moves()));
             }
         }
     }

@@ -53,7 +53,7 @@ public final class ShardGroupAdmin {
     private static final long RETRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /** The maximum number of migration attempts that fail after they were reported as in progress. */
-    private static final int LONG_ATTEMPTS_MAX = 3;
+    private static final int FAILURES_AFTER_PROGRESS_MAX = 3;
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -128,6 +128,7 @@ public final class ShardGroupAdmin {
      */
     public int takeOver(int targetGroup, List<Integer> lostGroups) throws IOException {
         var _ = requireGroup(targetGroup);
+        // Start with all shards, and clear each shard that a responding group owns.
         long unownedShards = -1L;
         long shardsOwnedElsewhere = 0;
         Map<Integer, Long> leavingShardsByGroup = new TreeMap<>();
@@ -151,20 +152,21 @@ public final class ShardGroupAdmin {
                 shardsOwnedElsewhere |= overview.number() == targetGroup ? 0 : 1L << shard;
             }
         }
+        // Abort the outgoing migrations to lost groups. Any other running migration prevents the take-over.
         for (Map.Entry<Integer, Long> entry : leavingShardsByGroup.entrySet()) {
             if (lostGroups.isEmpty() || isInCutover) {
                 throw ShardMigrationScheduler.stillMoving(entry.getKey());
             }
-            call(entry.getKey(), ShardMigrationScheduler.ABORT, entry.getValue(), lostGroups);
+            sendShardRecoveryRpc(entry.getKey(), ShardMigrationScheduler.ABORT_RPC, entry.getValue(), lostGroups);
         }
         if (!lostGroups.isEmpty()) {
             ensureNoOlderCopy(overviews, targetGroup);
         }
         // If groups are lost, include the target's own shards. A target that was restored from a backup must claim them
         // against the lost groups.
-        call(
+        sendShardRecoveryRpc(
                 targetGroup,
-                MigrationTarget.TAKE_OVER,
+                MigrationTarget.TAKE_OVER_RPC,
                 lostGroups.isEmpty() ? unownedShards : ~shardsOwnedElsewhere,
                 lostGroups);
         return Long.bitCount(unownedShards);
@@ -193,8 +195,9 @@ public final class ShardGroupAdmin {
     }
 
     /**
-     * Makes a restored group stop waiting for groups that are temporarily down. Returns the number of shards taken
-     * over, which is always 0.
+     * A group that was restored from a backup serves no shards until it has compared ownership with all other groups.
+     * This method stops it from waiting for groups that are temporarily down. Returns the number of shards taken over,
+     * which is always 0.
      */
     public int stopWaiting(int restoredGroup, List<Integer> downGroups) throws IOException {
         downGroups.forEach(this::requireGroup);
@@ -203,7 +206,8 @@ public final class ShardGroupAdmin {
                 throw new RpcRefusedException("group " + overview.number() + " answers, so it is not down");
             }
         }
-        call(requireGroup(restoredGroup), MigrationTarget.TAKE_OVER, 0, downGroups);
+        // A take-over with an empty shard mask only ends the wait.
+        sendShardRecoveryRpc(requireGroup(restoredGroup), MigrationTarget.TAKE_OVER_RPC, 0, downGroups);
         return 0;
     }
 
@@ -216,12 +220,13 @@ public final class ShardGroupAdmin {
                     .flatMap(state -> state.moves().keySet().stream())
                     .mapToLong(shard -> 1L << shard)
                     .reduce(0, (mask, shard) -> mask | shard);
-            return client.call(MigrationTarget.DISCARD, out -> out.writeLong(owned))
+            return client.call(MigrationTarget.DISCARD_RPC, out -> out.writeLong(owned))
                     .readInt();
         }
     }
 
-    private void call(int receiver, String rpcName, long shards, List<Integer> lostGroups) throws IOException {
+    private void sendShardRecoveryRpc(int receiver, String rpcName, long shards, List<Integer> lostGroups)
+            throws IOException {
         try (ShardLeaderClient client = clientFactory.leaderClient(receiver)) {
             var _ = client.call(rpcName, out -> {
                 out.writeLong(shards);
@@ -245,12 +250,12 @@ public final class ShardGroupAdmin {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the shards are 0 to " + (HashSlots.SHARDS - 1));
         }
         boolean needsMigration = groupTopology.owner(shard) != requireGroup(targetGroup);
-        int longAttempts = 0;
+        int failuresAfterProgress = 0;
         boolean inProgress = false;
         long lastResponseNanos = System.nanoTime();
         for (int owner = groupTopology.owner(shard); owner != targetGroup; owner = groupTopology.owner(shard)) {
             try (ShardLeaderClient client = clientFactory.leaderClient(owner)) {
-                long migrationCount = client.call(ShardMigrationScheduler.MOVE, out -> {
+                long migrationCount = client.call(ShardMigrationScheduler.MOVE_RPC, out -> {
                             out.writeInt(shard);
                             out.writeInt(targetGroup);
                         })
@@ -262,11 +267,11 @@ public final class ShardGroupAdmin {
                     break;
                 }
             } catch (IOException e) {
-                longAttempts += inProgress ? 1 : 0;
+                failuresAfterProgress += inProgress ? 1 : 0;
                 inProgress = false;
                 if (e instanceof RpcRefusedException
                         || Thread.currentThread().isInterrupted()
-                        || longAttempts == LONG_ATTEMPTS_MAX
+                        || failuresAfterProgress == FAILURES_AFTER_PROGRESS_MAX
                         || System.nanoTime() - lastResponseNanos > RETRY_TIMEOUT_NANOS) {
                     throw e;
                 }

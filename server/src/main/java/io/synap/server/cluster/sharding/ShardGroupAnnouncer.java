@@ -38,11 +38,14 @@ final class ShardGroupAnnouncer {
     /** The grid topic for hints. A hint consists of an i32 group number and an i64 revision. */
     static final String TOPIC = "group-revision";
 
-    static final String CHANGED = "group changed";
+    static final String CHANGED_RPC = "group changed";
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupAnnouncer.class);
     private static final int HINT_BYTES = Integer.BYTES + Long.BYTES;
+
+    /** Shorter than a hint's validity, so that each hint is renewed before it expires. */
     private static final long HINT_INTERVAL_NANOS = ShardGroupHints.VALID_NANOS * 2 / 3;
+
     private static final long CHECK_MILLIS = 100;
 
     /** The smallest clock adjustment that counts as a change. */
@@ -76,8 +79,16 @@ final class ShardGroupAnnouncer {
     private final SecureRandom random = new SecureRandom();
     private final Map<Integer, Notifier> notifiers = new HashMap<>();
     private @Nullable PolledState announcedState;
+
+    /**
+     * The cluster clock minus {@link System#nanoTime} at the last revision, in milliseconds. It changes when the clock
+     * is adjusted.
+     */
     private long clockOffsetMillis;
+
+    /** The wall clock minus the cluster clock at the last revision. */
     private long wallAheadMillis;
+
     private long publishedNanos;
 
     /**
@@ -92,9 +103,12 @@ final class ShardGroupAnnouncer {
         this.migratingShards = migratingShards;
     }
 
-    /** Called before the RPC server handles its first request. */
+    /**
+     * Registers the RPC handler, and starts announcing if the grid is enabled. Must be called before the RPC server
+     * handles its first request.
+     */
     void start(ClusterGrid grid) {
-        rpc.on(CHANGED, request -> {
+        rpc.on(CHANGED_RPC, request -> {
             rpc.hints().invalidate(request.readInt());
             // Confirm the leadership first: a former leader must not acknowledge in place of its successor.
             rpc.awaitCommitted();
@@ -163,6 +177,10 @@ final class ShardGroupAnnouncer {
         return ByteBuffer.allocate(HINT_BYTES).putInt(group).putLong(revision).array();
     }
 
+    /**
+     * Returns whether the polled state or the clock has changed since the last revision, and if so records the current
+     * values.
+     */
     private boolean detectChange() {
         PolledState current = new PolledState(
                 Objects.requireNonNull(node.leadership()).leader(),
@@ -211,7 +229,7 @@ final class ShardGroupAnnouncer {
         private void send(long latestRevision) {
             try {
                 var _ = rpc.call(
-                        group, CHANGED, out -> out.writeInt(node.groups().ownGroup()));
+                        group, CHANGED_RPC, out -> out.writeInt(node.groups().ownGroup()));
                 acknowledgedRevision = latestRevision;
             } catch (RpcRefusedException e) {
                 LOG.debug("group {} polls without hints", group, e);

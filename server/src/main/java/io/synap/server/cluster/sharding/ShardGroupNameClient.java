@@ -12,8 +12,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Calls the {@link ShardGroupNameRegistry} through the Raft ports. It also works for a node that belongs to no group
- * yet. Its methods block.
+ * Calls the {@link ShardGroupNameRegistry}, which runs on the leader of shard group 1 and maps group names to their
+ * members. It uses the Raft ports, and also works for a node that belongs to no group yet. Its methods block.
  */
 public final class ShardGroupNameClient {
     /**
@@ -54,8 +54,8 @@ public final class ShardGroupNameClient {
         for (ClusterMember candidate : candidates) {
             try {
                 if (!seenVoters.contains(candidate)) {
-                    List<ClusterMember> voters = readPlacement(
-                                    call(raftClient, List.of(candidate), ShardGroupNameRegistry.FIRST_GROUP, Body.NONE))
+                    List<ClusterMember> voters = readPlacement(call(
+                                    raftClient, List.of(candidate), ShardGroupNameRegistry.FIRST_GROUP_RPC, Body.NONE))
                             .members();
                     if (Collections.disjoint(seenVoters, voters)) {
                         foundGroups.add(voters);
@@ -87,7 +87,7 @@ public final class ShardGroupNameClient {
      * @throws IOException if the node cannot be assigned to the group yet; the message says why
      */
     public Placement requestPlacement(String group, ClusterMember self) throws IOException {
-        return readPlacement(call(raftClient, firstGroup, ShardGroupNameRegistry.PLACE, out -> {
+        return readPlacement(call(raftClient, firstGroup, ShardGroupNameRegistry.PLACE_NODE_RPC, out -> {
             out.writeUTF(group);
             out.writeUTF(self.toString());
         }));
@@ -108,8 +108,9 @@ public final class ShardGroupNameClient {
                 var _ = ShardGroupStatus.fetch(firstGroupClient);
             }
         }
-        var _ = call(raftClient, firstGroup, ShardGroupNameRegistry.REGISTER, out -> {
+        var _ = call(raftClient, firstGroup, ShardGroupNameRegistry.REGISTER_RPC, out -> {
             out.writeUTF(group);
+            // The empty name excludes no member.
             out.writeUTF(ClusterTopology.encode(raftClient.otherMembers("")));
             out.writeInt(ShardGroupNameRegistry.storedGroupNumber(node));
         });

@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * therefore has at most one group, even if the grid is partitioned. The name is released when its group is removed.
  */
 public final class ShardGroupNameRegistry {
-    static final String FIRST_GROUP = "first group";
-    static final String PLACE = "place node";
-    static final String REGISTER = "register group";
+    static final String FIRST_GROUP_RPC = "first group";
+    static final String PLACE_NODE_RPC = "place node";
+    static final String REGISTER_RPC = "register group";
 
     /**
      * The reservation of a group name.
@@ -69,11 +69,11 @@ public final class ShardGroupNameRegistry {
     public static void serve(ShardGroupRpcClient rpc, RaftGroupClient raftClient) {
         ShardGroupNameRegistry registry = new ShardGroupNameRegistry(rpc, raftClient);
         rpc.on(
-                FIRST_GROUP,
+                FIRST_GROUP_RPC,
                 _ -> placementResponse(
                         registry.clientFactory.members(ShardGroupTopology.FIRST), /* bootstraps= */ false));
-        rpc.on(PLACE, in -> registry.handleUnderLock(registry::handlePlacement, in));
-        rpc.on(REGISTER, in -> registry.handleUnderLock(registry::handleRegistration, in));
+        rpc.on(PLACE_NODE_RPC, in -> registry.handleUnderLock(registry::handlePlacement, in));
+        rpc.on(REGISTER_RPC, in -> registry.handleUnderLock(registry::handleRegistration, in));
     }
 
     /** The number of a node's group according to its data: 1 until the group has been added to another cluster. */
@@ -112,6 +112,10 @@ public final class ShardGroupNameRegistry {
         }
     }
 
+    /**
+     * Tells a starting node the members of its named group, and whether they must bootstrap it. A free name is reserved
+     * first.
+     */
     private Body handlePlacement(DataInputStream in) throws IOException, InterruptedException {
         String group = in.readUTF();
         ClusterMember member = ClusterMember.parse(in.readUTF());
@@ -132,9 +136,14 @@ public final class ShardGroupNameRegistry {
         return placementResponse(reservation.founders(), /* bootstraps= */ true);
     }
 
+    /**
+     * Records the requester as waiting, and returns the first three waiting nodes of its group by name. Refuses while
+     * fewer are waiting.
+     */
     private List<ClusterMember> chooseFounders(Applicant requester) throws RpcRefusedException {
         long now = System.nanoTime();
         applicants.values().removeIf(requestNanos -> now - requestNanos > APPLICANT_TTL_NANOS);
+        // Drop the requester's earlier entries, which have its address, or its name in the same group.
         applicants
                 .keySet()
                 .removeIf(applicant ->
@@ -165,10 +174,10 @@ public final class ShardGroupNameRegistry {
     private Body handleRegistration(DataInputStream in) throws IOException, InterruptedException {
         String group = in.readUTF();
         List<ClusterMember> members = ClusterTopology.parseMembers(in.readUTF());
-        int ownNumber = in.readInt();
+        int senderGroupNumber = in.readInt();
         Reservation reservation = find(group);
         if (reservation != null && reservation.number() != 0) {
-            if (reservation.number() != ownNumber) {
+            if (reservation.number() != senderGroupNumber) {
                 throw new RpcRefusedException("group " + reservation.number() + " has the name " + group);
             }
             rpc.awaitCommitted();

@@ -40,46 +40,57 @@ final class ShardGroupPoller {
     private final ShardLeaderClientFactory clientFactory;
     private final TopologyChangeExecutor topologyChanges;
     private final ShardMigrationCommitter committer;
-    private final RestoredGroupFence fence;
+
+    /**
+     * Keeps a group that was restored from a backup from serving until it has compared shard ownership with every other
+     * group.
+     */
+    private final RestoredGroupFence restoreFence;
+
     private final ShardGroupHints hints;
-    private final int group;
+    private final int peerGroup;
 
     ShardGroupPoller(
             ShardLeaderClientFactory clientFactory,
             TopologyChangeExecutor topologyChanges,
             ShardMigrationCommitter committer,
-            RestoredGroupFence fence,
+            RestoredGroupFence restoreFence,
             ShardGroupHints hints,
-            int group) {
-        this.fence = fence;
+            int peerGroup) {
+        this.restoreFence = restoreFence;
         this.hints = hints;
         this.committer = committer;
         this.node = clientFactory.node();
         this.groupTopology = node.groups();
         this.clientFactory = clientFactory;
         this.topologyChanges = topologyChanges;
-        this.group = group;
+        this.peerGroup = peerGroup;
     }
 
+    /**
+     * Polls until the other group is removed. Always returns true; the result only lets it run as a {@code Callable}.
+     */
     boolean run() throws IOException, InterruptedException {
         boolean wasReachable = true;
-        try (ShardLeaderClient client = clientFactory.leaderClient(group, TIMEOUT)) {
-            ShardGroupHints.PollSchedule schedule = hints.schedule(group);
-            for (schedule.begin(); groupTopology.others().contains(group); schedule.begin()) {
+        try (ShardLeaderClient client = clientFactory.leaderClient(peerGroup, TIMEOUT)) {
+            ShardGroupHints.PollSchedule schedule = hints.schedule(peerGroup);
+            // begin() waits until a poll is due. A poll that is not marked complete is repeated.
+            for (schedule.begin(); groupTopology.others().contains(peerGroup); schedule.begin()) {
                 try {
                     if (poll(client)) {
                         schedule.complete();
                     }
                     wasReachable = true;
                 } catch (GroupCopyGuard.UndecidedException e) {
-                    LOG.debug("group {} is polled later", group, e);
+                    LOG.debug("group {} is polled later", peerGroup, e);
                 } catch (IOException | RuntimeException e) {
-                    groupTopology.leader(group, null);
-                    hints.onPoll(group, ShardGroupHints.NO_REVISION);
+                    // Forget the group's leader, so that no client is forwarded to it.
+                    groupTopology.setLeader(peerGroup, null);
+                    hints.onPoll(peerGroup, ShardGroupHints.NO_REVISION);
                     if (wasReachable
                             && !groupTopology.recognition().isCopy()
                             && !Thread.currentThread().isInterrupted()) {
-                        LOG.warn("the leader of group {} does not answer: {}", group, e.getMessage());
+                        LOG.warn("the leader of group {} does not answer: {}", peerGroup, e.getMessage());
                     }
                     wasReachable = false;
                 }
@@ -96,15 +107,16 @@ final class ShardGroupPoller {
         long roundTripMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) + 1;
         // Repeat the check that this group is not a restored copy, because the other group may have added it to its
         // topology since the check before the RPC.
-        new GroupCopyGuard(clientFactory).check(group, status.topology());
-        status.moves().forEach((shard, migrationCount) -> groupTopology.recordPlacement(group, shard, migrationCount));
-        groupTopology.setFeatureLevel(group, status.featureLevel());
+        new GroupCopyGuard(clientFactory).check(peerGroup, status.topology());
+        status.moves()
+                .forEach((shard, migrationCount) -> groupTopology.recordPlacement(peerGroup, shard, migrationCount));
+        groupTopology.setFeatureLevel(peerGroup, status.featureLevel());
         // Publish the other group's leader only if that group still lists this one, so that a removed group forwards no
         // clients to the cluster.
-        groupTopology.leader(
-                group,
+        groupTopology.setLeader(
+                peerGroup,
                 status.topology().others().contains(groupTopology.ownGroup())
-                        ? status.leader().withGroup(group)
+                        ? status.leader().withGroup(peerGroup)
                         : null);
         boolean isTimeSynced = syncTime(status.time(), roundTripMillis);
         if (node.role() == ReplicationRole.PRIMARY) {
@@ -114,19 +126,19 @@ final class ShardGroupPoller {
             var _ = topologyChanges.change(current -> {
                 // Group 1 decides which groups exist, so other groups adopt its list. Group 1 itself adopts only groups
                 // that it has forgotten in a restore.
-                ClusterTopology next = group == ShardGroupTopology.FIRST
+                ClusterTopology next = peerGroup == ShardGroupTopology.FIRST
                         ? current.withGroupsOf(status.topology())
                         : current.self() == ShardGroupTopology.FIRST
                                 ? current.withLaterGroupsOf(status.topology())
                                 : current;
-                return next.members().containsKey(group) ? next.with(group, status.members()) : next;
+                return next.members().containsKey(peerGroup) ? next.with(peerGroup, status.members()) : next;
             });
-            fence.markReconciled(List.of(group));
-            if (group == ShardGroupTopology.FIRST) {
+            restoreFence.markReconciled(List.of(peerGroup));
+            if (peerGroup == ShardGroupTopology.FIRST) {
                 reportLaterGroups(client, status.topology());
             }
         }
-        hints.onPoll(group, status.revision());
+        hints.onPoll(peerGroup, status.revision());
         return isTimeSynced;
     }
 
@@ -150,7 +162,7 @@ final class ShardGroupPoller {
         ShardPlacement placement = node.engine().shard(shard).placement();
         // This includes a leaving shard: its target may be lost too, so the migration may never finish.
         if (placement.isOwned() && MigrationTarget.isAfterTakeOver(migrationCount, placement)) {
-            committer.supersede(shard, placement, group);
+            committer.supersede(shard, placement, peerGroup);
             return;
         }
         // After normal migrations, a higher count means that the other group has a later version of this data, so the
@@ -162,8 +174,8 @@ final class ShardGroupPoller {
                 || MigrationTarget.isAfterTakeOver(migrationCount, placement)) {
             return;
         }
-        committer.setPlacement(shard, placement, new ShardPlacement(State.AWAY, group, migrationCount));
-        LOG.warn("shard {} has moved to group {}; the older copy in this group was removed", shard, group);
+        committer.setPlacement(shard, placement, new ShardPlacement(State.AWAY, peerGroup, migrationCount));
+        LOG.warn("shard {} has moved to group {}; the older copy in this group was removed", shard, peerGroup);
     }
 
     /**
@@ -171,7 +183,7 @@ final class ShardGroupPoller {
      * the time of the first group that has some. Otherwise the group that is behind slews its clock forward; this
      * method returns false until it has caught up.
      */
-    private boolean syncTime(ClusterTime peerTime, long ageMillisMax) {
+    private boolean syncTime(ClusterTime peerTime, long roundTripMillis) {
         NodeClock clock = node.time();
         boolean isLeader = node.role() == ReplicationRole.PRIMARY;
         if (hasNoShards()) {
@@ -179,14 +191,15 @@ final class ShardGroupPoller {
                             .filter(entry -> groupTopology.shardsOf(entry) != 0)
                             .findFirst()
                             .orElse(0)
-                    == group) {
-                clock.follow(peerTime, ageMillisMax);
+                    == peerGroup) {
+                clock.follow(peerTime, roundTripMillis);
             }
             if (isLeader) {
                 // Stay this group's time source, without advancing the clock.
                 clock.lead(0);
             }
-        } else if (isLeader && groupTopology.shardsOf(group) != 0) {
+        } else if (isLeader && groupTopology.shardsOf(peerGroup) != 0) {
+            // lead() advances the clock to at least this time.
             clock.lead(Math.min(peerTime.stateMillis(), clock.now() + SLEW_MILLIS));
             return clock.now() >= peerTime.stateMillis();
         }

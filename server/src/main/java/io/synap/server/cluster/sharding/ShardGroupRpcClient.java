@@ -41,9 +41,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends RPCs to the leaders of shard groups, including this node's own group, over pooled connections. Thread-safe.
- * RPCs block, so an event loop must submit a job with {@link #start} instead. A handler's {@link SynapException} is
- * rethrown to the caller.
+ * Sends RPCs to the leaders of shard groups, including this node's own group, over pooled connections. It also
+ * registers this node's RPC handlers; a handler's {@link SynapException} is rethrown to the caller. Thread-safe.
+ *
+ * <p>RPCs block, so an event loop must submit a job with {@link #start} instead. A job can scatter a request to the
+ * owners of a set of shards (a bit mask), and gather their responses.
  */
 public final class ShardGroupRpcClient implements ScatterGather {
 
@@ -79,17 +81,17 @@ public final class ShardGroupRpcClient implements ScatterGather {
     private final ShardGroupTopology topology;
     private final ShardLeaderClientFactory clientFactory;
     private final ShardMigrationCommitter committer;
-    private final ExecutorService threads;
-    private final BiConsumer<String, RpcHandler> handlers;
+    private final ExecutorService backgroundExecutor;
+    private final BiConsumer<String, RpcHandler> handlerRegistry;
 
     private final ShardGroupHints hints = new ShardGroupHints(System::nanoTime);
 
     private final ReentrantLock nameLock = new ReentrantLock();
 
-    private final ExecutorService jobs = newJobPool();
+    private final ExecutorService sharedJobPool = newJobPool();
 
     /** A job pool for each group, by group number. */
-    private final Map<Integer, ExecutorService> groupJobs = new ConcurrentHashMap<>();
+    private final Map<Integer, ExecutorService> jobPoolsByGroup = new ConcurrentHashMap<>();
 
     /** The groups whose last RPC has failed. */
     private final Set<Integer> unreachableGroups = ConcurrentHashMap.newKeySet();
@@ -100,14 +102,14 @@ public final class ShardGroupRpcClient implements ScatterGather {
     ShardGroupRpcClient(
             ShardLeaderClientFactory clientFactory,
             ShardMigrationCommitter committer,
-            ExecutorService threads,
-            BiConsumer<String, RpcHandler> handlers) {
+            ExecutorService backgroundExecutor,
+            BiConsumer<String, RpcHandler> handlerRegistry) {
         this.node = clientFactory.node();
         this.topology = node.groups();
         this.clientFactory = clientFactory;
         this.committer = committer;
-        this.threads = threads;
-        this.handlers = handlers;
+        this.backgroundExecutor = backgroundExecutor;
+        this.handlerRegistry = handlerRegistry;
     }
 
     private static ExecutorService newJobPool() {
@@ -149,7 +151,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
      * the body or the error message follows.
      */
     public void on(String rpcName, RpcHandler handler) {
-        handlers.accept(rpcName, request -> {
+        handlerRegistry.accept(rpcName, request -> {
             try {
                 Body response = handler.handle(request);
                 return out -> {
@@ -172,6 +174,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
         ShardResponder serialized = (shards, request, out) -> {
             lock.lockInterruptibly();
             try {
+                // The accessor is created on first use, and is guarded by the lock.
                 access[0] = access[0] == null ? node.newAccess() : access[0];
                 respond(handler, access[0], shards, request, out);
             } finally {
@@ -213,6 +216,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
         if (shards != 0) {
             responder.respond(shards, request, new DataOutputStream(response));
             awaitCommitted();
+            // If a shard began to migrate meanwhile, the response may be incomplete, so the caller must retry.
             if (!servedPlacements(shards).equals(placementsBefore)) {
                 throw new SynapException(ErrorCode.SHARD_MOVING);
             }
@@ -223,6 +227,10 @@ public final class ShardGroupRpcClient implements ScatterGather {
         };
     }
 
+    /**
+     * Returns the ownership records of the requested shards that this group serves. Shards that are fenced after a
+     * restore are omitted.
+     */
     private Map<Integer, ShardPlacement> servedPlacements(long shards) {
         Map<Integer, ShardPlacement> served = new HashMap<>();
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
@@ -256,14 +264,14 @@ public final class ShardGroupRpcClient implements ScatterGather {
             response = client.call(rpcName, body);
         } catch (IOException e) {
             // Close the pooled clients too, because they are connected to the same server.
-            close(pool);
+            closeClients(pool);
             client.close();
             throw e;
         }
         if (!pool.offerFirst(client)) {
             client.close();
-        } else if (threads.isShutdown()) {
-            close(pool);
+        } else if (backgroundExecutor.isShutdown()) {
+            closeClients(pool);
         }
         return bodyOf(response);
     }
@@ -290,13 +298,13 @@ public final class ShardGroupRpcClient implements ScatterGather {
      */
     public DataInputStream callWithRetry(IntSupplier group, long timeoutMillis, String rpcName, Body body)
             throws InterruptedException {
-        Retries attempts = new Retries(timeoutMillis);
+        Retries retries = new Retries(timeoutMillis);
         while (true) {
-            DataInputStream response = attempts.call(group.getAsInt(), rpcName, body);
+            DataInputStream response = retries.call(group.getAsInt(), rpcName, body);
             if (response != null) {
                 return response;
             }
-            attempts.pause();
+            retries.pause();
         }
     }
 
@@ -331,24 +339,25 @@ public final class ShardGroupRpcClient implements ScatterGather {
      * attempted once.
      */
     <T> CompletionStage<T> startWithTimeout(long millis, Job<T> job) {
-        return submit(jobs, millis, job);
+        return submit(sharedJobPool, millis, job);
     }
 
     @Override
     public <T> CompletionStage<T> start(int group, Job<T> job) {
-        return submit(groupJobs.computeIfAbsent(group, _ -> newJobPool()), LeaderTracker.LEADER_WAIT_MILLIS_MAX, job);
+        return submit(
+                jobPoolsByGroup.computeIfAbsent(group, _ -> newJobPool()), LeaderTracker.LEADER_WAIT_MILLIS_MAX, job);
     }
 
     private <T> CompletionStage<T> submit(ExecutorService pool, long millis, Job<T> job) {
-        Retries attempts = new Retries(millis);
+        Retries retries = new Retries(millis);
         CompletableFuture<T> result = new CompletableFuture<>();
         try {
             pool.execute(() -> {
                 try {
-                    if (attempts.isExpired()) {
+                    if (retries.isExpired()) {
                         throw new SynapException(ErrorCode.OVERLOADED);
                     }
-                    result.complete(job.run((kind, shards, request) -> gather(kind, shards, request, attempts)));
+                    result.complete(job.run((rpcName, shards, request) -> gather(rpcName, shards, request, retries)));
                 } catch (InterruptedException e) {
                     result.completeExceptionally(new SynapException(ErrorCode.SHUTTING_DOWN));
                 } catch (IOException | RuntimeException e) {
@@ -367,14 +376,18 @@ public final class ShardGroupRpcClient implements ScatterGather {
         return gather(rpcName, shards, request, new Retries(LeaderTracker.LEADER_WAIT_MILLIS_MAX));
     }
 
-    private List<DataInputStream> gather(String kind, long shards, Supplier<byte[]> request, Retries attempts)
+    /**
+     * Calls the owners of the shards until all shards are covered. Each response starts with the mask of the shards
+     * that it covers; the others, which may have migrated, are retried.
+     */
+    private List<DataInputStream> gather(String rpcName, long shards, Supplier<byte[]> request, Retries retries)
             throws IOException, InterruptedException {
         List<DataInputStream> responses = new ArrayList<>();
         long pendingShards = shards;
         while (true) {
             for (int group : owners(pendingShards)) {
                 long requestedShards = pendingShards;
-                DataInputStream response = attempts.call(group, kind, out -> {
+                DataInputStream response = retries.call(group, rpcName, out -> {
                     out.writeLong(requestedShards);
                     out.write(request.get());
                 });
@@ -387,7 +400,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
             if (pendingShards == 0) {
                 return responses;
             }
-            attempts.pause();
+            retries.pause();
         }
     }
 
@@ -411,7 +424,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
         /** Makes one attempt. Returns the response, or null if the caller should retry. */
         @Nullable
         DataInputStream call(int group, String rpcName, Body body) {
-            if (threads.isShutdown()) {
+            if (backgroundExecutor.isShutdown()) {
                 throw new SynapException(ErrorCode.SHUTTING_DOWN);
             }
             try {
@@ -450,7 +463,7 @@ public final class ShardGroupRpcClient implements ScatterGather {
      */
     public boolean run(Work work) {
         try {
-            threads.execute(() -> {
+            backgroundExecutor.execute(() -> {
                 try {
                     work.run();
                 } catch (InterruptedException e) {
@@ -465,17 +478,17 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
     /** Whether the server is stopping. */
     public boolean isClosed() {
-        return threads.isShutdown();
+        return backgroundExecutor.isShutdown();
     }
 
     /** Stops the job pools and closes the idle clients. The shared thread pool must already be shut down. */
     void close() {
-        var _ = jobs.shutdownNow();
-        groupJobs.values().forEach(ExecutorService::shutdownNow);
-        idleClients.values().forEach(ShardGroupRpcClient::close);
+        var _ = sharedJobPool.shutdownNow();
+        jobPoolsByGroup.values().forEach(ExecutorService::shutdownNow);
+        idleClients.values().forEach(ShardGroupRpcClient::closeClients);
     }
 
-    private static void close(LinkedBlockingDeque<ShardLeaderClient> pool) {
+    private static void closeClients(LinkedBlockingDeque<ShardLeaderClient> pool) {
         for (ShardLeaderClient client = pool.poll(); client != null; client = pool.poll()) {
             try {
                 client.close();

@@ -83,7 +83,13 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     private final DataNode node;
     private final ShardLeaderClientFactory clientFactory;
     private final ShardMigrationCommitter committer;
-    private final RestoredGroupFence fence;
+
+    /**
+     * Keeps a group that was restored from a backup from serving until it has compared shard ownership with every other
+     * group.
+     */
+    private final RestoredGroupFence restoreFence;
+
     private final MigrationTarget migrationTarget;
     private final MigrationFileReceiver fileReceiver;
     private final ShardMigrationScheduler migrations;
@@ -95,7 +101,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     private final Semaphore rpcPermits = new Semaphore(REQUESTS_MAX);
 
     /** Platform threads, because copying a shard keeps a thread busy. */
-    private final ExecutorService threads = new ThreadPoolExecutor(
+    private final ExecutorService executor = new ThreadPoolExecutor(
             0,
             THREADS_MAX,
             1,
@@ -123,28 +129,28 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         this.node = clientFactory.node();
         this.clientFactory = clientFactory;
         this.committer = new ShardMigrationCommitter(node);
-        this.fence = new RestoredGroupFence(
+        this.restoreFence = new RestoredGroupFence(
                 node,
                 clientFactory.raftClient(),
                 committer,
                 () -> ClusterTopology.of(storedTopology(node)).others());
         this.migrationTarget = new MigrationTarget(node, committer);
         this.fileReceiver = new MigrationFileReceiver(node, committer);
-        this.migrations = new ShardMigrationScheduler(log, committer, clientFactory, threads);
-        this.rpcClient = new ShardGroupRpcClient(clientFactory, committer, threads, handlers::put);
+        this.migrations = new ShardMigrationScheduler(log, committer, clientFactory, executor);
+        this.rpcClient = new ShardGroupRpcClient(clientFactory, committer, executor, handlers::put);
         this.topologyChanges = new TopologyChangeExecutor(clientFactory, committer, rpcClient.nameLock());
         this.announcer = new ShardGroupAnnouncer(clientFactory, rpcClient, migrations::migratingShards);
         this.metrics = new ShardGroupTrafficMetrics(announcer::hintsReceived);
         handlers.put(ShardGroupStatus.REQUEST, this::handleStatus);
-        handlers.put(MigrationTarget.BEGIN, migrationTarget::begin);
-        handlers.put(MigrationTarget.CHUNK, migrationTarget::receiveChunk);
-        handlers.put(MigrationTarget.HOLD, migrationTarget::hold);
+        handlers.put(MigrationTarget.BEGIN_RPC, migrationTarget::begin);
+        handlers.put(MigrationTarget.CHUNK_RPC, migrationTarget::receiveChunk);
+        handlers.put(MigrationTarget.HOLD_RPC, migrationTarget::hold);
         handlers.put(MigrationFileReceiver.MISSING_FILES_RPC, fileReceiver::listMissingFiles);
         handlers.put(MigrationFileReceiver.CHUNK_RPC, fileReceiver::receiveChunk);
-        handlers.put(MigrationTarget.TAKE_OVER, request -> migrationTarget.takeOver(request, fence));
-        handlers.put(MigrationTarget.DISCARD, migrationTarget::discard);
-        handlers.put(ShardMigrationScheduler.MOVE, migrations::move);
-        handlers.put(ShardMigrationScheduler.ABORT, migrations::abort);
+        handlers.put(MigrationTarget.TAKE_OVER_RPC, request -> migrationTarget.takeOver(request, restoreFence));
+        handlers.put(MigrationTarget.DISCARD_RPC, migrationTarget::discard);
+        handlers.put(ShardMigrationScheduler.MOVE_RPC, migrations::move);
+        handlers.put(ShardMigrationScheduler.ABORT_RPC, migrations::abort);
         handlers.put(TopologyChangeExecutor.ADD, topologyChanges::add);
         handlers.put(TopologyChangeExecutor.JOIN, topologyChanges::join);
         handlers.put(TopologyChangeExecutor.REMOVE, topologyChanges::remove);
@@ -156,7 +162,10 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         return rpcClient;
     }
 
-    /** Lets hints over a grid replace most polls. Called before {@link #start}. */
+    /**
+     * Starts exchanging change notifications over the grid (a best-effort message bus), so that unchanged groups need
+     * not be polled. Must be called before {@link #start}.
+     */
     public void exchangeHints(ClusterGrid grid) {
         announcer.start(grid);
     }
@@ -165,7 +174,10 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         return metrics;
     }
 
-    /** Creates the instance for a spare, which only sends RPCs and therefore never starts it. */
+    /**
+     * Creates the instance for a spare (a non-voting standby server). A spare only sends RPCs, so it never calls
+     * {@link #start}.
+     */
     public static ShardGroupRpcServer ofSpare(DataNode node, RaftGroupClient raftClient, OperationLog log) {
         ShardGroupRpcServer server = new ShardGroupRpcServer(
                 new ShardLeaderClientFactory(node, raftClient, () -> storedTopology(node)), log);
@@ -197,13 +209,16 @@ public final class ShardGroupRpcServer implements AutoCloseable {
      */
     public void startPolling() {
         if (node.failure() == null) {
-            threads.execute(this::runMaintenance);
+            executor.execute(this::runMaintenance);
         }
     }
 
-    /** Called before this member serves as the leader. See {@link RestoredGroupFence#onElected}. */
+    /**
+     * Called before this member serves as the leader. If the group's data was restored from a backup, its shards stay
+     * fenced until their ownership was checked with the other groups.
+     */
     public void onElected(boolean mayBeRestored) {
-        fence.onElected(mayBeRestored);
+        restoreFence.onElected(mayBeRestored);
     }
 
     private synchronized void readTopology() {
@@ -237,8 +252,14 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                 for (int group : others) {
                     pollers.computeIfAbsent(
                             group,
-                            same -> threads.submit(new ShardGroupPoller(
-                                    clientFactory, topologyChanges, committer, fence, rpcClient.hints(), group)::run));
+                            same ->
+                                    executor.submit(new ShardGroupPoller(
+                                            clientFactory,
+                                            topologyChanges,
+                                            committer,
+                                            restoreFence,
+                                            rpcClient.hints(),
+                                            group)::run));
                 }
                 if (node.role() == ReplicationRole.PRIMARY) {
                     resumeMigrations();
@@ -253,9 +274,13 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         }
     }
 
+    /**
+     * Updates the restore fence, and stores which groups have confirmed that this group is the original and not a
+     * restored copy.
+     */
     private void updateRecords() throws InterruptedException {
         try {
-            fence.update();
+            restoreFence.update();
             new GroupCopyGuard(clientFactory).store(committer);
         } catch (IOException e) {
             LOG.debug("cannot update the shard group records; will retry", e);
@@ -279,15 +304,16 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     private Body handleStatus(DataInputStream in) throws IOException, InterruptedException {
         if (in.available() > 0) {
             ClusterTopology reported = ClusterTopology.parse(in.readUTF());
-            fence.ifFenced(() -> topologyChanges.change(current -> current.withLaterGroupsOf(reported)));
+            restoreFence.ifFenced(() -> topologyChanges.change(current -> current.withLaterGroupsOf(reported)));
         }
         return this::writeStatus;
     }
 
     private void writeStatus(DataOutputStream out) throws IOException {
+        // The revision is like an ETag of this status. Read it first, so that the status is at least as recent.
         long revision = announcer.revision();
-        NavigableMap<Integer, Long> moves = new TreeMap<>();
-        long leaving = migrations.migratingShards();
+        NavigableMap<Integer, Long> migrationCounts = new TreeMap<>();
+        long leavingShardMask = migrations.migratingShards();
         long keys = 0;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = node.engine().shard(index);
@@ -296,8 +322,8 @@ public final class ShardGroupRpcServer implements AutoCloseable {
             if (placement.isOwned()) {
                 // A LEAVING placement already counts the pending migration. Report the count before it, so that the
                 // target wins once it serves the shard.
-                moves.put(index, placement.moves() - (isLeaving ? 1 : 0));
-                leaving |= isLeaving ? 1L << index : 0;
+                migrationCounts.put(index, placement.moves() - (isLeaving ? 1 : 0));
+                leavingShardMask |= isLeaving ? 1L << index : 0;
                 keys += shard.keyCount();
             }
         }
@@ -311,8 +337,8 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                         leader,
                         members,
                         node.time().clusterTime(),
-                        moves,
-                        leaving,
+                        migrationCounts,
+                        leavingShardMask,
                         keys,
                         node.engine().usedBytes(),
                         topology,
@@ -322,14 +348,14 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     }
 
     /** Handles a request of a {@link ShardLeaderClient}. It does not block. */
-    public CompletableFuture<byte[]> handle(ByteBuffer request) {
+    public CompletableFuture<byte[]> decodeAndDispatch(ByteBuffer request) {
         if (!rpcPermits.tryAcquire()) {
             return CompletableFuture.failedFuture(
                     new IOException("too many concurrent shard group RPCs (limit " + REQUESTS_MAX + ")"));
         }
         DataInputStream in = ShardLeaderClient.input(request);
         try {
-            return CompletableFuture.supplyAsync(() -> handle(in), threads)
+            return CompletableFuture.supplyAsync(() -> handle(in), executor)
                     .whenComplete((response, failed) -> rpcPermits.release());
         } catch (RejectedExecutionException e) {
             rpcPermits.release();
@@ -407,10 +433,10 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     /** Stops all threads, and waits until none of them uses the node. */
     @Override
     public void close() {
-        threads.shutdownNow();
+        executor.shutdownNow();
         rpcClient.close();
         try {
-            if (!threads.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            if (!executor.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 LOG.error("the work for other groups has not ended after {} s", CLOSE_TIMEOUT_SECONDS);
             }
         } catch (InterruptedException e) {

@@ -136,13 +136,13 @@ public final class ShardLeaderClient implements Closeable {
     private ShardGroupRpcConnection connection() throws IOException {
         ShardGroupRpcConnection current = connection;
         if (current == null) {
-            current = fixedMember == null ? connect(members.get()) : connect(fixedMember);
+            current = fixedMember == null ? connectToLeader(members.get()) : connectToMember(fixedMember);
             connection = current;
         }
         return current;
     }
 
-    private ShardGroupRpcConnection connect(ClusterMember member) throws IOException {
+    private ShardGroupRpcConnection connectToMember(ClusterMember member) throws IOException {
         RaftGroupClient groupClient = raftClient.newClientFor(List.of(member));
         try {
             if (groupClient.discover(member) == RaftGroupClient.BootstrapStage.EXISTS) {
@@ -156,7 +156,7 @@ public final class ShardLeaderClient implements Closeable {
         throw new IOException("it has not joined its group");
     }
 
-    private ShardGroupRpcConnection connect(List<ClusterMember> candidates) throws IOException {
+    private ShardGroupRpcConnection connectToLeader(List<ClusterMember> candidates) throws IOException {
         RaftGroupClient groupClient = raftClient.newClientFor(candidates);
         IOException failure = new IOException("the group of " + ClusterTopology.encode(candidates)
                 + " has no leader, or does not answer; names and addresses are those of its cluster.nodes");
@@ -174,6 +174,7 @@ public final class ShardLeaderClient implements Closeable {
                 failure.addSuppressed(e);
             }
         }
+        // If any attempt failed because of TLS, report that cause instead of the general message.
         throw Stream.of(failure.getSuppressed())
                 .flatMap(suppressed -> TlsFailureLogger.tlsCause(suppressed).stream())
                 .findFirst()

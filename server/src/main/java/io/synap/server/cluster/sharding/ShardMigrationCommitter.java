@@ -75,6 +75,7 @@ final class ShardMigrationCommitter {
         }
     }
 
+    /** Commits a compare-and-set of a shard's placement, which is its ownership state in this group. */
     void setPlacement(int shard, ShardPlacement expected, ShardPlacement next)
             throws IOException, InterruptedException {
         commit(1L << shard, operations -> {
@@ -109,7 +110,7 @@ final class ShardMigrationCommitter {
 
     /** Blocks until everything executed so far is committed. */
     void awaitCommitted() throws IOException, InterruptedException {
-        awaitCommit(observeAll());
+        awaitCommit(readBarrierPosition());
     }
 
     /**
@@ -139,12 +140,13 @@ final class ShardMigrationCommitter {
     }
 
     /** Returns the log position that a read of all shards would have to wait for. */
-    private synchronized long observeAll() {
+    private synchronized long readBarrierPosition() {
         shardAccessor.observeAll();
         shardAccessor.endBatch();
         return shardAccessor.takeAwaitedPosition();
     }
 
+    /** Runs a change under the shard locks, and returns the log position whose commit the caller must await. */
     private synchronized long execute(long shards, Change change) throws IOException, InterruptedException {
         shardAccessor.tick();
         shardAccessor.ensureServing();
@@ -157,6 +159,7 @@ final class ShardMigrationCommitter {
                 shardAccessor.applyAndLog(shard, encoded);
             });
         } finally {
+            // This ends the local transaction and unlocks the shards. The Raft commit follows later.
             shardAccessor.commit();
             shardAccessor.endBatch();
         }

@@ -21,13 +21,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the outgoing shard migrations one at a time, on the leader. Thread-safe. */
+/**
+ * Runs the outgoing shard migrations one at a time, on the leader. Thread-safe.
+ *
+ * <p>A shard's placement is its state in this group: {@code SERVED}, {@code ARRIVING}, {@code AWAY} (owned by another
+ * group), or {@code LEAVING} (in a cutover, which must be completed). Its migration count ({@code moves}) is the
+ * ownership epoch. A superseded shard is a stale copy that is kept but not served.
+ */
 final class ShardMigrationScheduler {
 
-    static final String MOVE = "move shard";
-    static final String ABORT = "abort moves to lost groups";
+    static final String MOVE_RPC = "move shard";
+    static final String ABORT_RPC = "abort moves to lost groups";
 
-    /** The response to {@link #MOVE} while the migration is still running. */
+    /** The response to {@link #MOVE_RPC} while the migration is still running. */
     static final long IN_PROGRESS = -1;
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardMigrationScheduler.class);
@@ -39,7 +45,7 @@ final class ShardMigrationScheduler {
     private final OperationLog log;
     private final ShardMigrationCommitter committer;
     private final ShardLeaderClientFactory clientFactory;
-    private final ExecutorService threads;
+    private final ExecutorService executor;
 
     /** The running or most recent attempt. Guarded by this. */
     private @Nullable Attempt attempt;
@@ -51,12 +57,12 @@ final class ShardMigrationScheduler {
             OperationLog log,
             ShardMigrationCommitter committer,
             ShardLeaderClientFactory clientFactory,
-            ExecutorService threads) {
+            ExecutorService executor) {
         this.node = clientFactory.node();
         this.log = log;
         this.committer = committer;
         this.clientFactory = clientFactory;
-        this.threads = threads;
+        this.executor = executor;
     }
 
     /**
@@ -122,7 +128,7 @@ final class ShardMigrationScheduler {
     }
 
     private Attempt submit(int shard, int targetGroup) {
-        Attempt next = new Attempt(shard, targetGroup, threads.submit(() -> run(shard, targetGroup)));
+        Attempt next = new Attempt(shard, targetGroup, executor.submit(() -> run(shard, targetGroup)));
         attempt = next;
         return next;
     }
@@ -152,6 +158,7 @@ final class ShardMigrationScheduler {
                 int shard = Long.numberOfTrailingZeros(remaining);
                 ShardPlacement current = node.engine().shard(shard).placement();
                 if (current.state() == State.LEAVING && lostGroups.contains(current.group())) {
+                    // Serve the shard with a much higher epoch, so that this group wins if the lost target returns.
                     operations.execute(
                             shard, new ShardControlOperation.SetPlacement(MigrationTarget.takeOverPlacement(node)));
                 }

@@ -90,7 +90,7 @@ public record ShardSizeReport(
                 Shard shard = node.engine().shard(index);
                 bytes.add(shard.usedBytes() - shard.records().usedBytes());
             }
-            pinned[0] = ColocationRules.pinned(node);
+            pinned[0] = ColocationRules.pinnedShards(node);
         });
         boolean isUnused = IntStream.range(0, HashSlots.SHARDS)
                 .allMatch(index -> node.engine().shard(index).placement().moves() == 0);

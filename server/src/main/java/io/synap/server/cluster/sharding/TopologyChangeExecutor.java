@@ -37,7 +37,7 @@ final class TopologyChangeExecutor {
     static final String JOIN = "join";
 
     private static final Logger LOG = LoggerFactory.getLogger(TopologyChangeExecutor.class);
-    private static final int ROUNDS_MAX = 10;
+    private static final int PROPAGATION_POLLS_MAX = 10;
 
     private final DataNode node;
     private final ShardLeaderClientFactory clientFactory;
@@ -45,12 +45,17 @@ final class TopologyChangeExecutor {
     private final ReentrantLock nameLock;
     private final ReentrantLock topologyLock = new ReentrantLock();
 
+    /**
+     * Checks further requirements of a join: {@code offer} writes group 1's data into the request, and {@code accept}
+     * checks it on the joining group.
+     */
     private volatile @Nullable ShardGroupJoinCheck joinCheck;
 
     /**
      * Creates the executor.
      *
-     * @param nameLock see {@link ShardGroupRpcClient#nameLock}
+     * @param nameLock held during a removal, so that the group's name is not reassigned while the removal can still
+     *     be rolled back
      */
     TopologyChangeExecutor(
             ShardLeaderClientFactory clientFactory, ShardMigrationCommitter committer, ReentrantLock nameLock) {
@@ -74,15 +79,18 @@ final class TopologyChangeExecutor {
     /** Adds an empty cluster as a shard group, and responds with its group number. Idempotent. */
     Body add(DataInputStream in) throws IOException, InterruptedException {
         List<ClusterMember> members = ClusterTopology.parseMembers(in.readUTF());
+        // Generate the cluster ID if there is none yet, and record the current members of group 1.
         ClusterTopology topology = change(current -> new ClusterTopology(
                         current.clusterId().isEmpty() ? UUID.randomUUID().toString() : current.clusterId(),
                         current.self(),
                         current.lastGroupNumber(),
                         current.members())
                 .with(ShardGroupTopology.FIRST, clientFactory.members(ShardGroupTopology.FIRST)));
+        // The target group is 0, because the joining group has no number yet.
         try (ShardLeaderClient client = new ShardLeaderClient(
                 clientFactory.raftClient(), 0, () -> members, () -> topology, ShardLeaderClientFactory.TIMEOUT)) {
-            // The first request is a dry run, so that a failed check does not consume a group number.
+            // The first request is a dry run, so that a failed check does not consume a group number. It returns 0, or
+            // the number of a group that has already joined.
             int existingNumber = client.call(JOIN, joinRequest(topology)).readInt();
             int number = existingNumber != 0 ? existingNumber : assignNumberAndJoin(client);
             var _ = change(current -> current.with(number, members));
@@ -206,12 +214,13 @@ final class TopologyChangeExecutor {
                 for (int round = 0;
                         awaitPropagation && status.topology().others().contains(removedGroup);
                         round++) {
-                    if (round == ROUNDS_MAX) {
+                    if (round == PROPAGATION_POLLS_MAX) {
                         throw new IOException("group " + group + " does not reach the first group");
                     }
                     Thread.sleep(ShardGroupPoller.INTERVAL_MILLIS);
                     status = ShardGroupStatus.fetch(client);
                 }
+                // The keys are the shards that the group owns. Shards that are migrating away do not count.
                 for (int shard : status.moves().keySet()) {
                     ownedShards |= 1L << shard & ~status.leaving();
                 }

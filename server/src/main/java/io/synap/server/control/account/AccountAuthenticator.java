@@ -46,7 +46,13 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
     private final AccountStore store;
     private final JwtCodec jwtCodec;
+
+    /**
+     * Computes and resolves issuer IDs. An issuer ID is embedded in a token and identifies the user, API key or guest
+     * that issued it.
+     */
     private final TokenIssuers issuers;
+
     private final boolean openWithoutAccounts;
     private final AuditLog audit;
     private final String auditRoom;
@@ -85,7 +91,9 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         this.clock = clock;
         this.passwordVerifier = new PasswordVerifier(random);
         this.writer = new AccountWriter(this, audit, clock, random);
-        this.guest = identity(new Client("", "", TokenIssuers.GUEST, 0), this::guestPermissions);
+        // A Client consists of its name, the account that it may manage, the issuer ID for the tokens that it signs,
+        // and its expiry time. An empty string means none, and 0 means no expiry.
+        this.guest = newIdentity(new Client("", "", TokenIssuers.GUEST, 0), this::guestPermissions);
         synchronized (this) {
             // The lock makes a concurrent change wait until all records are loaded.
             store.onChange(this::reload);
@@ -124,7 +132,10 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return jwtCodec;
     }
 
-    /** Calls back when {@link AccountDirectory#requiresAuth} becomes true. */
+    /**
+     * Registers a listener that runs when this shard group learns that the cluster requires authentication, see
+     * {@link AccountDirectory#requiresAuth}.
+     */
     public void onAuthRequired(Runnable listener) {
         store.onChange(recordName -> {
             if (recordName.equals(AccountDirectory.AUTH_REQUIRED_RECORD) && directory.requiresAuth()) {
@@ -153,8 +164,10 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return issuers.hasAdminKey() || !directory.isEmpty();
     }
 
-    private AccountIdentity identity(
+    private AccountIdentity newIdentity(
             Client client, Function<AccountDirectory, @Nullable EffectivePermissions> permissionResolver) {
+        // A resolver returns null once the credential is no longer valid. Otherwise, restrict its result: protect
+        // internal names such as the audit stream, and apply the namespace rules.
         Function<AccountDirectory, @Nullable EffectivePermissions> restrictedResolver = snapshot -> {
             EffectivePermissions permissions = permissionResolver.apply(snapshot);
             return permissions == null
@@ -199,7 +212,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
             @Override
             public CompletionStage<ClientIdentity> login(String user, String password, String address) {
-                return verifyAsync(user, password, address, deferred);
+                return verifyPasswordAsync(user, password, address, deferred);
             }
         };
     }
@@ -209,7 +222,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return verifyBearer(credential, address, audit);
     }
 
-    private ClientIdentity verifyBearer(String credential, String address, AuditLog failures) {
+    private ClientIdentity verifyBearer(String credential, String address, AuditLog failureLog) {
         try {
             ClientIdentity client = resolveCredential(credential, address);
             if (client.isValid()) {
@@ -217,14 +230,15 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
             }
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "the key or token is no longer valid");
         } catch (SynapException e) {
-            failures.record(LOGIN_FAILED, "", address, Map.of("reason", String.valueOf(e.getMessage())));
+            failureLog.record(LOGIN_FAILED, "", address, Map.of("reason", String.valueOf(e.getMessage())));
             throw e;
         }
     }
 
+    /** Interprets a bearer credential as the administrator key, an API key or a JWT, in that order. */
     private ClientIdentity resolveCredential(String credential, String address) {
         if (issuers.isAdminKey(credential)) {
-            return identity(
+            return newIdentity(
                     new Client("key:admin", "", issuers.adminKeyIssuerId(), 0), snapshot -> EffectivePermissions.ALL);
         }
         ApiKey key = directory.keyByHash(SecretHashes.sha256(credential));
@@ -233,7 +247,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
                 throw new SynapException(
                         ErrorCode.WRONG_CREDENTIALS, "the key may not be used from the address " + address);
             }
-            return identity(
+            return newIdentity(
                     clientOf(key), snapshot -> key.equals(snapshot.key(key.id())) ? snapshot.permissionsOf(key) : null);
         }
         // A JWT consists of three parts, separated by two dots.
@@ -257,24 +271,26 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     private ClientIdentity identityOfToken(JwtCodec.Claims claims) {
         EffectivePermissions tokenPermissions = EffectivePermissions.of(claims.grants(), claims.subject());
         if (claims.issuer().isEmpty()) {
-            return identity(
+            return newIdentity(
                     new Client(claims.subject(), "", "", claims.acceptedUntilMillis()), snapshot -> tokenPermissions);
         }
         boolean isSession = claims.grants().isEmpty();
         String issuingUser = TokenIssuers.userOf(claims.issuer());
         // Cap the token's expiry at that of its issuing key: permissions are cached until the accounts change, so they
         // would not reflect the key's expiry.
-        long acceptedMillis =
+        long acceptedUntilMillis =
                 Math.min(claims.acceptedUntilMillis(), TokenIssuers.expiresMillis(claims.issuer(), directory));
+        // A session acts as its user. Any other token can neither manage an account nor issue tokens; the last argument
+        // tells whether its subject differs from the issuing user.
         Client client = isSession
-                ? new Client(claims.subject(), issuingUser, claims.issuer(), acceptedMillis)
+                ? new Client(claims.subject(), issuingUser, claims.issuer(), acceptedUntilMillis)
                 : new Client(
                         claims.subject(),
                         "",
                         "",
-                        acceptedMillis,
+                        acceptedUntilMillis,
                         !claims.subject().equals(issuingUser));
-        return identity(client, snapshot -> {
+        return newIdentity(client, snapshot -> {
             EffectivePermissions permissions = claims.issuer().equals(TokenIssuers.GUEST)
                     ? guestPermissions(snapshot)
                     : issuers.permissionsOf(claims.issuer(), snapshot, clock.millis());
@@ -286,22 +302,22 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     public @Nullable ClientIdentity cachedLogin(String user, String password, String address) {
         User account = directory.user(user);
         return account != null && account.enabled() && passwordVerifier.isCached(account, password)
-                ? identity(account)
+                ? identityOfUser(account)
                 : null;
     }
 
     @Override
     public CompletionStage<ClientIdentity> login(String user, String password, String address) {
-        return verifyAsync(user, password, address, audit);
+        return verifyPasswordAsync(user, password, address, audit);
     }
 
-    private CompletionStage<ClientIdentity> verifyAsync(
+    private CompletionStage<ClientIdentity> verifyPasswordAsync(
             String user, String password, String address, AuditLog failures) {
         return passwordVerifier.run(address, () -> {
             // Check the cache again, so that of many queued logins with the same password only the first computes the
             // hash.
             ClientIdentity cached = cachedLogin(user, password, address);
-            return cached == null ? verify(user, password, address, failures) : cached;
+            return cached == null ? verifyPassword(user, password, address, failures) : cached;
         });
     }
 
@@ -310,23 +326,23 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return passwordVerifier.run(address, () -> PasswordHash.matches(hash, password));
     }
 
-    private ClientIdentity verify(String name, String password, String address, AuditLog failures) {
+    private ClientIdentity verifyPassword(String name, String password, String address, AuditLog failures) {
         User user = directory.user(name);
         if (user == null || !user.enabled() || user.password().isEmpty()) {
             // Hash anyway, so that the response time does not reveal whether the user exists.
             PasswordVerifier.verifyDummy(password);
         } else if (passwordVerifier.verify(user, password)) {
             audit.record("login.succeeded", name, address, Map.of());
-            return identity(user);
+            return identityOfUser(user);
         }
         failures.record(LOGIN_FAILED, name, address, Map.of());
         throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
     }
 
     /** Returns the identity of a logged-in user. Like a session token, it is valid until the password changes. */
-    private ClientIdentity identity(User user) {
+    private ClientIdentity identityOfUser(User user) {
         String issuer = issuers.issuerId(user);
-        return identity(
+        return newIdentity(
                 new Client(user.name(), user.name(), issuer, 0),
                 snapshot -> issuers.permissionsOf(issuer, snapshot, clock.millis()));
     }

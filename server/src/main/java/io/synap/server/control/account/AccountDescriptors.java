@@ -25,7 +25,12 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Spelling.Format;
 
-/** The commands and fields of users, API keys, roles and tokens. Immutable. */
+/**
+ * Declares the commands, HTTP routes and fields for managing users, API keys, roles and tokens. Immutable.
+ *
+ * <p>Fields are declared as the hivellm/synap-compatible API names them. {@code canonically} gives a field's name and
+ * description in Synap's own (canonical) API, along with the format from which it is converted.
+ */
 public final class AccountDescriptors {
     // Arguments.
     static final Field TOKEN = string("token", "An API key or a token.");
@@ -33,12 +38,12 @@ public final class AccountDescriptors {
     static final Field PASSWORD = string("password", "The password.");
     static final Field AUTH_PASSWORD = PASSWORD.about("The password of the user.");
     static final Field USERNAME = string("username", "The name of the user.");
-    static final Field EXPIRES_IN_SECONDS = integer("expires_in_seconds", "The seconds until it expires.")
+    static final Field EXPIRES_IN_SECONDS = integer("expires_in_seconds", "The TTL in seconds.")
             .atLeast(1)
-            .canonically("expires_in_ms", Format.SECONDS, "The time until it expires; a multiple of 1000.");
+            .canonically("expires_in_ms", Format.SECONDS, "The TTL in milliseconds; a multiple of 1000.");
     private static final Field ROLES = array("roles", STRING, "The names of the user's roles.");
     static final Field IS_ADMIN = flag("is_admin", "Whether the user may do everything.");
-    static final Field ENABLED = flag("enabled", "Whether it can be used to log in.");
+    static final Field ENABLED = flag("enabled", "Whether the user or API key can authenticate.");
     static final Field RESOURCE = string(
             "resource",
             "kv, queue, stream, pubsub, logs, replay, admin or *, and after a colon a pattern of names, such as"
@@ -49,7 +54,7 @@ public final class AccountDescriptors {
             string("old_password", "The current password. Users need it to change their own.");
     static final Field NEW_PASSWORD = string("new_password", "The password.");
     static final Field ACTIONS = array("actions", STRING, "Several actions, instead of action.");
-    static final Field NAME = string("name", "Its name.");
+    static final Field NAME = string("name", "The name of the API key or role.");
     static final Field ALLOWED_IPS =
             array("allowed_ips", STRING, "The addresses and networks from which the key can be used; empty for all.");
     private static final Field ID = string("id", "The id of the API key.");
@@ -57,13 +62,13 @@ public final class AccountDescriptors {
 
     // Response fields.
     private static final Field LOGIN_TOKEN = TOKEN.about("The token, for the header Authorization: Bearer.");
-    private static final Field EXPIRES_IN = integer("expires_in", "The seconds until it expires.")
-            .canonically("expires_in_ms", Format.SECONDS, "The time until it expires.");
+    private static final Field EXPIRES_IN = integer("expires_in", "The TTL in seconds.")
+            .canonically("expires_in_ms", Format.SECONDS, "The TTL of the token.");
 
     // Objects, and groups of fields.
     private static final FieldSchema GRANT = type("Grant", RESOURCE, optional(ACTION, ACTIONS));
     static final Field PERMISSIONS = array("permissions", GRANT, "The granted permissions.");
-    private static final FieldSchema DONE = FieldSchema.of(SUCCESS, MESSAGE);
+    private static final FieldSchema SUCCESS_RESPONSE = FieldSchema.of(SUCCESS, MESSAGE);
     private static final FieldSchema PERMISSION = type("Permission", RESOURCE, ACTION);
     private static final Field USER_PERMISSIONS = array("permissions", PERMISSION, "The granted permissions.");
     private static final FieldSchema USER_INFO = type("User", USERNAME, ROLES, IS_ADMIN, ENABLED, USER_PERMISSIONS);
@@ -75,12 +80,12 @@ public final class AccountDescriptors {
             USER_PERMISSIONS,
             ALLOWED_IPS,
             ENABLED,
-            string("created_at", "The time of its creation, in ISO 8601.")
-                    .canonically("created_ms", Format.ISO_8601, "The time of its creation."),
+            string("created_at", "The creation time of the key, in ISO 8601.")
+                    .canonically("created_ms", Format.ISO_8601, "The creation time of the key."),
             optional(
-                    string("expires_at", "The time of its expiry, in ISO 8601.")
+                    string("expires_at", "The expiry time of the key, in ISO 8601.")
                             .orNull()
-                            .canonically("expires_ms", Format.ISO_8601, "The time of its expiry."),
+                            .canonically("expires_ms", Format.ISO_8601, "The expiry time of the key."),
                     string("key", "The secret. It is shown only once.")));
     private static final FieldSchema ROLE_INFO = type(
             "Role",
@@ -109,11 +114,11 @@ public final class AccountDescriptors {
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
 
-    // Self-service commands.
+    // Self-service commands, which need no administrator permission.
     static final CommandSpec AUTH_LOGIN = command(
                     Permission.READ, "auth.login", "Checks a password and returns a token for the user.")
             .takes(USERNAME, PASSWORD, optional(EXPIRES_IN_SECONDS))
-            .returns(DONE, LOGIN_TOKEN, EXPIRES_IN, field("user", USER_INFO, "The user."))
+            .returns(SUCCESS_RESPONSE, LOGIN_TOKEN, EXPIRES_IN, field("user", USER_INFO, "The user."))
             .withoutLogin()
             .with(CommandTrait.SIGN_IN)
             .at(route(CommandRoute.post("/auth/login")));
@@ -125,7 +130,7 @@ public final class AccountDescriptors {
     static final CommandSpec CHANGE_PASSWORD = writeCommand(
                     Permission.READ, "auth.password", "Changes a password. For your own, the current one is needed.")
             .takes(optional(USERNAME, OLD_PASSWORD), NEW_PASSWORD)
-            .returns(DONE)
+            .returns(SUCCESS_RESPONSE)
             .retried(RetrySafety.NEVER)
             .at(PASSWORD_ROUTE);
     static final CommandSpec AUTH_TOKEN = command(
@@ -136,7 +141,7 @@ public final class AccountDescriptors {
     static final CommandSpec APIKEY_CREATE = writeCommand(
                     Permission.READ, "apikey.create", "Creates an API key and returns its secret.")
             .takes(NAME, optional(USERNAME, PERMISSIONS, ALLOWED_IPS, EXPIRES_IN_SECONDS))
-            .returns(DONE, field("key", API_KEY, "The API key with its secret."))
+            .returns(SUCCESS_RESPONSE, field("key", API_KEY, "The API key with its secret."))
             .retried(RetrySafety.NEVER)
             .at(route(CommandRoute.post("/auth/keys")));
     static final CommandSpec APIKEY_LIST = command(
@@ -145,12 +150,12 @@ public final class AccountDescriptors {
             .at(route(CommandRoute.get("/auth/keys").listing("keys")));
     static final CommandSpec APIKEY_REMOVE = writeCommand(Permission.READ, "apikey.remove", "Removes an API key.")
             .takes(ID)
-            .returns(DONE)
+            .returns(SUCCESS_RESPONSE)
             .retried(RetrySafety.NEVER)
             .at(route(CommandRoute.delete("/auth/keys/{id}")));
     static final CommandSpec USER_CREATE = writeCommand(Permission.ADMIN, "user.create", "Creates a user.")
             .takes(USERNAME, optional(PASSWORD, ROLES, PERMISSIONS, IS_ADMIN))
-            .returns(DONE)
+            .returns(SUCCESS_RESPONSE)
             .at(route(CommandRoute.post("/auth/users")));
     static final CommandSpec USER_LIST = command(Permission.ADMIN, "user.list", "Lists all users.")
             .returns(SUCCESS, array("users", USER_INFO, "The users."))
@@ -162,7 +167,7 @@ public final class AccountDescriptors {
     static final CommandSpec USER_CHANGE = writeCommand(
                     Permission.ADMIN, "user.change", "Changes the permissions of a user, or enables or disables it.")
             .takes(USERNAME, optional(ROLES, PERMISSIONS, ENABLED))
-            .returns(DONE)
+            .returns(SUCCESS_RESPONSE)
             .pathVariables(ROLE)
             .at(route(CommandRoute.patch("/auth/users/{username}")))
             .at(ENABLE_ROUTE)
@@ -172,19 +177,19 @@ public final class AccountDescriptors {
     static final CommandSpec USER_REMOVE = writeCommand(
                     Permission.ADMIN, "user.remove", "Removes a user with its API keys.")
             .takes(USERNAME)
-            .returns(DONE)
+            .returns(SUCCESS_RESPONSE)
             .at(route(CommandRoute.delete("/auth/users/{username}")));
     static final CommandSpec ROLE_LIST = command(Permission.ADMIN, "role.list", "Lists all roles.")
             .returns(SUCCESS, array("roles", ROLE_INFO, "The roles."))
             .at(route(CommandRoute.get("/auth/roles").listing("roles")));
     static final CommandSpec ROLE_SET = writeCommand(Permission.ADMIN, "role.set", "Creates or replaces a role.")
             .takes(NAME, optional(PERMISSIONS))
-            .returns(DONE)
+            .returns(SUCCESS_RESPONSE)
             .at(route(CommandRoute.put("/auth/roles/{name}")));
     static final CommandSpec ROLE_REMOVE = writeCommand(
                     Permission.ADMIN, "role.remove", "Removes a role that no user has.")
             .takes(NAME)
-            .returns(DONE)
+            .returns(SUCCESS_RESPONSE)
             .at(route(CommandRoute.delete("/auth/roles/{name}")));
 
     private AccountDescriptors() {}
@@ -194,6 +199,7 @@ public final class AccountDescriptors {
         return route.inDialect(ApiDialect.SHORT).withPrefixAlias();
     }
 
+    /** Declares a command that executes on the Raft leader, and registers it in {@link #ALL}. */
     private static CommandSpec command(Permission permission, String name, String summary) {
         return ALL.other(permission, name, summary).with(CommandTrait.ON_LEADER);
     }

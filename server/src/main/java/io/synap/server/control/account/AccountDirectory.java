@@ -34,7 +34,7 @@ public final class AccountDirectory {
     private final Map<String, ApiKey> keys = new HashMap<>();
     private final Map<String, ApiKey> keysByHash = new HashMap<>();
     private final Map<String, UserRole> roles = new HashMap<>(UserRole.BUILT_IN);
-    /** The versions of the records, by their names. */
+    /** The version of each record, by record name; used for compare-and-set writes. */
     private final Map<String, Long> versions = new HashMap<>();
     /** The hash of each record, by record name; used to compare accounts with another server. */
     private final Map<String, Long> hashes = new HashMap<>();
@@ -148,7 +148,10 @@ public final class AccountDirectory {
         return digest;
     }
 
-    /** Whether this server is outside group 1, and group 1 requires authentication. */
+    /**
+     * Whether {@link #AUTH_REQUIRED_RECORD} is stored: this server holds a copy of shard group 1's accounts, and that
+     * group requires authentication.
+     */
     public boolean requiresAuth() {
         return authRequired;
     }

@@ -80,7 +80,7 @@ public final class AccountWriter {
     /** A key with its secret, which is not stored. */
     public record CreatedKey(ApiKey key, String secret) {}
 
-    private final AccountAuthenticator accounts;
+    private final AccountAuthenticator authenticator;
     private final AuditLog audit;
     private final Clock clock;
     private final SecureRandom random;
@@ -89,11 +89,11 @@ public final class AccountWriter {
 
     private int queuedChanges;
 
-    /** Null outside a cluster. */
+    /** Forwards changes to shard group 1 and pulls its accounts; null outside a cluster. */
     private volatile @Nullable ShardGroupAccountSync accountSync;
 
-    AccountWriter(AccountAuthenticator accounts, AuditLog audit, Clock clock, SecureRandom random) {
-        this.accounts = accounts;
+    AccountWriter(AccountAuthenticator authenticator, AuditLog audit, Clock clock, SecureRandom random) {
+        this.authenticator = authenticator;
         this.audit = audit;
         this.clock = clock;
         this.random = random;
@@ -107,12 +107,12 @@ public final class AccountWriter {
     public CompletionStage<User> createUser(
             Author author, String name, String password, List<String> roles, List<PermissionGrant> grants) {
         return hashPassword(password)
-                .thenCompose(hash -> enqueue(author, NO_OWNER, () -> {
+                .thenCompose(hash -> enqueueAuthorized(author, NO_OWNER, () -> {
                     checkUserName(name);
-                    if (accounts.directory().user(name) != null) {
+                    if (authenticator.directory().user(name) != null) {
                         throw new SynapException(ErrorCode.ACCOUNT_EXISTS, "the user '" + name + "' exists");
                     }
-                    return write(
+                    return writeUserAndAudit(
                             author,
                             "user.created",
                             new User(name, hash, /* enabled= */ true, roles, grants, clock.millis()));
@@ -126,15 +126,15 @@ public final class AccountWriter {
      */
     public CompletionStage<User> putUser(Author author, String name, String password, UnaryOperator<User> change) {
         return hashPassword(password)
-                .thenCompose(hash -> enqueue(author, NO_OWNER, () -> {
-                    User existing = accounts.directory().user(name);
+                .thenCompose(hash -> enqueueAuthorized(author, NO_OWNER, () -> {
+                    User existing = authenticator.directory().user(name);
                     if (existing == null) {
                         checkUserName(name);
                     }
                     User user = existing == null
                             ? new User(name, "", /* enabled= */ false, List.of(), List.of(), clock.millis())
                             : existing;
-                    return write(
+                    return writeUserAndAudit(
                             author,
                             existing == null ? "user.created" : "user.changed",
                             change.apply(hash.isEmpty() ? user : user.withPassword(hash)));
@@ -144,16 +144,17 @@ public final class AccountWriter {
     /** Fails with WRONG_CREDENTIALS if this is not the password of a user. */
     public CompletionStage<Void> requirePassword(String name, String password) {
         User user = requireUser(name);
-        return accounts.passwordVerifier().run(() -> {
-            if (user.password().isEmpty() || !accounts.passwordVerifier().verify(user, password)) {
+        return authenticator.passwordVerifier().run(() -> {
+            if (user.password().isEmpty() || !authenticator.passwordVerifier().verify(user, password)) {
                 throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "the user has another password");
             }
             return null;
         });
     }
 
-    /** Replaces the password of a user. */
+    /** Replaces a user's password without verifying the current one. */
     public CompletionStage<User> setPassword(Author author, String name, String password) {
+        // There is no login to re-check, so pass the server's own identity, which is always valid.
         return setPasswordAs(ClientIdentity.SERVER, author, name, password);
     }
 
@@ -168,18 +169,19 @@ public final class AccountWriter {
             throw JsonObjectReader.invalid("the password is empty");
         }
         return hashPassword(password)
-                .thenCompose(hash -> enqueue(author, name, () -> {
+                .thenCompose(hash -> enqueueAuthorized(author, name, () -> {
                     User user = requireUser(name);
                     if (!login.isValid()) {
                         throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
                     }
-                    return write(author, "user.password_changed", user.withPassword(hash));
+                    return writeUserAndAudit(author, "user.password_changed", user.withPassword(hash));
                 }));
     }
 
     /** Replaces a user's password after verifying the current one; fails with WRONG_CREDENTIALS on a mismatch. */
     public CompletionStage<User> setPassword(Author author, String name, String currentPassword, String password) {
-        return accounts.login(name, currentPassword, author.address())
+        return authenticator
+                .login(name, currentPassword, author.address())
                 .thenCompose(login -> setPasswordAs(login, author, name, password));
     }
 
@@ -207,11 +209,12 @@ public final class AccountWriter {
     }
 
     private CompletionStage<User> changeUser(Author author, String event, String name, UnaryOperator<User> change) {
-        return enqueue(author, NO_OWNER, () -> write(author, event, change.apply(requireUser(name))));
+        return enqueueAuthorized(
+                author, NO_OWNER, () -> writeUserAndAudit(author, event, change.apply(requireUser(name))));
     }
 
     private User requireUser(String name) {
-        User user = accounts.directory().user(name);
+        User user = authenticator.directory().user(name);
         if (user == null) {
             throw new SynapException(
                     ErrorCode.ACCOUNT_NOT_FOUND, "there is no user '" + JsonObjectReader.shorten(name) + "'");
@@ -221,11 +224,11 @@ public final class AccountWriter {
 
     /** Removes a user with all keys that belong to it. */
     public CompletionStage<Void> removeUser(Author author, String name) {
-        return enqueue(author, NO_OWNER, () -> {
+        return enqueueAuthorized(author, NO_OWNER, () -> {
             User user = requireUser(name);
             ensureAdministratorRemains(AccountDirectory.recordName(user), null);
             CompletionStage<Void> removed = CompletableFuture.completedStage(null);
-            for (ApiKey key : accounts.directory().keys()) {
+            for (ApiKey key : authenticator.directory().keys()) {
                 if (key.user().equals(name)) {
                     removed = removed.thenCompose(_ -> remove(AccountDirectory.recordName(key)));
                 }
@@ -250,13 +253,13 @@ public final class AccountWriter {
                 request.networks(),
                 now,
                 request.seconds() == 0 ? 0 : now + TimeUnit.SECONDS.toMillis(request.seconds()));
-        return enqueue(author, key.user(), () -> {
+        return enqueueAuthorized(author, key.user(), () -> {
             if (!key.user().isEmpty()) {
                 var _ = requireUser(key.user());
             } else if (key.grants().isEmpty()) {
                 throw JsonObjectReader.invalid("a key that belongs to no user needs permissions");
             }
-            return write(AccountDirectory.recordName(key), AccountJson.encode(key))
+            return writeRecord(AccountDirectory.recordName(key), AccountJson.encode(key))
                     .thenApply(_ -> {
                         writeAuditEvent(
                                 author, "key.created", Map.of("id", key.id(), "name", key.name(), "owner", key.user()));
@@ -267,7 +270,7 @@ public final class AccountWriter {
 
     public CompletionStage<Void> removeKey(Author author, String id) {
         return enqueue(() -> {
-            ApiKey key = accounts.directory().key(id);
+            ApiKey key = authenticator.directory().key(id);
             if (key == null) {
                 throw new SynapException(
                         ErrorCode.ACCOUNT_NOT_FOUND, "there is no key '" + JsonObjectReader.shorten(id) + "'");
@@ -283,10 +286,10 @@ public final class AccountWriter {
         checkName(name);
         checkNotBuiltIn(name);
         UserRole role = new UserRole(name, grants);
-        return enqueue(
+        return enqueueAuthorized(
                 author,
                 NO_OWNER,
-                () -> write(AccountDirectory.recordName(role), AccountJson.encode(role))
+                () -> writeRecord(AccountDirectory.recordName(role), AccountJson.encode(role))
                         .thenApply(_ -> {
                             writeAuditEvent(author, "role.changed", Map.of("name", name));
                             return role;
@@ -296,13 +299,13 @@ public final class AccountWriter {
     /** Removes a role that no user has. */
     public CompletionStage<Void> removeRole(Author author, String name) {
         checkNotBuiltIn(name);
-        return enqueue(author, NO_OWNER, () -> {
-            UserRole role = accounts.directory().role(name);
+        return enqueueAuthorized(author, NO_OWNER, () -> {
+            UserRole role = authenticator.directory().role(name);
             if (role == null) {
                 throw new SynapException(
                         ErrorCode.ACCOUNT_NOT_FOUND, "there is no role '" + JsonObjectReader.shorten(name) + "'");
             }
-            for (User user : accounts.directory().users()) {
+            for (User user : authenticator.directory().users()) {
                 if (user.roles().contains(name)) {
                     throw JsonObjectReader.invalid(
                             "the user '" + user.name() + "' has the role '" + name + "'; change that first");
@@ -345,27 +348,27 @@ public final class AccountWriter {
             throw JsonObjectReader.invalid(
                     "a password has " + PASSWORD_CHARS_MIN + " to " + PASSWORD_CHARS_MAX + " characters");
         }
-        return accounts.passwordVerifier().run(() -> PasswordHash.of(password, random));
+        return authenticator.passwordVerifier().run(() -> PasswordHash.of(password, random));
     }
 
-    private CompletionStage<User> write(Author author, String event, User user) {
+    private CompletionStage<User> writeUserAndAudit(Author author, String event, User user) {
         for (String role : user.roles()) {
-            if (accounts.directory().role(role) == null) {
-                List<String> roleNames = accounts.directory().roles().stream()
+            if (authenticator.directory().role(role) == null) {
+                List<String> roleNames = authenticator.directory().roles().stream()
                         .map(UserRole::name)
                         .toList();
                 throw JsonObjectReader.invalid("there is no role '" + JsonObjectReader.shorten(role) + "'; nearest are "
                         + SpellingSuggester.suggest(role, roleNames));
             }
         }
-        return write(AccountDirectory.recordName(user), AccountJson.encode(user))
+        return writeRecord(AccountDirectory.recordName(user), AccountJson.encode(user))
                 .thenApply(_ -> {
                     writeAuditEvent(author, event, Map.of("name", user.name()));
                     return user;
                 });
     }
 
-    private CompletionStage<Void> write(String recordName, String json) {
+    private CompletionStage<Void> writeRecord(String recordName, String json) {
         ensureAdministratorRemains(recordName, json);
         return store(recordName, json);
     }
@@ -374,11 +377,17 @@ public final class AccountWriter {
         return store(recordName, null);
     }
 
+    /**
+     * Writes a record, or deletes it if {@code json} is null. Outside shard group 1, the write is forwarded to that
+     * group first.
+     */
     private CompletionStage<Void> store(String recordName, @Nullable String json) {
         ShardGroupAccountSync sync = accountSync;
         return sync != null && sync.followsFirstGroup()
                 ? sync.write(recordName, json)
-                : accounts.store().write(recordName, accounts.directory().version(recordName), json);
+                : authenticator
+                        .store()
+                        .write(recordName, authenticator.directory().version(recordName), json);
     }
 
     void syncWith(ShardGroupAccountSync sync) {
@@ -399,7 +408,7 @@ public final class AccountWriter {
      */
     CompletionStage<Void> applyForwarded(long digest, String recordName, @Nullable String json) {
         return enqueue(() -> {
-            if (accounts.directory().digest() != digest) {
+            if (authenticator.directory().digest() != digest) {
                 throw new SynapException(ErrorCode.VERSION_MISMATCH, "other requests change the accounts; retry later");
             }
             return store(recordName, json);
@@ -408,12 +417,14 @@ public final class AccountWriter {
 
     /** Refuses a change after which nobody could administer the server. */
     private void ensureAdministratorRemains(String recordName, @Nullable String json) {
-        AccountDirectory current = accounts.directory();
+        AccountDirectory current = authenticator.directory();
         Stored stored = json == null ? null : new Stored(current.version(recordName), json);
         AccountDirectory after = current.with(recordName, stored);
+        // Allow the change if there are no users or keys before and after it, or if an administrator or the
+        // administrator key remains.
         if ((after.isEmpty() && current.isEmpty())
                 || after.hasAdministrator()
-                || accounts.issuers().hasAdminKey()) {
+                || authenticator.issuers().hasAdminKey()) {
             return;
         }
         throw new SynapException(
@@ -431,7 +442,7 @@ public final class AccountWriter {
      * Queues a change, and checks the author's permission only when it runs. An earlier change may revoke that
      * permission, which the author could otherwise restore with this change.
      */
-    private <T> CompletionStage<T> enqueue(Author author, String owner, Supplier<CompletionStage<T>> change) {
+    private <T> CompletionStage<T> enqueueAuthorized(Author author, String owner, Supplier<CompletionStage<T>> change) {
         return enqueue(() -> {
             author.requireOwnerOrAdmin(owner);
             return change.get();
@@ -445,13 +456,13 @@ public final class AccountWriter {
         }
         queuedChanges++;
         CompletionStage<T> next =
-                queueTail.handle((_, _) -> change).thenCompose(queuedChange -> attempt(queuedChange, 1));
+                queueTail.handle((_, _) -> change).thenCompose(queuedChange -> runWithRetry(queuedChange, 1));
         queueTail = next.whenComplete((_, _) -> onChangeCompleted());
         return next;
     }
 
     /** Runs a change. Outside group 1, it first pulls the accounts, and retries after a conflict. */
-    private <T> CompletionStage<T> attempt(Supplier<CompletionStage<T>> change, int attemptNumber) {
+    private <T> CompletionStage<T> runWithRetry(Supplier<CompletionStage<T>> change, int attemptNumber) {
         ShardGroupAccountSync sync = accountSync;
         if (sync == null || !sync.followsFirstGroup()) {
             return change.get();
@@ -460,7 +471,7 @@ public final class AccountWriter {
             boolean isConflict =
                     failed.getCause() instanceof SynapException cause && cause.code() == ErrorCode.VERSION_MISMATCH;
             return isConflict && attemptNumber < ATTEMPTS_MAX
-                    ? attempt(change, attemptNumber + 1)
+                    ? runWithRetry(change, attemptNumber + 1)
                     : CompletableFuture.failedStage(failed);
         });
     }

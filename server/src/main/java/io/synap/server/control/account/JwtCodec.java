@@ -88,7 +88,7 @@ public final class JwtCodec {
         return secret;
     }
 
-    /** Replaces the secret until the server stops. */
+    /** Replaces the signing secret in memory; the change is not persisted. */
     void setSecret(String newSecret) {
         signer = CompletableFuture.completedFuture(newSigner(newSecret));
         secret = newSecret;
@@ -148,6 +148,8 @@ public final class JwtCodec {
                 throw invalidToken("sub must have 1 to " + SUBJECT_CHARS_MAX + " characters");
             }
             String issuer = claims.textOrNull(ISSUER);
+            // A token without an issuer must carry grants. A token with an issuer may omit them to inherit the issuer's
+            // permissions.
             return new Claims(
                     subject,
                     issuer == null ? "" : issuer,

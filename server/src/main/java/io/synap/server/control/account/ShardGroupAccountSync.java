@@ -35,22 +35,23 @@ import org.slf4j.LoggerFactory;
  * accounts still match that copy.
  */
 public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
-    static final String COMPARE = "compare accounts";
-    private static final String READ = "read accounts";
-    private static final String WRITE = "write account";
+    static final String COMPARE_RPC = "compare accounts";
+    private static final String READ_RPC = "read accounts";
+    private static final String WRITE_RPC = "write account";
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupAccountSync.class);
-    private static final long INTERVAL_MILLIS = 250;
+    private static final long POLL_INTERVAL_MILLIS = 250;
     private static final long RPC_TIMEOUT_MILLIS = 4_000;
     private static final int RESPONSE_CHARS_MAX = 1 << 20;
 
-    private final AccountAuthenticator accounts;
+    private final AccountAuthenticator authenticator;
     private final boolean authEnabled;
     private final ShardGroupRpcClient rpcClient;
     private final DataNode node;
 
-    private ShardGroupAccountSync(AccountAuthenticator accounts, boolean authEnabled, ShardGroupRpcClient rpcClient) {
-        this.accounts = accounts;
+    private ShardGroupAccountSync(
+            AccountAuthenticator authenticator, boolean authEnabled, ShardGroupRpcClient rpcClient) {
+        this.authenticator = authenticator;
         this.authEnabled = authEnabled;
         this.rpcClient = rpcClient;
         this.node = rpcClient.node();
@@ -62,12 +63,12 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
      * @param authEnabled whether authentication is enabled on this server
      */
     public static ShardGroupAccountSync start(
-            AccountAuthenticator accounts, boolean authEnabled, ShardGroupRpcClient rpcClient) {
-        ShardGroupAccountSync sync = new ShardGroupAccountSync(accounts, authEnabled, rpcClient);
-        rpcClient.on(COMPARE, sync::handleCompare);
-        rpcClient.on(READ, sync::handleRead);
-        rpcClient.on(WRITE, sync::handleWrite);
-        accounts.writer().syncWith(sync);
+            AccountAuthenticator authenticator, boolean authEnabled, ShardGroupRpcClient rpcClient) {
+        ShardGroupAccountSync sync = new ShardGroupAccountSync(authenticator, authEnabled, rpcClient);
+        rpcClient.on(COMPARE_RPC, sync::handleCompare);
+        rpcClient.on(READ_RPC, sync::handleRead);
+        rpcClient.on(WRITE_RPC, sync::handleWrite);
+        authenticator.writer().syncWith(sync);
         var _ = rpcClient.run(sync::runSyncLoop);
         return sync;
     }
@@ -76,14 +77,14 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
 
     /** Whether clients need credentials. */
     private boolean requiresAuth() {
-        return authEnabled && !accounts.guest().isValid();
+        return authEnabled && !authenticator.guest().isValid();
     }
 
     /** Writes the authentication settings that a joining shard group must match. */
     @Override
     public void offer(DataOutputStream out) throws IOException {
         out.writeBoolean(authEnabled);
-        out.writeUTF(accounts.issuers().adminKeyIssuerId());
+        out.writeUTF(authenticator.issuers().adminKeyIssuerId());
         out.writeBoolean(requiresAuth());
     }
 
@@ -92,10 +93,11 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
      * if the caller already has it).
      */
     private Body handleCompare(DataInputStream in) throws IOException, InterruptedException {
-        long digest = accounts.directory().digest();
+        long digest = authenticator.directory().digest();
         boolean authRequired = requiresAuth();
-        String secret = accounts.jwtCodec().secret();
-        boolean hasSecret = in.readUTF().equals(SecretHashes.fingerprint(secret));
+        String secret = authenticator.jwtCodec().secret();
+        boolean callerHasSecret = in.readUTF().equals(SecretHashes.fingerprint(secret));
+        // The request's second field is the caller's current copy of the authentication requirement.
         if (in.readBoolean() != authRequired) {
             // Confirm leadership before reporting a change, so that a stale leader cannot disable authentication in the
             // other groups.
@@ -104,7 +106,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         return out -> {
             out.writeLong(digest);
             out.writeBoolean(authRequired);
-            ShardGroupRpcCodec.write(out, hasSecret ? "" : secret);
+            ShardGroupRpcCodec.write(out, callerHasSecret ? "" : secret);
         };
     }
 
@@ -118,7 +120,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         Set<Long> obsoleteHashes = readHashes(in);
         Map<String, String> missing = new HashMap<>();
         long chars = 0;
-        for (Map.Entry<String, Stored> entry : accounts.store().all().entrySet()) {
+        for (Map.Entry<String, Stored> entry : authenticator.store().all().entrySet()) {
             String json = entry.getValue().json();
             if (AccountDirectory.isAccount(entry.getKey())
                     && !obsoleteHashes.remove(AccountDirectory.hash(entry.getKey(), json))
@@ -127,6 +129,8 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
                 chars += entry.getKey().length() + json.length();
             }
         }
+        // A full batch may have omitted records. Wait for the Raft commit before responding, so that no uncommitted
+        // record is copied.
         boolean complete = chars < RESPONSE_CHARS_MAX;
         rpcClient.awaitCommitted();
         return out -> {
@@ -136,30 +140,35 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         };
     }
 
+    /**
+     * Applies a change forwarded by another group. The request holds the caller's account digest, the record name and
+     * the JSON, which is empty for a deletion.
+     */
     private Body handleWrite(DataInputStream in) throws IOException, InterruptedException {
         long digest = in.readLong();
         String recordName = in.readUTF();
         String json = ShardGroupRpcCodec.readString(in);
-        GlobalStateSync.await(accounts.writer().applyForwarded(digest, recordName, json.isEmpty() ? null : json));
+        GlobalStateSync.await(authenticator.writer().applyForwarded(digest, recordName, json.isEmpty() ? null : json));
         return Body.NONE;
     }
 
     // Methods that run on the leaders of the other groups.
 
     @Override
-    public void accept(DataInputStream in, boolean joins) throws IOException, InterruptedException {
+    public void accept(DataInputStream in, boolean isJoining) throws IOException, InterruptedException {
+        // Read the settings that offer() wrote on group 1, and refuse if this group's settings are incompatible.
         boolean clusterAuthEnabled = in.readBoolean();
-        boolean hasSameKey = in.readUTF().equals(accounts.issuers().adminKeyIssuerId());
+        boolean hasSameAdminKey = in.readUTF().equals(authenticator.issuers().adminKeyIssuerId());
         if (clusterAuthEnabled && !authEnabled) {
             throw new RpcRefusedException(
                     "these servers have authentication disabled, but the cluster requires it; start them with"
                             + " auth.enabled: true");
         }
-        if (clusterAuthEnabled && !hasSameKey) {
+        if (clusterAuthEnabled && !hasSameAdminKey) {
             throw new RpcRefusedException("these servers need the same key of the administrator as the cluster, or"
                     + " none if it has none; see auth.admin_key_file");
         }
-        if (joins) {
+        if (isJoining) {
             storeAuthRequired(in.readBoolean());
         }
     }
@@ -169,15 +178,16 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         return node.groups().ownGroup() != ShardGroupTopology.FIRST;
     }
 
+    /** Polls group 1 while this server leads another group. Only the first of consecutive failures is logged. */
     private void runSyncLoop() throws InterruptedException {
         boolean wasInSync = true;
         ShardGroupHints.PollSchedule schedule = rpcClient.hints().schedule(ShardGroupTopology.FIRST);
         while (true) {
-            Thread.sleep(INTERVAL_MILLIS);
+            Thread.sleep(POLL_INTERVAL_MILLIS);
             schedule.begin();
             if (followsFirstGroup() && node.role() == io.synap.server.core.node.ReplicationRole.PRIMARY) {
                 try {
-                    GlobalStateSync.await(accounts.writer().refresh());
+                    GlobalStateSync.await(authenticator.writer().refresh());
                     schedule.complete();
                     wasInSync = true;
                 } catch (IOException | RuntimeException e) {
@@ -193,20 +203,20 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     /** Pulls the accounts from group 1. The caller ensures that no account change runs concurrently. */
     CompletionStage<Void> refresh() {
         return runAsync(() -> {
-            DataInputStream response = callFirstGroup(COMPARE, out -> {
-                out.writeUTF(SecretHashes.fingerprint(accounts.jwtCodec().secret()));
-                out.writeBoolean(accounts.directory().requiresAuth());
+            DataInputStream response = callFirstGroup(COMPARE_RPC, out -> {
+                out.writeUTF(SecretHashes.fingerprint(authenticator.jwtCodec().secret()));
+                out.writeBoolean(authenticator.directory().requiresAuth());
             });
             long digest = response.readLong();
             boolean authRequired = response.readBoolean();
             String secret = ShardGroupRpcCodec.readString(response);
             if (!secret.isEmpty()) {
-                accounts.jwtCodec().setSecret(secret);
+                authenticator.jwtCodec().setSecret(secret);
             }
             // Enable the authentication requirement before pulling, but disable it only afterwards, so that an
             // incomplete copy never admits unauthenticated clients.
-            storeAuthRequired(authRequired || accounts.directory().requiresAuth());
-            boolean complete = digest == accounts.directory().digest();
+            storeAuthRequired(authRequired || authenticator.directory().requiresAuth());
+            boolean complete = digest == authenticator.directory().digest();
             while (!complete) {
                 complete = pullBatch();
             }
@@ -216,8 +226,8 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
 
     /** Pulls one batch of records, and returns false if more remain. */
     private boolean pullBatch() throws IOException, InterruptedException {
-        Map<String, Long> localHashes = accounts.directory().hashes();
-        DataInputStream response = callFirstGroup(READ, out -> writeHashes(out, localHashes.values()));
+        Map<String, Long> localHashes = authenticator.directory().hashes();
+        DataInputStream response = callFirstGroup(READ_RPC, out -> writeHashes(out, localHashes.values()));
         Map<String, String> missing = ShardGroupRpcCodec.readStringMap(response);
         boolean complete = response.readBoolean();
         Set<Long> obsoleteHashes = readHashes(response);
@@ -240,8 +250,8 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     CompletionStage<Void> write(String recordName, @Nullable String json) {
         return runAsync(() -> {
             try {
-                var _ = rpcClient.call(ShardGroupTopology.FIRST, WRITE, out -> {
-                    out.writeLong(accounts.directory().digest());
+                var _ = rpcClient.call(ShardGroupTopology.FIRST, WRITE_RPC, out -> {
+                    out.writeLong(authenticator.directory().digest());
                     out.writeUTF(recordName);
                     ShardGroupRpcCodec.write(out, json == null ? "" : json);
                 });
@@ -255,13 +265,17 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     }
 
     private void storeAuthRequired(boolean authRequired) throws IOException, InterruptedException {
-        if (authRequired != accounts.directory().requiresAuth()) {
+        if (authRequired != authenticator.directory().requiresAuth()) {
             store(AccountDirectory.AUTH_REQUIRED_RECORD, authRequired ? "{}" : null);
         }
     }
 
+    /**
+     * Writes a record to this group's copy regardless of its version, or deletes it if {@code json} is null. Blocks
+     * until done.
+     */
     private void store(String recordName, @Nullable String json) throws IOException, InterruptedException {
-        GlobalStateSync.await(accounts.store().write(recordName, SystemRecordService.ANY_VERSION, json));
+        GlobalStateSync.await(authenticator.store().write(recordName, SystemRecordService.ANY_VERSION, json));
     }
 
     private DataInputStream callFirstGroup(String rpcName, Body body) throws InterruptedException {

@@ -85,7 +85,7 @@ public final class TokenSecretSync {
      * of all versions serve.
      */
     private String fetch() throws IOException {
-        DataInputStream response = sync.rpc().call(ShardGroupTopology.FIRST, ShardGroupAccountSync.COMPARE, out -> {
+        DataInputStream response = sync.rpc().call(ShardGroupTopology.FIRST, ShardGroupAccountSync.COMPARE_RPC, out -> {
             out.writeUTF(SecretHashes.fingerprint(jwtCodec.secret()));
             out.writeBoolean(false);
         });

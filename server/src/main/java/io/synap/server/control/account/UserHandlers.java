@@ -13,20 +13,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
-/** Handlers for user and role commands. Confined to one event loop. */
+/**
+ * Handlers for user and role commands. Confined to one event loop.
+ *
+ * <p>{@code caller.name(index, field)} reads the REST path variable at that index or, without one, the JSON field.
+ * {@code call.awaitAccounts} responds once the account change is stored.
+ */
 final class UserHandlers {
     private static final int ROLES_MAX = 1_000;
     private static final String USERNAME = "username";
     private static final String ROLES = "roles";
     private static final String PERMISSIONS = "permissions";
 
-    private final AccountAuthenticator accounts;
+    private final AccountAuthenticator authenticator;
     private final AccountWriter accountWriter;
 
     /** Adds the commands to the registry. */
-    public UserHandlers(AccountAuthenticator accounts, CommandRegistry registry) {
-        this.accounts = accounts;
-        this.accountWriter = accounts.writer();
+    public UserHandlers(AccountAuthenticator authenticator, CommandRegistry registry) {
+        this.authenticator = authenticator;
+        this.accountWriter = authenticator.writer();
         registry.add(AccountDescriptors.USER_CREATE, this::create)
                 .add(AccountDescriptors.USER_LIST, this::list)
                 .add(AccountDescriptors.USER_GET, this::get)
@@ -42,7 +47,7 @@ final class UserHandlers {
         JsonObjectReader fields = call.payload();
         String name = fields.text(USERNAME);
         String password = fields.textOrNull(AccountDescriptors.PASSWORD);
-        List<String> roles = new ArrayList<>(roles(fields));
+        List<String> roles = new ArrayList<>(readRoles(fields));
         if (fields.flag(AccountDescriptors.IS_ADMIN) && !roles.contains(UserRole.ADMIN)) {
             roles.add(UserRole.ADMIN);
         }
@@ -52,12 +57,12 @@ final class UserHandlers {
                 user -> caller.respondWithMessage("User " + name + " created successfully"));
     }
 
-    private static List<String> roles(JsonObjectReader fields) {
+    private static List<String> readRoles(JsonObjectReader fields) {
         return fields.has(ROLES) ? fields.list(ROLES, ROLES_MAX) : List.of();
     }
 
     private void list(CommandCall call) {
-        AccountDirectory directory = accounts.directory();
+        AccountDirectory directory = authenticator.directory();
         List<Map<String, Object>> users = directory.users().stream()
                 .sorted(Comparator.comparing(User::name))
                 .map(user -> describe(directory, user))
@@ -66,7 +71,7 @@ final class UserHandlers {
     }
 
     private void get(CommandCall call) {
-        call.out().any(describe(accounts.directory(), new AccountCallContext(call).name(0, USERNAME)));
+        call.out().any(describe(authenticator.directory(), new AccountCallContext(call).name(0, USERNAME)));
     }
 
     /**
@@ -79,13 +84,13 @@ final class UserHandlers {
     }
 
     private static Map<String, Object> describe(AccountDirectory directory, User user) {
-        Map<String, Object> described = new LinkedHashMap<>();
-        described.put(USERNAME, user.name());
-        described.put(ROLES, user.roles());
-        described.put("is_admin", directory.isAdministrator(user));
-        described.put("enabled", user.enabled());
-        described.put(PERMISSIONS, GrantListJson.describe(user.grants()));
-        return described;
+        Map<String, Object> description = new LinkedHashMap<>();
+        description.put(USERNAME, user.name());
+        description.put(ROLES, user.roles());
+        description.put("is_admin", directory.isAdministrator(user));
+        description.put("enabled", user.enabled());
+        description.put(PERMISSIONS, GrantListJson.describe(user.grants()));
+        return description;
     }
 
     private static User requireUser(AccountDirectory directory, String name) {
@@ -108,7 +113,7 @@ final class UserHandlers {
             setEnabled(caller, name, fields.flag(AccountDescriptors.ENABLED));
             return;
         }
-        List<String> roles = roles(fields);
+        List<String> roles = readRoles(fields);
         List<PermissionGrant> grants = GrantListJson.read(fields, PERMISSIONS);
         boolean replacesRoles = fields.has(ROLES);
         boolean replacesGrants = fields.has(PERMISSIONS);
@@ -176,7 +181,7 @@ final class UserHandlers {
     }
 
     private void listRoles(CommandCall call) {
-        List<Map<String, Object>> roles = accounts.directory().roles().stream()
+        List<Map<String, Object>> roles = authenticator.directory().roles().stream()
                 .sorted(Comparator.comparing(UserRole::name))
                 .map(UserHandlers::describe)
                 .toList();
@@ -184,11 +189,11 @@ final class UserHandlers {
     }
 
     private static Map<String, Object> describe(UserRole role) {
-        Map<String, Object> described = new LinkedHashMap<>();
-        described.put("name", role.name());
-        described.put(PERMISSIONS, GrantListJson.describe(role.grants()));
-        described.put("built_in", role.isBuiltIn());
-        return described;
+        Map<String, Object> description = new LinkedHashMap<>();
+        description.put("name", role.name());
+        description.put(PERMISSIONS, GrantListJson.describe(role.grants()));
+        description.put("built_in", role.isBuiltIn());
+        return description;
     }
 
     private void setRole(CommandCall call) {

@@ -20,23 +20,29 @@ import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.Spelling.Format;
 
-/** The commands and fields of replication and the cluster. Immutable. */
+/**
+ * Declares the admin commands and fields for primary-replica replication and for the cluster. Immutable.
+ *
+ * <p>A cluster consists of shard groups. Each is a Raft group that serves some of the 64 shards. The feature level is
+ * the version of the data format. History files hold stream events that have moved from memory to disk.
+ */
 public final class ClusterDescriptors {
     // Arguments.
     static final Field NODE = string("node", "The name of the member.");
     static final Field TO =
-            string("to", "The voter that takes over the leadership. With it, node can be absent and means the leader.");
+            string("to", "The voter that becomes leader. If it is set, node defaults to the current leader.");
     static final Field GROUP = integer("group", "The number of a shard group.");
     static final Field NODES =
             string("nodes", "Members of a cluster without data, as name@host:port, separated by commas.");
-    static final Field LOST = array("lost", JsonType.INTEGER, "The numbers of further groups that are lost.");
+    static final Field LOST =
+            array("lost", JsonType.INTEGER, "The numbers of other shard groups that are permanently lost.");
     static final Field DOWN = array(
             "down",
             JsonType.INTEGER,
-            "Groups that will return. A restored group stops waiting for them, and takes over no shard.");
+            "Temporarily unavailable groups. A restored group stops waiting for them, and takes over no shard.");
     static final Field DISCARD =
             flag("discard", "Only remove the group's copies of shards that others have taken over.");
-    static final Field WITHOUT = array("without", JsonType.INTEGER, "The groups that shall have no shards.");
+    static final Field WITHOUT = array("without", JsonType.INTEGER, "The groups to drain of all shards.");
     static final Field DRY_RUN = flag("dry_run", "Return the plan, and migrate nothing.");
     static final Field ADDRESS = string("address", "The host and the port for replication.");
     static final Field REPLACE = flag("replace", "Discard data that the primary does not have.");
@@ -46,8 +52,8 @@ public final class ClusterDescriptors {
     private static final Field CHANGED = flag("changed", "False if nothing had to change.");
     private static final Field ROLE = string("role", "primary, replica, or loading while it has no data to serve.");
     private static final Field OPERATIONS = integer("operations", "The number of operations.");
-    private static final Field HTTP_PORT = integer("http_port", "Its port for clients.");
-    private static final Field RESP_PORT = integer("resp_port", "Its port for clients.");
+    private static final Field HTTP_PORT = integer("http_port", "The server's client port for this protocol.");
+    private static final Field RESP_PORT = integer("resp_port", "The server's client port for this protocol.");
     private static final Field STAGE = string("stage", "The state of the replication connection.")
             .oneOf("connecting", "copying", "streaming", "away");
     private static final Field SILENT_SECONDS =
@@ -57,59 +63,62 @@ public final class ClusterDescriptors {
     private static final FieldSchema MEMBER = type(
             "Member",
             string("name", "The name of the member."),
-            ADDRESS.about("The address at which the members reach it."),
+            ADDRESS.about("The member's address for cluster traffic."),
             ROLE.about("The role of the member, such as leader, follower or spare."),
-            flag("answers", "Whether it responded."),
+            flag("answers", "Whether the member is reachable."),
             optional(
-                    integer("behind", "The number of entries that it lacks."),
+                    integer("behind", "The member's lag in Raft log entries."),
                     HTTP_PORT,
                     integer("connections", "Its open client connections, including those that other members forward."),
-                    string("version", "The version of its server."),
-                    integer("understands", "The highest feature level that it understands."),
-                    array("other_limits", JsonType.STRING, "Its limits that differ from those of the leader.")));
+                    string("version", "The member's server version."),
+                    integer("understands", "The highest feature level that the member supports."),
+                    array(
+                            "other_limits",
+                            JsonType.STRING,
+                            "The member's configured limits that differ from the leader's.")));
     private static final FieldSchema NODE_GROUP = type(
             "NodeGroup",
             GROUP,
             LEADER,
             array("members", JsonType.STRING, "The members, as name@host:port."),
-            array("shards", JsonType.INTEGER, "The shards that it serves."),
+            array("shards", JsonType.INTEGER, "The shards that the group serves."),
             optional(
-                    array("leaving", JsonType.INTEGER, "The shards that are moving away."),
-                    integer("keys", "The number of its keys."),
-                    integer("used_bytes", "The memory of its data."),
-                    integer("feature_level", "The level that all its members understand.")));
+                    array("leaving", JsonType.INTEGER, "The shards that are migrating to another group."),
+                    integer("keys", "The number of keys in the group."),
+                    integer("used_bytes", "The group's data memory."),
+                    integer("feature_level", "The data format level that all members of the group support.")));
     private static final FieldSchema GROUP_SHARE = type(
             "GroupShare",
             GROUP,
             integer("shards", "The number of its shards when the plan was made."),
-            integer("bytes", "Their memory."),
+            integer("bytes", "The data memory of these shards."),
             integer("disk_bytes", "The size of the history files of these shards."),
             integer("planned_shards", "The number of its shards after the plan."),
-            integer("planned_bytes", "Their memory."),
+            integer("planned_bytes", "The data memory of these shards."),
             integer("planned_disk_bytes", "The size of the history files of these shards."));
     private static final FieldSchema SHARD_MOVE = type(
             "ShardMove",
             integer("shard", "The number of the shard."),
             integer("from", "The source group."),
             integer("to", "The target group."),
-            integer("bytes", "Its memory when the plan was made."),
+            integer("bytes", "The shard's data memory when the plan was made."),
             integer("disk_bytes", "The size of its history files."),
             string("state", "The state of the migration.").oneOf("pending", "done", "failed"),
-            optional(string("reason", "Why it has failed.")));
+            optional(string("reason", "Why the migration failed.")));
     private static final FieldSchema REBALANCE = type(
             "Rebalance",
             integer("id", "The id of the rebalance, which increases with each one; 0 for a dry run."),
             string("state", "The state of the rebalance; planned for a dry run.")
                     .oneOf("none", "planned", "running", "done", "cancelled"),
-            flag("automatic", "Whether a joining group has started it."),
+            flag("automatic", "Whether a joining group triggered the rebalance."),
             flag("even", "Whether the groups are as even as the sizes of the shards allow, after the plan."),
             integer("moved", "The number of shards that have migrated."),
-            integer("moved_bytes", "Their memory."),
+            integer("moved_bytes", "The data memory of these shards."),
             integer("moved_disk_bytes", "The size of the history files of these shards."),
             integer("pending", "The number of shards that have not migrated yet."),
-            integer("pending_bytes", "Their memory."),
+            integer("pending_bytes", "The data memory of these shards."),
             integer("pending_disk_bytes", "The size of the history files of these shards."),
-            string("waits_for", "Why it makes no progress at present; otherwise empty."),
+            string("waits_for", "Why the rebalance is stalled; empty if it is not."),
             WITHOUT,
             array("obstacles", JsonType.STRING, "Why the groups cannot become more even."),
             array("groups", GROUP_SHARE, "The groups before and after the last plan."),
@@ -200,7 +209,7 @@ public final class ClusterDescriptors {
             .returns(REBALANCE)
             .at(CommandRoute.post("/api/v1/cluster/rebalance/cancel"));
     static final CommandSpec CLUSTER_TAKE_OVER = ALL.admin(
-                    "cluster.take_over", "Lets a group serve, without their data, the shards that no group has.")
+                    "cluster.take_over", "Assigns unowned shards to a group, without their data.")
             .takes(GROUP, optional(LOST, DOWN, DISCARD))
             .returns(integer("shards", "The number of shards that were taken over or discarded."))
             .at(CommandRoute.post("/api/v1/cluster/take-over"));

@@ -49,8 +49,9 @@ final class ClusterHandlers {
     private void status(CommandCall call) {
         ClusterAdmin cluster = admin.cluster();
         long requestedGroup = call.arguments().integer(ClusterDescriptors.GROUP, cluster.groupNumber());
+        // Clamp instead of casting, so that an out-of-range group number stays invalid.
         int group = Math.clamp(requestedGroup, -1, Integer.MAX_VALUE);
-        call.await(cluster.status(group), status -> write(call.out(), cluster.self(), group, status));
+        call.await(cluster.status(group), status -> writeStatus(call.out(), cluster.self(), group, status));
     }
 
     /** Transfers the leadership. */
@@ -70,7 +71,7 @@ final class ClusterHandlers {
     private void groups(CommandCall call) {
         call.await(admin.cluster().groups(), groups -> {
             call.out().beginObject().name("groups").beginArray();
-            groups.forEach(group -> write(call.out(), group));
+            groups.forEach(group -> writeGroup(call.out(), group));
             call.out().endArray().endObject();
         });
     }
@@ -107,29 +108,29 @@ final class ClusterHandlers {
      */
     private CompletionStage<Integer> startTakeOver(CommandCall call) {
         int group = intArgument(call, "group");
-        List<Integer> lost = groupNumbers(call, ClusterDescriptors.LOST);
-        List<Integer> down = groupNumbers(call, ClusterDescriptors.DOWN);
-        if (!lost.isEmpty() && !down.isEmpty()) {
+        List<Integer> lostGroups = groupNumbers(call, ClusterDescriptors.LOST);
+        List<Integer> unavailableGroups = groupNumbers(call, ClusterDescriptors.DOWN);
+        if (!lostGroups.isEmpty() && !unavailableGroups.isEmpty()) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
                     "lost and down exclude each other; name all as down until those return");
         }
         if (call.payload().flag(ClusterDescriptors.DISCARD.name())) {
-            if (!lost.isEmpty() || !down.isEmpty()) {
+            if (!lostGroups.isEmpty() || !unavailableGroups.isEmpty()) {
                 throw new SynapException(ErrorCode.INVALID_ARGUMENT, "discard and a list of groups exclude each other");
             }
             return admin.cluster().discard(group);
         }
-        if (!down.isEmpty()) {
-            return admin.cluster().stopWaiting(group, down);
+        if (!unavailableGroups.isEmpty()) {
+            return admin.cluster().stopWaiting(group, unavailableGroups);
         }
-        return admin.cluster().takeOver(group, lost);
+        return admin.cluster().takeOver(group, lostGroups);
     }
 
     private void rebalance(CommandCall call) {
-        List<Integer> without = groupNumbers(call, ClusterDescriptors.WITHOUT);
+        List<Integer> groupsToDrain = groupNumbers(call, ClusterDescriptors.WITHOUT);
         boolean isDryRun = call.payload().flag(ClusterDescriptors.DRY_RUN.name());
-        respondWithRebalance(call, admin.cluster().rebalance(without, isDryRun));
+        respondWithRebalance(call, admin.cluster().rebalance(groupsToDrain, isDryRun));
     }
 
     private static void respondWithRebalance(CommandCall call, CompletionStage<Rebalance> rebalance) {
@@ -156,7 +157,7 @@ final class ClusterHandlers {
         return Math.clamp(call.payload().integer(field), -1, Integer.MAX_VALUE);
     }
 
-    private static void write(ResultEncoder out, ShardGroupAdmin.GroupOverview group) {
+    private static void writeGroup(ResultEncoder out, ShardGroupAdmin.GroupOverview group) {
         ShardGroupStatus status = group.state();
         out.beginObject().name("group").number(group.number());
         out.name("leader").text(status == null ? "" : status.leader().name());
@@ -189,7 +190,7 @@ final class ClusterHandlers {
                         call.out().beginObject().name("changed").flag(changed).endObject());
     }
 
-    private static void write(ResultEncoder out, String self, int group, ClusterAdmin.Overview overview) {
+    private static void writeStatus(ResultEncoder out, String self, int group, ClusterAdmin.Overview overview) {
         ClusterStatus status = overview.status();
         out.beginObject().name("node").text(self);
         out.name("group").number(group);
@@ -202,6 +203,7 @@ final class ClusterHandlers {
             out.name("address").text(progress.member().address());
             out.name("role").text(progress.role().name().toLowerCase(Locale.ROOT));
             out.name("answers").flag(progress.reachable());
+            // A negative lag means that it is unknown.
             if (progress.lag() >= 0) {
                 out.name("behind").number(progress.lag());
             }
@@ -209,6 +211,8 @@ final class ClusterHandlers {
                     overview.capabilities().get(progress.member().name());
             if (capabilities != null) {
                 out.name("version").text(capabilities.version());
+                // Report the highest data format level that the member supports, and its limits that differ from the
+                // leader's.
                 out.name("understands").number(capabilities.levelMax());
                 out.name("other_limits").beginArray();
                 overview.differences(progress.member().name()).forEach(out::text);

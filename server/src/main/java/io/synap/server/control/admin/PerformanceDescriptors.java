@@ -22,7 +22,13 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.RedisCommandFlag;
 
-/** The commands and fields of the performance monitor. Immutable. */
+/**
+ * Declares the commands and fields of the performance monitor. Immutable.
+ *
+ * <p>The monitor computes its statistics over a time window. A baseline is the expected mean duration of an operation.
+ * A finding is a resource whose usage exceeds its threshold, or a regression: an operation that is slower than its
+ * baseline.
+ */
 public final class PerformanceDescriptors {
     // Arguments.
     static final Field OPERATION = string(
@@ -39,7 +45,7 @@ public final class PerformanceDescriptors {
     static final Field HELP = string("help", "The help text of the metric.");
     static final Field LABELS = map("labels", STRING, "The labels of the series, at most 8.");
     static final Field VALUE =
-            number("value", "What a counter adds (1 by default), a gauge becomes, or a histogram counts.");
+            number("value", "The counter increment (1 by default), gauge value or histogram observation.");
     static final Field VALUES = array("values", NUMBER, "Up to 1000 values for a histogram, instead of value.");
     static final Field BUCKETS = array("buckets", NUMBER, "Up to 30 ascending upper bounds of a histogram.");
 
@@ -78,7 +84,7 @@ public final class PerformanceDescriptors {
             integer("threshold", "The threshold above which a value is reported as a finding."),
             string("summary", "The finding as a sentence."));
     static final Field FINDINGS =
-            array("findings", PERFORMANCE_FINDING, "What is over its threshold, the worst first.");
+            array("findings", PERFORMANCE_FINDING, "The threshold violations, the most severe first.");
     private static final FieldSchema CAPACITY = FieldSchema.of(
             number(
                     "memory_percent",
@@ -88,7 +94,7 @@ public final class PerformanceDescriptors {
     private static final FieldSchema LOAD = FieldSchema.of(
             string("status", "One of ok, warning, error and critical."),
             TIME_MS,
-            integer("window_ms", "The time that they cover."),
+            integer("window_ms", "The length of the window that the statistics cover."),
             integer("requests", "HTTP requests, WebSocket messages and Redis commands in the window."),
             REQUESTS_PER_SECOND,
             integer("faults", "Requests that have failed because of the server."));
@@ -130,7 +136,7 @@ public final class PerformanceDescriptors {
             METRIC_NAME,
             TYPE,
             HELP,
-            array("series", CUSTOM_SERIES, "One for each combination of labels."));
+            array("series", CUSTOM_SERIES, "The time series, one per combination of labels."));
     private static final Field METRICS = array("metrics", CUSTOM_METRIC, "The custom metrics.");
 
     // These routes have handlers of their own.
@@ -141,31 +147,33 @@ public final class PerformanceDescriptors {
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
 
-    static final CommandSpec GET = read(
+    static final CommandSpec GET = readCommand(
                     "get", "Returns the use of resources, the durations of operations, and what is over its threshold.")
             .returns(OVERVIEW)
             .at(CommandRoute.get("/performance").withPrefixAlias());
-    static final CommandSpec REPORT = read(
+    static final CommandSpec REPORT = readCommand(
                     "report", "Returns a report on the performance of the server, as JSON or HTML.")
             .unnamed()
             .at(REPORT_ROUTE);
-    static final CommandSpec LIST_BASELINES = read("list_baselines", "Lists the baselines of operations.")
+    static final CommandSpec LIST_BASELINES = readCommand("list_baselines", "Lists the baselines of operations.")
             .returns(BASELINES)
             .at(CommandRoute.get("/api/v1/performance/baselines").listing("baselines"));
-    static final CommandSpec SET_BASELINE = change("set_baseline", "Sets the baseline mean duration of an operation.")
+    static final CommandSpec SET_BASELINE = baselineWriteCommand(
+                    "set_baseline", "Sets the baseline mean duration of an operation.")
             .takes(OPERATION, MEAN_MS)
             .returns(PERFORMANCE_BASELINE)
             .at(CommandRoute.put("/api/v1/performance/baselines"));
-    static final CommandSpec CAPTURE_BASELINES = change(
+    static final CommandSpec CAPTURE_BASELINES = baselineWriteCommand(
                     "capture_baselines", "Makes the current mean durations the baselines.")
             .takes(optional(OPERATION))
             .returns(BASELINES)
             .at(CommandRoute.post("/api/v1/performance/baselines/capture"));
-    static final CommandSpec RESET_BASELINES = change("reset_baselines", "Removes baselines that were set or captured.")
+    static final CommandSpec RESET_BASELINES = baselineWriteCommand(
+                    "reset_baselines", "Removes baselines that were set or captured.")
             .takes(optional(OPERATION))
             .returns(integer("removed", "How many baselines were removed."))
             .at(CommandRoute.delete("/api/v1/performance/baselines"));
-    static final CommandSpec LIST_METRICS = read("list_metrics", "Lists the custom metrics with their series.")
+    static final CommandSpec LIST_METRICS = readCommand("list_metrics", "Lists the custom metrics with their series.")
             .returns(METRICS)
             .with(CommandTrait.ON_LEADER)
             .at(CommandRoute.get("/api/v1/performance/metrics").listing("metrics"));
@@ -180,14 +188,14 @@ public final class PerformanceDescriptors {
     static final CommandSpec DELETE_METRIC = command(
                     Permission.ADMIN, "delete_metric", "Deletes a custom metric with all its series.")
             .takes(METRIC_NAME)
-            .returns(flag("deleted", "Whether the metric has existed."))
+            .returns(flag("deleted", "Whether the metric existed."))
             .with(CommandTrait.ON_LEADER)
             .at(CommandRoute.delete("/api/v1/performance/metrics/{name}"));
 
     private PerformanceDescriptors() {}
 
     /** Declares a read command, which needs the same permission as reading the metrics. */
-    private static CommandSpec read(String verb, String summary) {
+    private static CommandSpec readCommand(String verb, String summary) {
         return command(Permission.READ, verb, summary).with(CommandTrait.ON_ALL_NAMES);
     }
 
@@ -196,7 +204,7 @@ public final class PerformanceDescriptors {
     }
 
     /** Declares a command that changes the stored baselines. */
-    private static CommandSpec change(String verb, String summary) {
+    private static CommandSpec baselineWriteCommand(String verb, String summary) {
         return command(Permission.ADMIN, verb, summary).flagged(RedisCommandFlag.WRITE);
     }
 }

@@ -44,10 +44,15 @@ import io.synap.server.core.profile.Profiler;
 import java.util.Arrays;
 import java.util.Locale;
 
-/** The commands and fields of the server itself. Immutable. */
+/**
+ * Declares the server administration commands with their fields and HTTP routes. Immutable.
+ *
+ * <p>Fields are declared as the hivellm/synap-compatible API names them; {@code canonically} gives the name in Synap's
+ * own API. {@code withPrefixAlias} also serves a route under {@code /api/v1}.
+ */
 public final class ServerCommandDescriptors {
     // Arguments.
-    public static final Field NAME = string("name", "Its name.");
+    public static final Field NAME = string("name", "The name of the setting, client or backup.");
     static final Field SECTION =
             string("section", "One section, such as server or memory. Without it, all sections are returned.");
     static final Field SETTING_VALUE = string("value", "The value as text, written as in config.yml.");
@@ -65,7 +70,7 @@ public final class ServerCommandDescriptors {
     private static final Field REQUEST_ID = string("request_id", "The id of the request, which the client can choose.");
     private static final Field ADDR = string("addr", "The address of the client.");
     private static final Field STATUS = string("status", "The state of the server.");
-    private static final Field REASON = string("reason", "Why it is not ready, or what needs attention.");
+    private static final Field REASON = string("reason", "Why the server is not ready, or what needs attention.");
 
     // Objects, and groups of fields.
     private static final FieldSchema COMMAND = type(
@@ -82,7 +87,9 @@ public final class ServerCommandDescriptors {
                             "32 hexadecimal digits that the client chooses. In a session, a repeated request is"
                                     + " executed once."),
                     integer("number", "The number of the request in the session, from 1."),
-                    integer("answered_below", "The client has the responses to all lower numbers."),
+                    integer(
+                            "answered_below",
+                            "The client has received the responses to all requests with a lower number."),
                     integer("attempt", "How often the client has sent this request, from 1."),
                     string(
                             "retry_id",
@@ -112,8 +119,8 @@ public final class ServerCommandDescriptors {
             "SlowCommand",
             ID.about("The number of the entry."),
             integer("timestamp", "The time of the command.").canonically("time_ms"),
-            integer("duration_micros", "Its duration in microseconds.")
-                    .canonically("duration_ms", Format.MICROSECONDS, "Its duration."),
+            integer("duration_micros", "The execution time in microseconds.")
+                    .canonically("duration_ms", Format.MICROSECONDS, "The execution time."),
             array("arguments", STRING, "The command and its arguments."),
             ADDR,
             NAME.about("The name of the client."));
@@ -129,15 +136,15 @@ public final class ServerCommandDescriptors {
                     integer("idle", "The seconds since its last request.")
                             .canonically(
                                     "idle_ms", Format.SECONDS, "The time since its last request, in whole seconds."),
-                    integer("requests", "The number of its requests."),
+                    integer("requests", "The number of requests on the connection."),
                     flag("events", "Whether it receives server-sent events."),
                     NAME,
-                    string("cmd", "Its last command.")));
+                    string("cmd", "The client's last command.")));
     private static final FieldSchema PROFILED_METHOD = type(
             "ProfiledMethod",
-            string("method", "Its class and its name; for an allocation, new and the type."),
-            number("self_percent", "The share of the stacks that end in it."),
-            number("total_percent", "The share of the stacks that contain it."));
+            string("method", "The class and method name; for an allocation, new followed by the type."),
+            number("self_percent", "The percentage of stacks with the method on top."),
+            number("total_percent", "The percentage of stacks that contain the method."));
 
     // These routes have handlers of their own.
     public static final CommandRoute SNAPSHOT_ROUTE = CommandRoute.post("/snapshot")
@@ -152,7 +159,7 @@ public final class ServerCommandDescriptors {
                     STATUS,
                     string("service", "Always synap."),
                     string("version", "The version of the server."),
-                    integer("uptime_ms", "The time since its start."),
+                    integer("uptime_ms", "The time since the server started."),
                     flag("ready", "Whether it can serve requests."),
                     optional(REASON));
 
@@ -172,7 +179,7 @@ public final class ServerCommandDescriptors {
 
     public static final CommandRoute THRESHOLDS_ROUTE = CommandRoute.get("/health/metrics")
             .withPrefixAlias()
-            .about("Whether something is over its threshold; what it is, for clients that may read metrics.")
+            .about("Whether a performance threshold is exceeded, with details for clients that may read metrics.")
             .returns(STATUS, optional(PerformanceDescriptors.RESOURCES, PerformanceDescriptors.FINDINGS));
 
     public static final CommandRoute METRICS_ROUTE = CommandRoute.get("/metrics")
@@ -207,12 +214,12 @@ public final class ServerCommandDescriptors {
                     string("sampler", "How the samples were taken.").oneOf("cpu_time", "execution", "allocation"),
                     string("unit", "The unit of the weights.").oneOf("microseconds", "samples", "bytes"),
                     integer("started_ms", "When the recording started."),
-                    integer("duration_ms", "How long it lasted."),
+                    integer("duration_ms", "The duration of the recording."),
                     integer("samples", "The number of samples."),
-                    integer("lost_samples", "The samples that the recorder had no room for."),
+                    integer("lost_samples", "The number of samples that the recorder dropped."),
                     integer("weight", "The weight of all samples."),
                     array("methods", PROFILED_METHOD, "The 30 methods with the most weight of their own."),
-                    string("flame_graph", "An HTML page that loads nothing."),
+                    string("flame_graph", "The flame graph as a self-contained HTML page."),
                     optional(string(
                             "collapsed",
                             "One line for each stack: the thread and the frames with semicolons between them,"
@@ -228,32 +235,34 @@ public final class ServerCommandDescriptors {
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
 
     public static final CommandSpec COMMAND_COMMAND =
-            server(Permission.READ, "COMMAND", -1, "Describes the commands.", LOADING, STALE);
+            redisCommand(Permission.READ, "COMMAND", -1, "Describes the commands.", LOADING, STALE);
     public static final CommandSpec INFO =
-            server(Permission.READ, "INFO", -1, "Returns information about the server.", LOADING, STALE);
-    public static final CommandSpec CONFIG = server(Permission.ADMIN, "CONFIG", -2, "Reads and changes settings.");
-    public static final CommandSpec ACL = server(
+            redisCommand(Permission.READ, "INFO", -1, "Returns information about the server.", LOADING, STALE);
+    public static final CommandSpec CONFIG =
+            redisCommand(Permission.ADMIN, "CONFIG", -2, "Reads and changes settings.");
+    public static final CommandSpec ACL = redisCommand(
                     Permission.READ, "ACL", -2, "Shows and changes users.", NOSCRIPT, LOADING, STALE)
             .with(CommandTrait.SECRETS);
     public static final CommandSpec TIME =
-            server(Permission.READ, "TIME", 1, "Returns the server's time.", LOADING, STALE, FAST);
+            redisCommand(Permission.READ, "TIME", 1, "Returns the server's time.", LOADING, STALE, FAST);
     public static final CommandSpec LOLWUT =
-            server(Permission.READ, "LOLWUT", -1, "Shows some computer art and the version.", READONLY, FAST);
-    public static final CommandSpec MEMORY = server(Permission.READ, "MEMORY", -2, "Reports on the use of memory.")
+            redisCommand(Permission.READ, "LOLWUT", -1, "Shows some computer art and the version.", READONLY, FAST);
+    public static final CommandSpec MEMORY = redisCommand(
+                    Permission.READ, "MEMORY", -2, "Reports on the use of memory.")
             .inDomain(PermissionDomain.KV);
     public static final CommandSpec MODULE =
-            server(Permission.READ, "MODULE", -2, "Lists modules; there are none.", NOSCRIPT, LOADING, STALE);
+            redisCommand(Permission.READ, "MODULE", -2, "Lists modules; there are none.", NOSCRIPT, LOADING, STALE);
     public static final CommandSpec MONITOR =
-            admin("MONITOR", 1, "Shows the commands that clients send.", NOSCRIPT, LOADING, STALE);
-    public static final CommandSpec SLOWLOG = server(Permission.ADMIN, "SLOWLOG", -2, "Lists slow commands.");
-    public static final CommandSpec LATENCY = server(Permission.ADMIN, "LATENCY", -2, "Reports latency events.");
-    public static final CommandSpec ROLE =
-            server(Permission.ADMIN, "ROLE", 1, "Returns the role in replication.", NOSCRIPT, LOADING, STALE, FAST);
+            redisAdminCommand("MONITOR", 1, "Shows the commands that clients send.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec SLOWLOG = redisCommand(Permission.ADMIN, "SLOWLOG", -2, "Lists slow commands.");
+    public static final CommandSpec LATENCY = redisCommand(Permission.ADMIN, "LATENCY", -2, "Reports latency events.");
+    public static final CommandSpec ROLE = redisCommand(
+            Permission.ADMIN, "ROLE", 1, "Returns the role in replication.", NOSCRIPT, LOADING, STALE, FAST);
     public static final CommandSpec REPLICAOF =
-            admin("REPLICAOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE);
+            redisAdminCommand("REPLICAOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE);
     public static final CommandSpec SLAVEOF =
-            admin("SLAVEOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE);
-    public static final CommandSpec REPLCONF = server(
+            redisAdminCommand("SLAVEOF", 3, "Follows a primary, or becomes one.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec REPLCONF = redisCommand(
                     Permission.READ,
                     "REPLCONF",
                     -2,
@@ -265,13 +274,13 @@ public final class ServerCommandDescriptors {
             .rateLimitedAs(RateLimitClass.FREE)
             .with(CommandTrait.SECRETS);
     public static final CommandSpec FAILOVER =
-            admin("FAILOVER", -1, "Refused: use REPLICAOF NO ONE on the replica.", NOSCRIPT, STALE);
-    public static final CommandSpec CLUSTER = server(Permission.READ, "CLUSTER", -2, "Reports on the cluster.");
-    public static final CommandSpec SENTINEL = server(
+            redisAdminCommand("FAILOVER", -1, "Refused: use REPLICAOF NO ONE on the replica.", NOSCRIPT, STALE);
+    public static final CommandSpec CLUSTER = redisCommand(Permission.READ, "CLUSTER", -2, "Reports on the cluster.");
+    public static final CommandSpec SENTINEL = redisCommand(
             Permission.READ, "SENTINEL", -2, "Names the cluster's leader to clients that are configured for Sentinel.");
     public static final CommandSpec DEBUG =
-            admin("DEBUG", -2, "Refused, except for harmless subcommands.", NOSCRIPT, LOADING, STALE);
-    public static final CommandSpec WAIT = server(
+            redisAdminCommand("DEBUG", -2, "Refused, except for harmless subcommands.", NOSCRIPT, LOADING, STALE);
+    public static final CommandSpec WAIT = redisCommand(
                     Permission.READ,
                     "WAIT",
                     3,
@@ -279,7 +288,7 @@ public final class ServerCommandDescriptors {
                     NOSCRIPT,
                     RedisCommandFlag.BLOCKING)
             .with(CommandTrait.WAITS);
-    public static final CommandSpec WAITAOF = server(
+    public static final CommandSpec WAITAOF = redisCommand(
                     Permission.READ,
                     "WAITAOF",
                     4,
@@ -287,15 +296,17 @@ public final class ServerCommandDescriptors {
                     NOSCRIPT,
                     RedisCommandFlag.BLOCKING)
             .with(CommandTrait.WAITS);
-    public static final CommandSpec SAVE = admin("SAVE", 1, "Takes a snapshot and waits for it.", NOSCRIPT)
+    public static final CommandSpec SAVE = redisAdminCommand("SAVE", 1, "Takes a snapshot and waits for it.", NOSCRIPT)
             .with(CommandTrait.RESPONDS_ASYNC)
             .at(SNAPSHOT_ROUTE);
-    public static final CommandSpec BGSAVE = admin("BGSAVE", -1, "Takes a snapshot in the background.", NOSCRIPT);
+    public static final CommandSpec BGSAVE =
+            redisAdminCommand("BGSAVE", -1, "Takes a snapshot in the background.", NOSCRIPT);
     public static final CommandSpec BGREWRITEAOF =
-            admin("BGREWRITEAOF", 1, "Takes a snapshot and trims the log.", NOSCRIPT);
-    public static final CommandSpec LASTSAVE =
-            server(Permission.READ, "LASTSAVE", 1, "Returns the time of the last snapshot.", LOADING, STALE, FAST);
-    public static final CommandSpec SHUTDOWN = admin("SHUTDOWN", -1, "Stops the server.", NOSCRIPT, LOADING, STALE);
+            redisAdminCommand("BGREWRITEAOF", 1, "Takes a snapshot and trims the log.", NOSCRIPT);
+    public static final CommandSpec LASTSAVE = redisCommand(
+            Permission.READ, "LASTSAVE", 1, "Returns the time of the last snapshot.", LOADING, STALE, FAST);
+    public static final CommandSpec SHUTDOWN =
+            redisAdminCommand("SHUTDOWN", -1, "Stops the server.", NOSCRIPT, LOADING, STALE);
     // Commands that the Redis protocol lacks, or offers only as subcommands.
     static final CommandSpec SERVER_INFO = ALL.other(Permission.READ, "info", "Returns information about the server.")
             .takes(optional(SECTION))
@@ -340,7 +351,8 @@ public final class ServerCommandDescriptors {
             .at(CommandRoute.delete("/clients/{id}")
                     .withPrefixAlias()
                     .about("Disconnect the client of any transport that has this id in the list."));
-    static final CommandSpec HEALTH = route(Permission.READ, "server.health", "Returns whether the server is healthy.")
+    static final CommandSpec HEALTH = httpOnlyCommand(
+                    Permission.READ, "server.health", "Returns whether the server is healthy.")
             .rateLimitedAs(RateLimitClass.FREE)
             .withoutLogin()
             .at(HEALTH_ROUTE)
@@ -348,53 +360,59 @@ public final class ServerCommandDescriptors {
             .at(READY_ROUTE)
             .at(LOKI_READY_ROUTE)
             .at(THRESHOLDS_ROUTE);
-    static final CommandSpec METRICS = route(Permission.READ, "server.metrics", "Returns metrics.")
+    static final CommandSpec METRICS = httpOnlyCommand(Permission.READ, "server.metrics", "Returns metrics.")
             .rateLimitedAs(RateLimitClass.FREE)
             .with(CommandTrait.ON_ALL_NAMES)
             .at(METRICS_ROUTE)
             .at(SUMMARY_ROUTE);
-    static final CommandSpec PAGE = route(Permission.READ, "server.page", "Returns a web page, or one of its files.")
+    static final CommandSpec PAGE = httpOnlyCommand(
+                    Permission.READ, "server.page", "Returns a web page, or one of its files.")
             .withoutLogin()
             .pathVariables(string("file", "The name of the file."));
-    static final CommandSpec OPENAPI = route(Permission.READ, "server.openapi", "Returns the OpenAPI document.")
+    static final CommandSpec OPENAPI = httpOnlyCommand(
+                    Permission.READ, "server.openapi", "Returns the OpenAPI document.")
             .withoutLogin();
-    static final CommandSpec CONNECT = route(Permission.READ, "server.connect", "Opens a WebSocket.")
+    static final CommandSpec CONNECT = httpOnlyCommand(Permission.READ, "server.connect", "Opens a WebSocket.")
             .withoutLogin()
             .with(CommandTrait.ON_LEADER);
-    // The envelope is exempt from rate limits, because the command inside it is counted.
-    static final CommandSpec CALL = route(Permission.READ, "server.call", "Executes a command by its name.")
+    // The generic call endpoint is exempt from rate limits, because the command that it executes is counted.
+    static final CommandSpec CALL = httpOnlyCommand(Permission.READ, "server.call", "Executes a command by its name.")
             .rateLimitedAs(RateLimitClass.FREE)
             .withoutLogin()
             .with(CommandTrait.ON_LEADER)
             .at(COMMAND_ROUTE);
-    static final CommandSpec MCP = route(
+    static final CommandSpec MCP = httpOnlyCommand(
                     Permission.READ, "server.mcp", "Handles a request of the Model Context Protocol.")
             .rateLimitedAs(RateLimitClass.FREE)
             .with(CommandTrait.ON_LEADER, CommandTrait.WAITS);
-    static final CommandSpec PROFILE = route(
+    static final CommandSpec PROFILE = httpOnlyCommand(
                     Permission.ADMIN, "server.profile", "Records where the server spends its time, as a flame graph.")
             .at(PROFILE_ROUTE);
-    static final CommandSpec BACKUP = route(Permission.ADMIN, "server.backup", "Takes a backup.")
+    static final CommandSpec BACKUP = httpOnlyCommand(Permission.ADMIN, "server.backup", "Takes a backup.")
             .flagged(READONLY)
             .with(CommandTrait.RESPONDS_ASYNC)
             .at(BACKUP_ROUTE);
 
     private ServerCommandDescriptors() {}
 
-    private static CommandSpec server(
+    /**
+     * Declares a command of the Redis protocol. As in Redis, the arity includes the command name, and -N means at least
+     * N.
+     */
+    private static CommandSpec redisCommand(
             Permission permission, String name, int arity, String summary, RedisCommandFlag... flags) {
         return ALL.other(permission, "server." + name.toLowerCase(Locale.ROOT), summary)
                 .redisOnly(name, arity, KeySpec.NONE, flags);
     }
 
-    private static CommandSpec admin(String name, int arity, String summary, RedisCommandFlag... flags) {
+    private static CommandSpec redisAdminCommand(String name, int arity, String summary, RedisCommandFlag... flags) {
         RedisCommandFlag[] allFlags = Arrays.copyOf(flags, flags.length + 1);
         allFlags[flags.length] = RedisCommandFlag.ADMIN;
-        return server(Permission.ADMIN, name, arity, summary, allFlags);
+        return redisCommand(Permission.ADMIN, name, arity, summary, allFlags);
     }
 
     /** Declares a command that is available only as an HTTP route. */
-    private static CommandSpec route(Permission permission, String name, String summary) {
+    private static CommandSpec httpOnlyCommand(Permission permission, String name, String summary) {
         return ALL.other(permission, name, summary).unnamed();
     }
 }

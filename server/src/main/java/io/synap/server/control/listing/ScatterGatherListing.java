@@ -30,10 +30,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists sorted names, such as those of queues, by scatter-gather over the shard groups. Each leader returns the first
- * names of its shards, and the coordinating server merges them. Immutable, thread-safe.
+ * Lists sorted names, such as those of queues, by scatter-gather over the shard groups. Each group's leader returns the
+ * first names of its shards, and the coordinating server merges them. Immutable, thread-safe.
  *
  * @param kind the name of the RPC
+ * @param names lists the names in one shard
+ * @param description encodes the list element for one name
  */
 public record ScatterGatherListing(String kind, Names names, Description description) {
 
@@ -126,6 +128,7 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
             json.clear();
             Bytes relatedName;
             try {
+                // Lock the shard that owns the name.
                 var _ = access.open(name.set(listedName.toArray()).address(), name.length());
                 relatedName = description.write(access, name, json);
             } finally {
@@ -139,8 +142,8 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
     }
 
     /**
-     * Gathers batches until the page is full. The page ends with a name that the client may see, because the cursor
-     * reveals it; see {@link ResourceAccessFilter#filter}.
+     * Gathers batches until the page is full or no names remain. The cursor contains the page's last name, so that must
+     * be a name the client may see; see {@link ResourceAccessFilter#filter}.
      */
     private Page fillPage(
             ScatterGather.Shards shards, ResourceAccessFilter accessFilter, @Nullable Bytes after, int limit)
@@ -148,7 +151,8 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
         List<Item> items = new ArrayList<>();
         Bytes from = after;
         do {
-            Page batch = gather(
+            // For a client with restricted permissions, fetch larger batches, because the filter may drop most names.
+            Page batch = gatherBatch(
                     shards,
                     accessFilter,
                     from,
@@ -165,7 +169,7 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
      * Merges the first {@code limit} names of all shard groups, then drops those that were deleted or that the client
      * may not see.
      */
-    private Page gather(
+    private Page gatherBatch(
             ScatterGather.Shards shards, ResourceAccessFilter accessFilter, @Nullable Bytes after, int limit)
             throws IOException, InterruptedException {
         byte[] request = ShardGroupRpcCodec.encode(out -> {
@@ -196,14 +200,15 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
                 visible, merged.size() < limit ? null : merged.get(limit - 1).name());
     }
 
-    private CompletionStage<Page> start(CommandCall call, ShardAccessor access, @Nullable Bytes after, int limit) {
+    private CompletionStage<Page> fetchPageAsync(
+            CommandCall call, ShardAccessor access, @Nullable Bytes after, int limit) {
         ResourceAccessFilter accessFilter = call.accessFilter();
         return access.groups().scatterGather().start(shards -> fillPage(shards, accessFilter, after, limit));
     }
 
     /** Responds with a page of descriptions, in the format of {@link ListPagination}. */
     public void respondWithPage(CommandCall call, ShardAccessor access, @Nullable Bytes after, int limit) {
-        call.await(start(call, access, after, limit), page -> {
+        call.await(fetchPageAsync(call, access, after, limit), page -> {
             ResultEncoder out = ListPagination.begin(call);
             page.items().forEach(item -> out.verbatim(item.json().toArray()));
             ListPagination.end(out, limit, page.cursor());
@@ -217,7 +222,7 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
             @Nullable Bytes after,
             int limit,
             BiConsumer<List<Bytes>, @Nullable String> reply) {
-        call.await(start(call, access, after, limit), page -> reply.accept(page.names(), page.cursor()));
+        call.await(fetchPageAsync(call, access, after, limit), page -> reply.accept(page.names(), page.cursor()));
     }
 
     /** Responds with all names. */
@@ -231,7 +236,7 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
         ScatterGatherNames collected = new ScatterGatherNames();
         Bytes after = null;
         do {
-            Page page = gather(shards, accessFilter, after, NAMES_PER_BATCH);
+            Page page = gatherBatch(shards, accessFilter, after, NAMES_PER_BATCH);
             page.names().forEach(collected::add);
             after = page.last();
         } while (after != null);

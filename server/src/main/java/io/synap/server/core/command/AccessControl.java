@@ -110,7 +110,11 @@ public final class AccessControl {
         return authenticator;
     }
 
-    /** @throws SynapException if the client has no permission, or a rule refuses the command */
+    /**
+     * Checks the client's permissions, and then the rules.
+     *
+     * @throws SynapException if the client has no permission, or a rule refuses the command
+     */
     public void check(CommandSpec command, Client client) {
         checkPermissions(command, client.identity());
         SynapException refusal = refusal(command, client);
@@ -143,7 +147,10 @@ public final class AccessControl {
         checkPermissions(command, client.identity());
     }
 
-    /** Whether only permissions matter, see {@link Rule#isOpen}. */
+    /**
+     * Whether every rule allows all commands for the event loop's current batch, so that only permissions need
+     * checking.
+     */
     public boolean isOpen() {
         for (Rule rule : rules) {
             if (!rule.isOpen()) {
@@ -173,6 +180,7 @@ public final class AccessControl {
             throw client.refusal();
         }
         PermissionDomain domain = command.domain();
+        // This corresponds to -@dangerous in a Redis ACL.
         if (permissions.deniesDangerous() && command.isDangerous()) {
             throw new MissingGrantException(domain, command.name());
         }

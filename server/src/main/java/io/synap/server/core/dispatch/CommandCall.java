@@ -21,12 +21,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The arguments and the result of one command, independent of its transport. Confined to its event loop. */
+/**
+ * The arguments and the result of one command, independent of its transport. Confined to its event loop.
+ *
+ * <p>A handler reads the arguments, and either writes the result to {@link #out} at once, or responds later through
+ * {@link #defer}, {@link #poll} or {@link #await}. A room is an event stream, and a member is a cluster node.
+ */
 public interface CommandCall {
     /**
-     * Reads and authorizes the name of the key, queue, room or channel that the command targets. In JSON, the first
-     * existing field of {@code names} is used.
+     * Reads and authorizes the name of the key, queue, room or channel that the command targets.
      *
+     * @param target receives the name
+     * @param names alternative JSON field names, of which the first one present is used
      * @throws SynapException NO_PERMISSION if the client may not use the name in this command
      */
     default void key(NativeByteString target, String... names) {
@@ -132,7 +138,10 @@ public interface CommandCall {
     /** Streams a large value as the response, as a JSON string or array. */
     void stream(LargeValueBody body);
 
-    /** Writes the rest of the response in slices. Output that is already written is kept. */
+    /**
+     * Writes the rest of the response incrementally, one slice per event loop iteration. Output that is already written
+     * is kept.
+     */
     void defer(SlicedReplyWriter slice);
 
     /** Makes later commands of the connection wait until this deferred write has finished. */

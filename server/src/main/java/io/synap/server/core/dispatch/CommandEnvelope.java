@@ -40,7 +40,8 @@ public final class CommandEnvelope {
     }
 
     /**
-     * Returns the requester with the IDs of the envelope, falling back to those of {@code defaults}.
+     * Returns the request ID and user ID to which the completion of a background operation is reported. Missing IDs are
+     * taken from {@code defaults}.
      *
      * @param requestId the ID in the envelope; null or empty if it has none
      * @throws SynapException INVALID_ARGUMENT if the user ID is invalid
@@ -57,8 +58,9 @@ public final class CommandEnvelope {
     }
 
     /**
-     * Parses the idempotency fields {@code session} (32 hexadecimal digits), {@code number} and {@code answered_below}.
-     * Returns null if the request has no number.
+     * Parses the idempotency fields: {@code session} (32 hexadecimal digits), {@code number} (the request's sequence
+     * number) and {@code answered_below} (the client has all responses below this number). Returns null if the request
+     * has no number.
      *
      * @throws SynapException INVALID_ARGUMENT
      */
@@ -71,7 +73,7 @@ public final class CommandEnvelope {
     }
 
     /**
-     * The fields {@code attempt} and {@code retry_id} of the request.
+     * Parses {@code attempt} (counted from 1; 0 if absent) and {@code retry_id}, which all attempts of a write share.
      *
      * @throws SynapException INVALID_ARGUMENT
      */

@@ -52,7 +52,7 @@ public final class CommandExecutor {
     private final ReplyScheduler replyScheduler;
     private final CommandRegistry registry;
     private final RequestTracer tracer;
-    private BiPredicate<CommandSpec, CommandCall> transactionQueue = (_, _) -> false;
+    private BiPredicate<CommandSpec, CommandCall> transactionInterceptor = (_, _) -> false;
     private NamespaceAuthorizer authorizer = NamespaceAuthorizer.OPEN;
 
     /**
@@ -97,7 +97,7 @@ public final class CommandExecutor {
             throw registry.unknownCommandError(name);
         }
         admit(reply, command.spec(), command.counter(), session);
-        if (!transactionQueue.test(command.spec(), call)) {
+        if (!transactionInterceptor.test(command.spec(), call)) {
             command.handler().handle(call);
         }
     }
@@ -107,7 +107,7 @@ public final class CommandExecutor {
      * other commands.
      */
     public void setTransactionQueue(BiPredicate<CommandSpec, CommandCall> transactions) {
-        transactionQueue = transactions;
+        transactionInterceptor = transactions;
     }
 
     /** Sets the namespace authorizer. */
@@ -119,7 +119,10 @@ public final class CommandExecutor {
         return authorizer;
     }
 
-    /** Null on a server without namespaces and hooks. */
+    /**
+     * Returns the client for hooks (authorization webhooks to the application's backend); null on a server without
+     * namespaces and hooks.
+     */
     public @Nullable HookClient hookClient() {
         return authorizer instanceof HookNamespaceAuthorizer hookAuthorizer ? hookAuthorizer.hookClient() : null;
     }
@@ -155,7 +158,7 @@ public final class CommandExecutor {
         }
     }
 
-    /** As {@link #execute(PendingReply, String, IdempotencySequencer, CommandCall)}, with a handler that only a subscription has. */
+    /** Admits and executes a command whose handler belongs to an open subscription instead of the registry. */
     public void execute(
             PendingReply reply,
             SubscriptionHandle.Command command,
@@ -168,6 +171,8 @@ public final class CommandExecutor {
     /**
      * Routes, authorizes and admits a command. Every command passes this method before it has any effect.
      *
+     * @param session the idempotency session and sequence number that deduplicate retries; null if the request has
+     *     none
      * @throws SynapException if the client has no permission, the command cannot be part of a session, or too many
      *     requests are already waiting for replica acknowledgements
      */
@@ -182,8 +187,8 @@ public final class CommandExecutor {
             throw new ReplyBackpressureException();
         }
         replyScheduler.router.route(reply, command);
-        // A handler that is restarted after a hook call, a prerequisite write or a suspension was already charged to
-        // the rate limit, so only its permissions are checked again.
+        // A handler is restarted after a hook call, after a write that it needed from the leader (a prerequisite), or
+        // after a suspension. Its first run was charged to the rate limit, so a restart checks only the permissions.
         if (reply.hookResponses == null && reply.prerequisiteAttempts == 0 && reply.suspendedFor == null) {
             accessControl.check(command, reply);
         } else {
@@ -205,12 +210,12 @@ public final class CommandExecutor {
                 session.markRetry();
             }
             replyScheduler.bindSession(reply, session);
-            classifyNoOps(reply, command);
+            configureNoOpRecording(reply, command);
         } else if (!reply.attempt.retryId().isNone() && command.writes()) {
             // All attempts of this write share a retry ID. Fencing rejects an earlier attempt that was delayed and
             // arrives after this one.
             if (command.retry() == RetrySafety.FREELY) {
-                access.lateAttempts().fence(reply.attempt);
+                access.lateAttempts().setFencedAttempt(reply.attempt);
             } else {
                 access.lateAttempts().fenceAtStart(reply.attempt);
             }
@@ -218,17 +223,19 @@ public final class CommandExecutor {
     }
 
     /**
-     * Decides whether the session records a numbered request that is a no-op. First attempts are recorded too;
-     * otherwise the retry of a delete that found no key would remove the value of a write pipelined behind it. Only
-     * {@code limit.take} is exempt.
+     * Decides whether the idempotency session records this request even if it changes nothing.
+     *
+     * <p>Writes are normally recorded. For example, a delete finds no key, and a pipelined write then creates that key:
+     * without a record, a retry of the delete would remove the value. Reads and the first attempt of {@code limit.take}
+     * are not recorded.
      *
      * @param command the command of the request, or the Redis command that it carries
      */
-    public static void classifyNoOps(PendingReply reply, CommandSpec command) {
+    public static void configureNoOpRecording(PendingReply reply, CommandSpec command) {
         if (reply.session != null) {
             // A denied rate limiter call must not cost a log record, and executing it twice removes no data.
             boolean isRateLimit = command.name().equals("limit.take");
-            reply.session.forgetsNoOps(
+            reply.session.setForgetsNoOps(
                     !command.mayWrite() || (isRateLimit && reply.attempt.isFirst() && !reply.isFailoverRetry()));
         }
     }

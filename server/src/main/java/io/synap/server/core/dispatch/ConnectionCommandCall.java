@@ -24,13 +24,15 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     /** How long the request has already waited elsewhere; it is deducted from a long poll's timeout. */
     protected long waitedMillis;
 
+    /** A large value that is streamed as the result; null for a buffered result. */
     private @Nullable LargeValueBody largeBody;
+
     private @Nullable ConnectionSubscriptionSink subscription;
-    private @Nullable Runnable onDisconnect;
+    private @Nullable Runnable disconnectAction;
     private @Nullable String subscriptionName;
     private boolean deferred;
 
-    /** The subscription kind for the counters: the first part of the command name. */
+    /** Returns the metric label for a subscription: the command name up to its first dot, such as {@code stream}. */
     public static String kindOf(String command) {
         int dot = command.indexOf('.');
         return dot < 0 ? command : command.substring(0, dot);
@@ -44,7 +46,10 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     /** Called when the deferred result waits for data that other clients may write. */
     protected void onAwaitingData() {}
 
-    /** Called when a stage keeps this call reachable until it completes, even after a disconnect. */
+    /**
+     * Called when a pending asynchronous operation holds a reference to this call. The call's memory then stays in use
+     * until the operation completes, even after a disconnect.
+     */
     protected void retainedBy(CompletionStage<?> stage) {}
 
     /** Writes the part of the response that follows the result. */
@@ -94,7 +99,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
 
     @Override
     public final void holdLaterCommands() {
-        holdsLaterCommands(true);
+        setHoldsLaterCommands(true);
     }
 
     @Override
@@ -133,7 +138,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         send(0);
     }
 
-    /** Sends an error for a request that was not executed. */
+    /** Sends an error for a request that was not executed. Log position 0 means that the reply waits for no fsync. */
     public final void refuse(ErrorCode code) {
         fail(code, code.message());
         send(0);
@@ -194,7 +199,8 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
             result.run();
             return;
         }
-        // No hook is called here; this callback holds back later commands for any kind of suspension.
+        // Despite its name, setAwaitingHook applies to any wait: it holds back later commands of the connection until
+        // it is reset.
         setAwaitingHook(true);
         await(
                 ready.whenCompleteAsync(
@@ -202,7 +208,10 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
                 _ -> result.run());
     }
 
-    /** Starts the subscription that the command has opened, if any. The reply must be written. */
+    /**
+     * Starts event delivery for the subscription that the command has opened, if any. The reply must already be
+     * written.
+     */
     protected final void startSubscription() {
         ConnectionSubscriptionSink sink = subscription;
         subscription = null;
@@ -222,13 +231,13 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
 
     @Override
     public final void onDisconnect(Runnable action) {
-        onDisconnect = action;
+        disconnectAction = action;
     }
 
     /** Runs the disconnect action, at most once. */
     public final void clientDisconnected() {
-        Runnable action = onDisconnect;
-        onDisconnect = null;
+        Runnable action = disconnectAction;
+        disconnectAction = null;
         if (action != null) {
             action.run();
         }

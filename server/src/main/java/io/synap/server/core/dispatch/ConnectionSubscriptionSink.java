@@ -8,8 +8,12 @@ import io.synap.server.core.value.ResultEncoder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event sink and flow-control credit of one subscription. Confined to its event loop. It is kept small, because a
- * connection can have thousands.
+ * Delivers the events of one subscription to its connection, with credit-based flow control: each event consumes
+ * credit, and the client grants more. Confined to its event loop. Instances are small, because a connection can have
+ * thousands.
+ *
+ * <p>The life cycle is {@link #opened}, {@link #begin}, and then {@link #end} (by the server), {@link #close} (by the
+ * client) or {@link #withdraw} (the subscribe command failed).
  */
 public final class ConnectionSubscriptionSink implements SubscriptionSink {
     public static final long UNBOUNDED = -1;
@@ -44,7 +48,10 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
     private @Nullable String cursor;
     private @Nullable SubscriptionHandle subscription;
     private boolean started;
+
+    /** Whether the connection was full and will call {@link #resume} once it is writable. */
     private boolean awaitingWritable;
+
     private boolean ended;
 
     /**
@@ -101,7 +108,7 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
     }
 
     /** Replaces the credit, for example with the credit that remained on another node. */
-    public void remainingCredit(long remaining) {
+    public void setRemainingCredit(long remaining) {
         credit = remaining;
     }
 
@@ -124,6 +131,7 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         return connection.executor();
     }
 
+    /** Returns how many events may be sent. If the connection is full, also registers this sink to be resumed later. */
     @Override
     public int capacity() {
         if (ended || connection.isClosing()) {
@@ -158,6 +166,7 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
 
     @Override
     public void end(SynapException reason) {
+        // If the connection fails the subscription over to another node, the client gets no end event.
         if (ended || connection.failsOver(this)) {
             return;
         }
@@ -173,6 +182,7 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         if (subscriptionName != null) {
             connection.subscriptions().remove(subscriptionName);
             send(new EndEvent(clientError));
+            // Log position 0 flushes without waiting for an fsync.
             connection.flush(0);
             markEnded();
         } else {

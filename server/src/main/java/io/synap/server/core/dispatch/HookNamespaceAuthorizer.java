@@ -54,6 +54,8 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
     private final CommandExecutor executor;
     private final HookClient hookClient;
     private final NamespaceResolver namespaces;
+
+    /** A reusable buffer for channel names. */
     private final NativeByteString channel = new NativeByteString();
 
     public HookNamespaceAuthorizer(CommandExecutor executor, HookClient hookClient) {
@@ -83,6 +85,8 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         Namespace namespace = namespaces.of(room.address(), room.length());
         HookSession hookSession = executor.currentReply().hookSession();
         JsonNode presenceInfo = hookSession == null ? null : hookSession.info();
+        // The policy consists of the presence mode (how readers join the room's list of online clients), the client
+        // info shown in that list, and a start position imposed by the backend, or null.
         if (namespace == null) {
             return new NamespacePolicy(Namespace.Presence.ALLOWED, presenceInfo, null);
         }
@@ -95,19 +99,20 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         if (call.accessFilter().contains(room)) {
             return new NamespacePolicy(presence, presenceInfo, null);
         }
-        JsonObjectReader response = hookResponses(
+        JsonObjectReader response = hookResponsesOrSuspend(
                         HookType.SUBSCRIBE,
                         HookNamespaceAuthorizer::validateSubscribeResponse,
                         () -> List.of(roomSubscribeRequest(call, room)))
                 .getFirst();
-        String from = response.has("from") ? response.any("from").asText() : null;
+        String forcedStartPosition = response.has("from") ? response.any("from").asText() : null;
         String command = executor.currentReply().commandName();
-        if (from != null && command.startsWith("stream.") && !command.equals("stream.subscribe")) {
+        if (forcedStartPosition != null && command.startsWith("stream.") && !command.equals("stream.subscribe")) {
             throw new SynapException(
                     ErrorCode.HOOK_REFUSED,
                     "the backend has set the start position, so only stream.subscribe reads this room");
         }
-        return new NamespacePolicy(presence, response.has("info") ? response.any("info") : presenceInfo, from);
+        return new NamespacePolicy(
+                presence, response.has("info") ? response.any("info") : presenceInfo, forcedStartPosition);
     }
 
     private ObjectNode roomSubscribeRequest(CommandCall call, NativeByteString room) {
@@ -120,7 +125,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
     }
 
     private static JsonObjectReader validateSubscribeResponse(JsonObjectReader response) {
-        var _ = HookSession.info(response.allowOnly(Set.of("info", "from")));
+        var _ = HookSession.readInfo(response.allowOnly(Set.of("info", "from")));
         if (response.has("from")
                 && !START_POSITION.matcher(response.any("from").asText()).matches()) {
             throw JsonObjectReader.invalid("'from' must be first, last, next, an offset or a stream id");
@@ -130,7 +135,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
 
     @Override
     public void authorizeSubscribe(CommandCall call, List<String> channels) {
-        List<String> guarded = new ArrayList<>();
+        List<String> guardedChannels = new ArrayList<>();
         for (String channelName : channels) {
             byte[] name = channelName.getBytes(StandardCharsets.UTF_8);
             // A hook can allow only exact channel names, so a pattern needs permission for every name that it matches.
@@ -140,14 +145,14 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
             }
             call.accessFilter().unguarded().requirePattern(name);
             if (!call.accessFilter().contains(channel.set(name))) {
-                guarded.add(channelName);
+                guardedChannels.add(channelName);
             }
         }
-        if (!guarded.isEmpty()) {
-            var _ = hookResponses(
+        if (!guardedChannels.isEmpty()) {
+            var _ = hookResponsesOrSuspend(
                     HookType.SUBSCRIBE,
                     HookNamespaceAuthorizer::validateSubscribeResponse,
-                    () -> guarded.stream()
+                    () -> guardedChannels.stream()
                             .distinct()
                             .map(channelName -> hookRequest(
                                     call, HookType.SUBSCRIBE, PermissionDomain.PUBSUB, channel.set(channelName)))
@@ -167,7 +172,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         Namespace namespace = Objects.requireNonNull(namespaces.of(name.address(), name.length()));
         // Check the publisher rule only on the handler's first run, not after the hook has responded.
         if (reply.hookResponses == null) {
-            ensurePublisher(reply, namespace, domain, name);
+            checkPublisherRule(reply, namespace, domain, name);
         }
         JsonObjectReader payload = call.payload();
         if (!namespace.publishHook()) {
@@ -175,12 +180,13 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         }
         boolean batched = isBatch.test(payload);
         List<PublishHookMessage> messages = PublishHookMessage.of(payload, batched, domain, HOOK_CALLS_MAX);
-        List<JsonObjectReader> responses = hookResponses(
+        List<JsonObjectReader> responses = hookResponsesOrSuspend(
                 HookType.PUBLISH,
                 response -> response.allowOnly(Set.of("data")),
                 () -> messages.stream()
                         .map(message -> message.addTo(hookRequest(call, HookType.PUBLISH, domain, name)))
                         .toList());
+        // Rebuild the payload, because the hook may have replaced the data of each message.
         ObjectNode batch = JsonNodeFactory.instance.objectNode();
         for (int i = 0; i < messages.size(); i++) {
             batch.withArray("events")
@@ -189,7 +195,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         return JsonObjectReader.of(batched ? batch : batch.path("events").path(0));
     }
 
-    private void ensurePublisher(
+    private void checkPublisherRule(
             PendingReply reply, Namespace namespace, PermissionDomain domain, NativeByteString name) {
         if (namespace.publishers() == Namespace.Publishers.BACKENDS) {
             throw refusal(namespace, "only backends publish");
@@ -209,6 +215,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
 
     /** Throws unless this shard group serves the room, so that only one group calls the backend. */
     private void ensureServed(NativeByteString room) {
+        // The argument is a bit mask of shards.
         executor.access().ensureServed(1L << HashSlots.shardOf(room.address(), room.length()));
     }
 
@@ -217,7 +224,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         HookSession hookSession = reply.hookSession();
         if (hookSession == null) {
             hookSession = HookSession.of(hookClient, "http", call.clientAddress(), call::requestHeaders);
-            reply.hookSession(hookSession);
+            reply.setHookSession(hookSession);
         }
         return hookSession
                 .newHookRequest(hook, call.identity().user())
@@ -225,8 +232,11 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
                 .put(domain == PermissionDomain.STREAM ? "room" : "channel", BinaryNameEscaper.of(name.toArray()));
     }
 
-    /** The hook responses for the current command. The first call aborts the handler, which is retried with them. */
-    private List<JsonObjectReader> hookResponses(
+    /**
+     * Returns the hook responses for the current command. On the handler's first run, it instead starts the hook calls
+     * and throws to suspend the handler, which is restarted when they complete.
+     */
+    private List<JsonObjectReader> hookResponsesOrSuspend(
             HookType hook,
             Function<JsonObjectReader, JsonObjectReader> validator,
             Supplier<List<ObjectNode>> requestSupplier) {

@@ -118,7 +118,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     @Nullable
     Runnable stopWait;
 
-    /** The hook session, which ends with this reply. */
+    /** The client context that is sent with hook calls; null until a hook needs it. It ends with this reply. */
     private @Nullable HookSession hookSession;
 
     /** The command of the request; null until it is known. */
@@ -129,6 +129,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** Null if the request is not traced. */
     private @Nullable RequestSpan span;
 
+    /** Whether the command found no key or message; counted as a miss in the metrics. */
     private boolean missed;
 
     private boolean cancelled;
@@ -151,9 +152,9 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         earlyEndSignals = signals;
     }
 
-    /** Sets the attempt that the envelope of the request names. */
-    public final void attempt(RequestAttempt sent) {
-        attempt = sent;
+    /** Sets the attempt number and retry ID that the client sent with the request. */
+    public final void setAttempt(RequestAttempt requestAttempt) {
+        attempt = requestAttempt;
     }
 
     /** Whether the client or a member is known to have sent an earlier attempt. */
@@ -190,7 +191,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return runsOnMember;
     }
 
-    public final void runsOnMember(boolean runs) {
+    public final void setRunsOnMember(boolean runs) {
         runsOnMember = runs;
     }
 
@@ -198,8 +199,8 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
      * Marks the request as the handshake or login of a forwarding connection. The client did not send it, so it is
      * exempt from rate limits.
      */
-    public final void opensLink(boolean opens) {
-        isForwardingHandshake = opens;
+    public final void setForwardingHandshake(boolean isHandshake) {
+        isForwardingHandshake = isHandshake;
     }
 
     @Override
@@ -262,7 +263,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     }
 
     /** Sets a hook session that ends with this reply; null detaches the current one without ending it. */
-    public final void hookSession(@Nullable HookSession ownedSession) {
+    public final void setHookSession(@Nullable HookSession ownedSession) {
         hookSession = ownedSession;
     }
 
@@ -322,7 +323,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return spec != null && spec.waits();
     }
 
-    /** See {@link CommandTrait#CHANGES_ACCOUNTS}. */
+    /** Whether the command changes users, API keys or roles. */
     public final boolean changesAccounts() {
         CommandSpec spec = command;
         return spec != null && spec.has(CommandTrait.CHANGES_ACCOUNTS);
@@ -441,8 +442,8 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     }
 
     /**
-     * Whether the reply waits for replica acknowledgements. Only successful writes do. Deliveries are exempt, because
-     * the client would lose their messages if the reply became an error.
+     * Whether the reply waits for replica acknowledgements. Only successful writes do. Blocking commands such as a
+     * queue receive are exempt, because the client would lose the dequeued messages if the reply became an error.
      */
     final boolean awaitsReplicas() {
         CommandSpec spec = command;
@@ -472,8 +473,11 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
      */
     protected void setAwaitingHook(boolean waiting) {}
 
-    /** See {@link CommandCall#holdLaterCommands}. */
-    final void holdsLaterCommands(boolean holds) {
+    /**
+     * Sets whether later commands of the connection must wait for this deferred write, and notifies the transport of a
+     * change.
+     */
+    final void setHoldsLaterCommands(boolean holds) {
         if (holds != holdsLaterCommands) {
             holdsLaterCommands = holds;
             setAwaitingOwnWrite(holds);

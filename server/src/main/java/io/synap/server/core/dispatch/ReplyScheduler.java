@@ -70,7 +70,14 @@ public final class ReplyScheduler {
     private final ReplicaAckBarrier replicaAckBarrier;
     private final WalBackpressureQueue logCapacityQueue;
     final RequestRouter router;
+
+    /**
+     * True between {@link #beginBatch} and {@link #endBatch}, while requests share one clock reading
+     * ({@code access.tick()}).
+     */
     private boolean inBatch;
+
+    /** The reply whose handler is running; null outside {@link #run}. */
     private @Nullable PendingReply currentReply;
 
     ReplyScheduler(
@@ -136,10 +143,10 @@ public final class ReplyScheduler {
             }
         } catch (ReplyBackpressureException e) {
             reply.reset();
-            awaitMemory(reply, this::rerunIfConnected);
+            awaitReplyMemory(reply, this::rerunIfConnected);
             return;
         } catch (HandlerSuspendedException suspension) {
-            await(reply, suspension);
+            restartAfterSuspension(reply, suspension);
             return;
         } catch (WalFullException e) {
             if (tryAwaitLogCapacity(reply, this::rerunIfConnected)) {
@@ -156,7 +163,8 @@ public final class ReplyScheduler {
         } finally {
             currentReply = null;
             // Clear this request's state from the accessor, which all requests of the event loop share.
-            access.lateAttempts().fence(null);
+            access.lateAttempts().setFencedAttempt(null);
+            // A follower read may have set the accessor's clock to the time of its read fence, so refresh the clock.
             if (reply.runsOnMember()) {
                 access.tick();
             }
@@ -168,7 +176,7 @@ public final class ReplyScheduler {
     }
 
     /** Restarts a suspended handler when the work that it waits for has completed. */
-    void await(PendingReply reply, HandlerSuspendedException suspension) {
+    void restartAfterSuspension(PendingReply reply, HandlerSuspendedException suspension) {
         saveAwaitedPosition(reply);
         reply.setAwaitingHook(true);
         var _ = suspension.resumeSignal.whenComplete((_, _) -> loop.execute(() -> {
@@ -182,11 +190,11 @@ public final class ReplyScheduler {
     }
 
     /** Resumes a request when other clients have read their replies, or fails it after the log capacity timeout. */
-    private void awaitMemory(PendingReply reply, Consumer<PendingReply> resume) {
+    private void awaitReplyMemory(PendingReply reply, Consumer<PendingReply> resume) {
         saveAwaitedPosition(reply);
 
         reply.setAwaitingLogCapacity(true);
-        pollMemory(reply, () -> {
+        pollReplyMemory(reply, () -> {
             reply.setAwaitingLogCapacity(false);
             if (reply.isReplyMemoryLow() && !reply.isClientDisconnected() && isOverdue(reply)) {
                 refuseForMemory(reply);
@@ -197,11 +205,15 @@ public final class ReplyScheduler {
         });
     }
 
-    private void pollMemory(PendingReply reply, Runnable action) {
+    /**
+     * Checks periodically, and runs the action once reply memory is available, the client has disconnected or the
+     * deadline has passed.
+     */
+    private void pollReplyMemory(PendingReply reply, Runnable action) {
         reply.startCapacityTimeout(System.nanoTime(), TimeUnit.MILLISECONDS.toNanos(limits.logCapacityTimeoutMillis()));
         Runnable check = () -> {
             if (reply.isReplyMemoryLow() && !reply.isClientDisconnected() && !isOverdue(reply)) {
-                pollMemory(reply, action);
+                pollReplyMemory(reply, action);
             } else {
                 action.run();
             }
@@ -247,15 +259,16 @@ public final class ReplyScheduler {
      * exhausted.
      */
     public void defer(PendingReply reply, SlicedReplyWriter slice) {
-        defer(reply, slice, null);
+        scheduleSlice(reply, slice, null);
     }
 
     /**
      * Schedules the next slice.
      *
-     * @param miss the load of stream events from disk that the slice must wait for; null for none
+     * @param historyMiss the load of stream events from disk that the slice must wait for; null for none
      */
-    private void defer(PendingReply reply, SlicedReplyWriter slice, @Nullable HistoryMissException miss) {
+    private void scheduleSlice(
+            PendingReply reply, SlicedReplyWriter slice, @Nullable HistoryMissException historyMiss) {
         saveAwaitedPosition(reply);
         int size = reply.out().size();
         // An output buffer can be up to twice as large as its content.
@@ -275,9 +288,9 @@ public final class ReplyScheduler {
             runSlice(reply, slice);
         };
         if (reservedBytes > 0 && reply.isReplyMemoryLow()) {
-            pollMemory(reply, miss == null ? next : () -> miss.whenFree(loop, next));
-        } else if (miss != null) {
-            miss.whenFree(loop, next);
+            pollReplyMemory(reply, historyMiss == null ? next : () -> historyMiss.whenFree(loop, next));
+        } else if (historyMiss != null) {
+            historyMiss.whenFree(loop, next);
         } else {
             runInNextIteration(next);
         }
@@ -290,7 +303,7 @@ public final class ReplyScheduler {
     private void runSlice(PendingReply reply, SlicedReplyWriter slice) {
         if (reply.isClientDisconnected()) {
             slice.abandon();
-            reply.holdsLaterCommands(false);
+            reply.setHoldsLaterCommands(false);
             reply.abandon();
             return;
         }
@@ -312,7 +325,7 @@ public final class ReplyScheduler {
                 return;
             }
         } catch (HistoryMissException e) {
-            defer(reply, slice, e);
+            scheduleSlice(reply, slice, e);
             return;
         } catch (ShardBusyException e) {
             // A partly applied write must continue with its current slice; a read restarts from the beginning.
@@ -325,7 +338,7 @@ public final class ReplyScheduler {
             }
         } catch (RuntimeException e) {
             if (router.rerouteSlices(reply, slice, e)) {
-                reply.holdsLaterCommands(false);
+                reply.setHoldsLaterCommands(false);
                 return;
             }
         } finally {
@@ -362,7 +375,7 @@ public final class ReplyScheduler {
         }
         // This poll consumes messages, so its reply could not be discarded afterwards. Wait for memory first.
         if (reply.isReplyMemoryLow() && reply.writes()) {
-            awaitMemory(reply, resumed -> resumePoll(resumed, poll));
+            awaitReplyMemory(reply, resumed -> resumePoll(resumed, poll));
             return true;
         }
         refreshClockUnlessInBatch();
@@ -410,7 +423,7 @@ public final class ReplyScheduler {
     public <T> void await(PendingReply reply, CompletionStage<T> stage, Consumer<T> resultWriter) {
         stage.whenComplete((value, failure) -> loop.execute(() -> {
             reply.stopWait = null;
-            reply.holdsLaterCommands(false);
+            reply.setHoldsLaterCommands(false);
             if (reply.isCancelled()) {
                 return;
             }
@@ -457,14 +470,18 @@ public final class ReplyScheduler {
         }
     }
 
-    /** Sends the reply once all data that it exposes is as durable as required. */
+    /**
+     * Sends the reply once all data that it exposes is as durable as required. Also records a rejection in the
+     * idempotency session, and releases the connection's later commands.
+     */
     private void complete(PendingReply reply) {
         rememberRejection(reply);
-        reply.holdsLaterCommands(false);
+        reply.setHoldsLaterCommands(false);
         if (reply.unreadReplyBudget() != null && reply.exceedsBudget(reply.out().size())) {
             refuseForMemory(reply);
         }
         if (reply.durability().onDisk()) {
+            // This does not block: it raises the log position that the reply waits for.
             access.awaitLastWrite();
         }
         saveAwaitedPosition(reply);
@@ -549,6 +566,7 @@ public final class ReplyScheduler {
         }
     }
 
+    /** Ends the accessor's batch after a single request or slice, unless an enclosing batch will end it. */
     void endSlice() {
         if (!inBatch) {
             access.endBatch();
@@ -561,7 +579,7 @@ public final class ReplyScheduler {
                 expired != null;
                 expired = logCapacityQueue.pollOverdue(nowNanos)) {
             LimitHitCounter.LOG_BUFFER.recordHit();
-            expired.holdsLaterCommands(false);
+            expired.setHoldsLaterCommands(false);
             expired.fail(ErrorCode.OVERLOADED, LOG_FULL_MESSAGE);
             expired.send(expired.awaitedPosition);
         }

@@ -58,20 +58,21 @@ final class RequestRouter {
      * suspended until its read fence completes.
      */
     void route(PendingReply reply, CommandSpec command) {
+        // A standalone server needs no routing.
         if (node.leadership() == null) {
             return;
         }
         RequestRoute route = reply.route(command);
-        reply.runsOnMember(route == RequestRoute.LOCAL || route == RequestRoute.FENCED);
+        reply.setRunsOnMember(route == RequestRoute.LOCAL || route == RequestRoute.FENCED);
         if (route == RequestRoute.FORWARDED) {
             throw new LeaderRequiredException();
         }
         if (route == RequestRoute.FENCED) {
-            awaitFence(reply);
+            suspendUntilFenced(reply);
         }
     }
 
-    private void awaitFence(PendingReply reply) {
+    private void suspendUntilFenced(PendingReply reply) {
         CompletableFuture<Long> fence = reply.fence(links());
         if (!fence.isDone()) {
             throw new HandlerSuspendedException(fence, /* survivesDisconnect= */ false);
@@ -97,26 +98,28 @@ final class RequestRouter {
      */
     boolean reroute(PendingReply reply, RuntimeException failure) {
         if (failure instanceof ShardNotServedException notServed) {
-            return forward(reply, notServed);
+            return forwardToShardOwner(reply, notServed);
         }
-        if (failure instanceof LeaderRequiredException required
-                && (required.prerequisite == null || reply.runsOnMember())) {
-            return requestPrerequisite(reply, required.prerequisite)
-                    || forward(reply, ShardGroupTopology.LEADER, required);
+        // Ask the leader for the prerequisite if there is one. Otherwise, or after too many attempts, forward the whole
+        // request. LEADER is a pseudo shard number for this group's leader.
+        if (failure instanceof LeaderRequiredException leaderRequired
+                && (leaderRequired.prerequisite == null || reply.runsOnMember())) {
+            return requestPrerequisite(reply, leaderRequired.prerequisite)
+                    || forwardOrFail(reply, ShardGroupTopology.LEADER, leaderRequired);
         }
         if (failure instanceof SynapException refusal && isCausedByRoleChange(reply, refusal.code())) {
             // Restart the handler once, so that it is routed for the current role; the completed future schedules that
             // at once. Otherwise forward the request, or report an unknown outcome if it has already written.
             if (!access.hasChanged() && !reply.rerouted && !reply.isDeferred()) {
                 reply.rerouted = true;
-                scheduler.await(
+                scheduler.restartAfterSuspension(
                         reply,
                         new HandlerSuspendedException(
                                 CompletableFuture.completedFuture(null), /* survivesDisconnect= */ false));
                 return true;
             }
             if (!access.hasChanged()) {
-                return forward(reply, ShardGroupTopology.LEADER, refusal);
+                return forwardOrFail(reply, ShardGroupTopology.LEADER, refusal);
             }
             ReplyScheduler.fail(reply, new SynapException(ErrorCode.LEADER_LOST));
             return false;
@@ -130,15 +133,18 @@ final class RequestRouter {
      * have written, so it is rerouted only if it is safe to retry, or if it is a read whose shard has migrated.
      */
     boolean rerouteSlices(PendingReply reply, SlicedReplyWriter slices, RuntimeException failure) {
-        boolean hasMoved = failure instanceof ShardNotServedException;
-        if (slices.isSafeToRetry() || (hasMoved && !reply.writes())) {
+        boolean shardMigrated = failure instanceof ShardNotServedException;
+        if (slices.isSafeToRetry() || (shardMigrated && !reply.writes())) {
             return reroute(reply, failure);
         }
-        ReplyScheduler.fail(reply, hasMoved ? new SynapException(ErrorCode.SHARD_MOVING) : failure);
+        ReplyScheduler.fail(reply, shardMigrated ? new SynapException(ErrorCode.SHARD_MOVING) : failure);
         return false;
     }
 
-    /** As {@link #reroute}, for a request whose awaited result is a failure. */
+    /**
+     * Handles the failure of asynchronous work that a request awaited. Reroutes the request only if its command is
+     * known not to have executed; otherwise fails it and returns false.
+     */
     boolean rerouteAwaited(PendingReply reply, Throwable failure) {
         if (failure instanceof UnexecutedCommandException unexecuted) {
             // Reset the accessor, which other commands have used in the meantime.
@@ -149,7 +155,10 @@ final class RequestRouter {
         return false;
     }
 
-    /** Whether the error means that the node's role changed between routing the request and its write. */
+    /**
+     * Whether the error means that the node's role changed between routing and execution: a network client's request
+     * was routed here, but the node then refused it as starting or read-only.
+     */
     private boolean isCausedByRoleChange(PendingReply reply, ErrorCode code) {
         return (code == ErrorCode.STARTING || code == ErrorCode.READ_ONLY)
                 && LeaderForwardingPolicy.servesOwnClients(node)
@@ -168,11 +177,12 @@ final class RequestRouter {
         if (link != null) {
             prerequisite.accept(link);
         }
-        scheduler.await(reply, new HandlerSuspendedException(links().fence(), /* survivesDisconnect= */ false));
+        scheduler.restartAfterSuspension(
+                reply, new HandlerSuspendedException(links().fence(), /* survivesDisconnect= */ false));
         return true;
     }
 
-    private boolean forward(PendingReply reply, ShardNotServedException notServed) {
+    private boolean forwardToShardOwner(PendingReply reply, ShardNotServedException notServed) {
         // CLUSTER_REFUSED is final: a node started from a copy of a shard group has no group to forward to.
         SynapException refusal =
                 notServed.code() == ErrorCode.CLUSTER_REFUSED ? notServed : access.forwardingRefusal(notServed.shard());
@@ -180,10 +190,10 @@ final class RequestRouter {
             ReplyScheduler.fail(reply, refusal);
             return false;
         }
-        return forward(reply, notServed.shard(), notServed);
+        return forwardOrFail(reply, notServed.shard(), notServed);
     }
 
-    private boolean forward(PendingReply reply, int shard, SynapException fallbackError) {
+    private boolean forwardOrFail(PendingReply reply, int shard, SynapException fallbackError) {
         scheduler.endSlice();
         if (reply.forward(shard)) {
             reply.refundQuota();

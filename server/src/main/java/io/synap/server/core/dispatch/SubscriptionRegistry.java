@@ -17,7 +17,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The subscriptions of one connection. Confined to its event loop. */
+/**
+ * The subscriptions of one connection, by name. Confined to its event loop.
+ *
+ * <p>Each subscription has a handle, which produces events, and a sink, which sends them within the flow-control credit
+ * that the client grants. A subscription that another shard group serves is represented by a placeholder handle.
+ */
 public final class SubscriptionRegistry implements SubscriberSession {
     private static final int NAME_CHARS_MAX = 128;
     private static final int LIST_SLICE_SIZE = 256;
@@ -59,10 +64,10 @@ public final class SubscriptionRegistry implements SubscriberSession {
         sink.opened(subscription);
         sinks.put(name, sink);
         request.onSubscribed(sink);
-        request.whenReady(subscription, () -> confirm(call, name, subscription));
+        request.whenReady(subscription, () -> writeSubscribeResponse(call, name, subscription));
     }
 
-    private static void confirm(CommandCall call, String name, SubscriptionHandle subscription) {
+    private static void writeSubscribeResponse(CommandCall call, String name, SubscriptionHandle subscription) {
         ResultEncoder out = call.out();
         out.beginObject().name("subscription").text(name);
         subscription.describe(out);
@@ -130,11 +135,12 @@ public final class SubscriptionRegistry implements SubscriberSession {
 
     @Override
     public @Nullable SubscriptionHandle find(String name) {
-        SubscriptionHandle found = peek(name);
-        if (found != null) {
-            found.ensureLocal();
+        SubscriptionHandle handle = peek(name);
+        if (handle != null) {
+            // This throws for a placeholder, whose subscription another shard group serves.
+            handle.ensureLocal();
         }
-        return found;
+        return handle;
     }
 
     /** Like {@link #find}, but also returns the placeholder of a subscription in another shard group. */
@@ -173,7 +179,7 @@ public final class SubscriptionRegistry implements SubscriberSession {
             throw new SynapException(ErrorCode.SUBSCRIPTION_NOT_FOUND);
         }
         if (replace) {
-            sink.remainingCredit(0);
+            sink.setRemainingCredit(0);
         }
         long total = sink.addCredit(amount);
         connection.onCreditAdded(sink);

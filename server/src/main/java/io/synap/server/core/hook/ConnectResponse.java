@@ -52,6 +52,11 @@ record ConnectResponse(
             }
         }
         return new ConnectResponse(
-                user, HookSession.info(body), grants, seconds == 0 ? 0 : nowMillis + 1000 * seconds, copy, nowMillis);
+                user,
+                HookSession.readInfo(body),
+                grants,
+                seconds == 0 ? 0 : nowMillis + 1000 * seconds,
+                copy,
+                nowMillis);
     }
 }

@@ -61,7 +61,7 @@ public final class HookClient {
     private static final int DISCONNECTS_RUNNING_MAX = 8;
 
     private static final int DISCONNECT_ATTEMPTS = 4;
-    private static final long RETRY_MILLIS = 250;
+    private static final long BACKOFF_BASE_MILLIS = 250;
     private static final long STOP_MILLIS_MAX = 3_000;
 
     private final HookSettings settings;
@@ -69,12 +69,12 @@ public final class HookClient {
     private final HookMetrics metrics;
     private final Clock clock;
     private final Context context;
-    private final ArrayDeque<byte[]> disconnects = new ArrayDeque<>();
-    private int disconnectBytes;
+    private final ArrayDeque<byte[]> queuedDisconnects = new ArrayDeque<>();
+    private int queuedDisconnectBytes;
     private int disconnectsRunning;
 
     /** The number of connections whose disconnect hook has not finished. */
-    private int sessions;
+    private int openSessionCount;
 
     private @Nullable HttpClient client;
     private boolean hasProxy;
@@ -82,6 +82,7 @@ public final class HookClient {
     /** The backend address that accepted a connection after its first address failed; null if none was needed. */
     private @Nullable SocketAddress fallbackAddress;
 
+    /** Created by {@link #stop}, and completed when the last session ends or the wait times out; null before. */
     private @Nullable Promise<Void> stopped;
 
     /** @param permits limits the in-flight calls that clients wait for, across all event loops */
@@ -131,7 +132,7 @@ public final class HookClient {
 
     /** Counts a connection. Exactly one call of {@link #onDisconnected} must follow. */
     void onConnecting() {
-        sessions++;
+        openSessionCount++;
     }
 
     /**
@@ -140,12 +141,14 @@ public final class HookClient {
      * @param notification the hook request; null if the backend is not notified
      */
     void onDisconnected(@Nullable ObjectNode notification) {
-        if (notification != null && disconnectBytes >= DISCONNECT_BYTES_MAX) {
+        if (notification != null && queuedDisconnectBytes >= DISCONNECT_BYTES_MAX) {
             metrics.recordCall(HookType.DISCONNECT, "overloaded", 0);
-            LOG.warn("dropped a disconnect hook call: {} calls are already queued for the backend", disconnects.size());
+            LOG.warn(
+                    "dropped a disconnect hook call: {} calls are already queued for the backend",
+                    queuedDisconnects.size());
         } else if (notification != null) {
-            disconnects.add(notification.toString().getBytes(StandardCharsets.UTF_8));
-            disconnectBytes += disconnects.getLast().length;
+            queuedDisconnects.add(notification.toString().getBytes(StandardCharsets.UTF_8));
+            queuedDisconnectBytes += queuedDisconnects.getLast().length;
             sendNextDisconnect();
             return;
         }
@@ -153,10 +156,10 @@ public final class HookClient {
     }
 
     private void sendNextDisconnect() {
-        if (disconnectsRunning < DISCONNECTS_RUNNING_MAX && !disconnects.isEmpty()) {
+        if (disconnectsRunning < DISCONNECTS_RUNNING_MAX && !queuedDisconnects.isEmpty()) {
             disconnectsRunning++;
-            disconnectBytes -= disconnects.getFirst().length;
-            sendDisconnect(UUID.randomUUID().toString(), disconnects.remove(), 1);
+            queuedDisconnectBytes -= queuedDisconnects.getFirst().length;
+            sendDisconnect(UUID.randomUUID().toString(), queuedDisconnects.remove(), 1);
         }
     }
 
@@ -166,7 +169,9 @@ public final class HookClient {
                 .whenComplete((_, failure) -> {
                     if (failure != null && attempt < DISCONNECT_ATTEMPTS) {
                         context.owner()
-                                .setTimer(RETRY_MILLIS << attempt, _ -> sendDisconnect(id, notification, attempt + 1));
+                                .setTimer(
+                                        BACKOFF_BASE_MILLIS << attempt,
+                                        _ -> sendDisconnect(id, notification, attempt + 1));
                     } else {
                         disconnectsRunning--;
                         sendNextDisconnect();
@@ -176,14 +181,14 @@ public final class HookClient {
     }
 
     private void sessionEnded() {
-        if (--sessions == 0 && stopped != null) {
+        if (--openSessionCount == 0 && stopped != null) {
             stopped.tryComplete();
         }
     }
 
     /** Completes when all disconnect hooks have finished, or after a timeout. */
     public Future<Void> stop() {
-        if (sessions == 0) {
+        if (openSessionCount == 0) {
             return Future.succeededFuture();
         }
         Promise<Void> promise = Promise.promise();
@@ -214,15 +219,15 @@ public final class HookClient {
      * Opens a request. If a direct connection fails, races all resolved addresses of the host, and keeps the winner for
      * later requests.
      */
-    private Future<HttpClientRequest> open(HttpClient sender, RequestOptions options) {
-        return sender.request(options.setServer(fallbackAddress)).recover(failure -> {
+    private Future<HttpClientRequest> open(HttpClient httpClient, RequestOptions options) {
+        return httpClient.request(options.setServer(fallbackAddress)).recover(failure -> {
             fallbackAddress = null;
             if (hasProxy || !(failure instanceof SocketException)) {
                 return Future.failedFuture(failure);
             }
             return context.executeBlocking(() -> List.of(InetAddress.getAllByName(options.getHost())))
-                    .compose(addresses ->
-                            ConnectionRace.open(context.owner(), sender, options, Objects.requireNonNull(addresses)))
+                    .compose(addresses -> ConnectionRace.open(
+                            context.owner(), httpClient, options, Objects.requireNonNull(addresses)))
                     .onSuccess(opened -> fallbackAddress = ConnectionRace.server(
                             opened.connection().remoteAddress().hostAddress(), options.getPort()));
         });
@@ -237,7 +242,7 @@ public final class HookClient {
         private final CompletableFuture<T> result = new CompletableFuture<>();
         private final long startNanos = System.nanoTime();
         private @Nullable HttpClientRequest request;
-        private long timer;
+        private long timeoutTimerId;
 
         Call(HookType hook, String id, byte[] body, Function<JsonObjectReader, T> parser) {
             this.hook = hook;
@@ -251,8 +256,8 @@ public final class HookClient {
             context.runOnContext(_ -> {
                 // Create the client before starting the timer, so that class loading does not count against the
                 // backend's timeout.
-                HttpClient sender = client();
-                timer = context.owner()
+                HttpClient httpClient = client();
+                timeoutTimerId = context.owner()
                         .setTimer(
                                 settings.timeoutMillis(),
                                 _ -> fail("it did not respond in time (realtime.timeout_millis)", ""));
@@ -260,7 +265,7 @@ public final class HookClient {
                         .setMethod(HttpMethod.POST)
                         .setAbsoluteURI(settings.url())
                         .setConnectTimeout(2L * settings.timeoutMillis());
-                open(sender, options).onComplete(this::send, this::onConnectionError);
+                open(httpClient, options).onComplete(this::send, this::onConnectionError);
             });
             return result;
         }
@@ -300,7 +305,7 @@ public final class HookClient {
             }
             if (status == 403) {
                 end("refused");
-                result.completeExceptionally(new SynapException(ErrorCode.HOOK_REFUSED, reason(responseBody)));
+                result.completeExceptionally(new SynapException(ErrorCode.HOOK_REFUSED, refusalReason(responseBody)));
                 return;
             }
             if (status != 200 && status != 204) {
@@ -345,7 +350,7 @@ public final class HookClient {
         }
 
         private void end(String outcome) {
-            context.owner().cancelTimer(timer);
+            context.owner().cancelTimer(timeoutTimerId);
             metrics.recordCall(hook, outcome, System.nanoTime() - startNanos);
         }
     }
@@ -358,7 +363,7 @@ public final class HookClient {
         return JsonObjectReader.of(json);
     }
 
-    private static String reason(byte[] responseBody) {
+    private static String refusalReason(byte[] responseBody) {
         String reason;
         try {
             reason = BoundedJsonParser.read(responseBody).path("reason").asText();

@@ -34,24 +34,32 @@ public final class HookSession {
         CONNECTING,
         /** The connect hook has completed, so a disconnect hook may be due. */
         CONNECTED,
-        /** No hook is due. */
+        /** No further connect or disconnect hook will be called. */
         SETTLED
     }
 
     private final HookClient hookClient;
 
     /** The client fields of every hook call. */
-    private final ObjectNode client;
+    private final ObjectNode clientFields;
 
     private State state;
+
+    /**
+     * Whether the connection has closed. If the connect hook is still in flight then, the disconnect hook follows its
+     * completion.
+     */
     private boolean ended;
+
     private String user = "";
     private @Nullable ConnectResponse connectResponse;
+
+    /** The error of a refused or failed connect hook; null otherwise. */
     private @Nullable SynapException refusal;
 
-    private HookSession(HookClient hookClient, ObjectNode client, State state) {
+    private HookSession(HookClient hookClient, ObjectNode clientFields, State state) {
         this.hookClient = hookClient;
-        this.client = client;
+        this.clientFields = clientFields;
         this.state = state;
     }
 
@@ -62,16 +70,16 @@ public final class HookSession {
     public static HookSession of(
             HookClient hookClient, String transport, String address, Function<String, List<String>> headers) {
         HookSettings settings = hookClient.settings();
-        ObjectNode client = JsonNodeFactory.instance.objectNode();
-        client.put("client", UUID.randomUUID().toString());
-        client.put("transport", transport).put("address", address);
-        ObjectNode selectedHeaders = client.putObject("headers");
+        ObjectNode clientFields = JsonNodeFactory.instance.objectNode();
+        clientFields.put("client", UUID.randomUUID().toString());
+        clientFields.put("transport", transport).put("address", address);
+        ObjectNode selectedHeaders = clientFields.putObject("headers");
         for (String name : settings.headers()) {
             if (!headers.apply(name).isEmpty()) {
                 selectedHeaders.put(name, String.join(", ", headers.apply(name)));
             }
         }
-        ObjectNode cookies = client.putObject("cookies");
+        ObjectNode cookies = clientFields.putObject("cookies");
         for (String cookie : String.join(";", headers.apply("cookie")).split(";", -1)) {
             String[] parts = cookie.strip().split("=", 2);
             // Of several cookies with the same name, keep the first: browsers send the one with the most specific path
@@ -81,12 +89,14 @@ public final class HookSession {
             }
         }
         return new HookSession(
-                hookClient, client, settings.onConnect() && !transport.equals("http") ? State.NEW : State.SETTLED);
+                hookClient,
+                clientFields,
+                settings.onConnect() && !transport.equals("http") ? State.NEW : State.SETTLED);
     }
 
     /** The hook session as a header for another shard group, which calls no connect or disconnect hook for it. */
     public String toForwardingHeader() {
-        ObjectNode json = JsonNodeFactory.instance.objectNode().set("client", client);
+        ObjectNode json = JsonNodeFactory.instance.objectNode().set("client", clientFields);
         if (connectResponse != null) {
             json.put("answered", connectResponse.receivedMillis()).set("answer", connectResponse.body());
         }
@@ -99,7 +109,7 @@ public final class HookSession {
         JsonNode json = BoundedJsonParser.read(Base64.getDecoder().decode(header));
         HookSession hookSession = new HookSession(hookClient, (ObjectNode) json.path("client"), State.SETTLED);
         if (json.has("answer")) {
-            hookSession.apply(
+            hookSession.applyConnectResponse(
                     ConnectResponse.read(
                             JsonObjectReader.of(json.get("answer")),
                             json.path("answered").asLong()),
@@ -110,7 +120,8 @@ public final class HookSession {
 
     /** Whether the request has one of the headers or cookies that the backend is given. */
     public boolean hasHookCredentials() {
-        return !client.path("headers").isEmpty() || !client.path("cookies").isEmpty();
+        return !clientFields.path("headers").isEmpty()
+                || !clientFields.path("cookies").isEmpty();
     }
 
     /**
@@ -154,7 +165,7 @@ public final class HookSession {
             @Nullable ConnectResponse accepted, @Nullable Throwable failure, ConnectionAuthState authState) {
         state = State.CONNECTED;
         if (accepted != null) {
-            apply(accepted, authState);
+            applyConnectResponse(accepted, authState);
         } else if (failure != null) {
             refusal =
                     failure.getCause() instanceof SynapException cause ? cause : new SynapException(ErrorCode.INTERNAL);
@@ -165,7 +176,11 @@ public final class HookSession {
         }
     }
 
-    private void apply(ConnectResponse accepted, ConnectionAuthState authState) {
+    /**
+     * Stores the connect hook's response, and derives the client's identity from it unless the client has a server
+     * account.
+     */
+    private void applyConnectResponse(ConnectResponse accepted, ConnectionAuthState authState) {
         connectResponse = accepted;
         HookSettings settings = hookClient.settings();
         authState.restrictIdentity(identity ->
@@ -195,7 +210,7 @@ public final class HookSession {
     public ObjectNode newHookRequest(HookType hook, String userName) {
         ObjectNode hookRequest = JsonNodeFactory.instance.objectNode().put("type", hook.text());
         hookRequest.put("user", userName.isEmpty() ? null : userName).set("info", info());
-        return hookRequest.setAll(client);
+        return hookRequest.setAll(clientFields);
     }
 
     /** The client info from the connect hook; null if none. */
@@ -208,7 +223,7 @@ public final class HookSession {
      *
      * @throws SynapException INVALID_ARGUMENT if it exceeds the size limit of presence info
      */
-    public static @Nullable JsonNode info(JsonObjectReader response) {
+    public static @Nullable JsonNode readInfo(JsonObjectReader response) {
         JsonNode info = response.has("info") ? response.any("info") : null;
         if (info != null && info.toString().getBytes(StandardCharsets.UTF_8).length > INFO_BYTES_MAX) {
             throw JsonObjectReader.invalid("'info' has at most " + INFO_BYTES_MAX + " bytes");

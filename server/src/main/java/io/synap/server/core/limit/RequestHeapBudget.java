@@ -62,12 +62,12 @@ public final class RequestHeapBudget {
      * other uses, so that requests can arrive while large ones are parsed.
      */
     public boolean tryReserve(long bytes) {
-        return tryReserve(bytes, bytesMax + bytesMax / 8);
+        return tryReserveUpTo(bytes, bytesMax + bytesMax / 8);
     }
 
     /** Reserves more memory while a request is parsed; returns false if there is not enough. */
     public boolean tryReserveMore(long bytes) {
-        return tryReserve(bytes, bytesMax);
+        return tryReserveUpTo(bytes, bytesMax);
     }
 
     /**
@@ -76,10 +76,11 @@ public final class RequestHeapBudget {
      * @param heldBytes the memory that the request already holds, which does not count against the limit
      */
     public boolean tryReserveForParsing(long bytes, long heldBytes) {
-        return bytes <= SMALL_BYTES ? tryReserve(bytes) : !hasWaiters && tryReserve(bytes, bytesMax + heldBytes);
+        // A small request bypasses the queue; a large one must not overtake waiting requests.
+        return bytes <= SMALL_BYTES ? tryReserve(bytes) : !hasWaiters && tryReserveUpTo(bytes, bytesMax + heldBytes);
     }
 
-    private boolean tryReserve(long bytes, long limit) {
+    private boolean tryReserveUpTo(long bytes, long limit) {
         if (tryReserveWithinReducedLimit(bytes, limit)) {
             return true;
         }
@@ -147,7 +148,7 @@ public final class RequestHeapBudget {
     private void admitWaiters() {
         synchronized (waiters) {
             for (Waiter next = waiters.peek();
-                    next != null && tryReserve(next.bytes(), bytesMax + next.heldBytes());
+                    next != null && tryReserveUpTo(next.bytes(), bytesMax + next.heldBytes());
                     next = waiters.peek()) {
                 waiters.remove();
                 next.complete(null);

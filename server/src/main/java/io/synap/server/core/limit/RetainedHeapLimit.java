@@ -22,7 +22,7 @@ public final class RetainedHeapLimit {
     public static final int CONSUMERS_MIN = 8;
 
     /** Above this percentage of the heap, requests get less memory. */
-    private static final int HIGH_PERCENT = 40;
+    private static final int THROTTLE_PERCENT = 40;
 
     /**
      * Above this percentage of the heap, long-lived objects are refused. It is below the old generation's size of two
@@ -31,13 +31,13 @@ public final class RetainedHeapLimit {
     private static final int FULL_PERCENT = 60;
 
     /**
-     * Headroom above the limit, in percent of the heap, for subscriptions that another member has already confirmed. It
-     * exceeds the measurement error.
+     * Headroom above the limit, in percent of the heap, for subscriptions that another cluster member has already
+     * confirmed to the client. It is larger than the growth that can go unnoticed, {@link #GROWTH_PERCENT}.
      */
     private static final int RESERVE_PERCENT = 5;
 
     /** A member of a cluster may use this much more, because Ratis keeps its last full segment on the heap. */
-    private static final long MEMBER_BYTES = 8 << 20;
+    private static final long CLUSTER_ALLOWANCE_BYTES = 8 << 20;
 
     /** The growth after which another full collection is worth its pause, in percent of the heap. */
     private static final int GROWTH_PERCENT = 4;
@@ -72,7 +72,7 @@ public final class RetainedHeapLimit {
     RetainedHeapLimit(
             long heapBytes, boolean isMember, LongSupplier usedBytes, Runnable fullGc, LongSupplier nanoClock) {
         this.heapBytes = heapBytes;
-        this.limitBytes = percent(FULL_PERCENT) + (isMember ? MEMBER_BYTES : 0);
+        this.limitBytes = percentOfHeap(FULL_PERCENT) + (isMember ? CLUSTER_ALLOWANCE_BYTES : 0);
         this.usedBytes = usedBytes;
         this.fullGc = fullGc;
         this.nanoClock = nanoClock;
@@ -109,29 +109,32 @@ public final class RetainedHeapLimit {
         long bytes = usedBytes.getAsLong();
         // Ignore small growth, which may be garbage. Confirm larger growth with a full GC if it crosses the limit;
         // otherwise keep it as an estimate.
-        if (bytes <= liveBytes + percent(GROWTH_PERCENT)) {
+        if (bytes <= liveBytes + percentOfHeap(GROWTH_PERCENT)) {
             liveBytes = Math.min(liveBytes, bytes);
         } else if (bytes > limitBytes) {
-            measure();
+            measureWithFullGc();
         } else {
             liveBytes = bytes;
             isEstimate = true;
         }
     }
 
-    private void measure() {
+    private void measureWithFullGc() {
         fullGc.run();
         liveBytes = usedBytes.getAsLong();
         measuredNanos = nanoClock.getAsLong();
         isEstimate = false;
     }
 
-    /** Whether the live heap exceeds this size. An idle server runs no GC, so a stale measurement is repeated. */
+    /**
+     * Whether the live heap exceeds this size. Runs a full GC first if the answer would be yes but rests on an estimate
+     * or an expired measurement; an idle server runs no GC by itself.
+     */
     private boolean exceeds(long bytes) {
         if (liveBytes > bytes && needsMeasurement()) {
             synchronized (this) {
                 if (needsMeasurement()) {
-                    measure();
+                    measureWithFullGc();
                 }
             }
         }
@@ -142,7 +145,7 @@ public final class RetainedHeapLimit {
         return isEstimate || nanoClock.getAsLong() - measuredNanos > MEASUREMENT_TTL_NANOS;
     }
 
-    private long percent(int percent) {
+    private long percentOfHeap(int percent) {
         return heapBytes / 100 * percent;
     }
 
@@ -165,7 +168,7 @@ public final class RetainedHeapLimit {
     /** Whether even the headroom for subscriptions admitted by another member is used up, so that they must end. */
     public static boolean isReserveUsedUp() {
         RetainedHeapLimit limit = instance;
-        return limit != null && limit.exceeds(limit.limitBytes + limit.percent(RESERVE_PERCENT));
+        return limit != null && limit.exceeds(limit.limitBytes + limit.percentOfHeap(RESERVE_PERCENT));
     }
 
     /** @throws SynapException LIMIT_REACHED if the limit {@link #isReached} */
@@ -185,7 +188,7 @@ public final class RetainedHeapLimit {
     /** The bytes deducted from the {@link RequestHeapBudget}, because long-lived objects occupy them. */
     public static long withheldBytes() {
         RetainedHeapLimit limit = instance;
-        return limit == null ? 0 : Math.max(0, limit.liveBytes - limit.percent(HIGH_PERCENT));
+        return limit == null ? 0 : Math.max(0, limit.liveBytes - limit.percentOfHeap(THROTTLE_PERCENT));
     }
 
     /**
@@ -195,7 +198,7 @@ public final class RetainedHeapLimit {
     public static void refreshMeasurement() {
         RetainedHeapLimit limit = instance;
         if (limit != null) {
-            var _ = limit.exceeds(limit.percent(HIGH_PERCENT));
+            var _ = limit.exceeds(limit.percentOfHeap(THROTTLE_PERCENT));
         }
     }
 }

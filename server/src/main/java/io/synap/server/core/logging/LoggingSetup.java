@@ -53,7 +53,7 @@ public final class LoggingSetup {
         if (isStandardError) {
             addMainAppender(context, outputs.standardError());
         } else {
-            add(context, STARTUP_APPENDER, outputs.standardError(), new ServerLogCounters());
+            addAsyncAppender(context, STARTUP_APPENDER, outputs.standardError(), new ServerLogCounters());
             addMainAppender(context, outputs.open(environment, version));
         }
     }
@@ -99,10 +99,11 @@ public final class LoggingSetup {
 
     /** Adds the main output, whose lines are counted in the metrics. */
     static void addMainAppender(LoggerContext context, ServerLogOutput output) {
-        add(context, MAIN_APPENDER, output, COUNTS);
+        addAsyncAppender(context, MAIN_APPENDER, output, COUNTS);
     }
 
-    private static void add(LoggerContext context, String name, ServerLogOutput output, ServerLogCounters counts) {
+    private static void addAsyncAppender(
+            LoggerContext context, String name, ServerLogOutput output, ServerLogCounters counts) {
         AsyncLogAppender appender = new AsyncLogAppender(context, name, output, counts);
         appender.addFilter(new DuplicateWarningFilter());
         appender.addFilter(new ConnectionResetFilter());

@@ -37,13 +37,17 @@ import java.util.concurrent.TimeUnit;
 final class OtlpLogSender implements ServerLogSender {
     private static final long SEND_SECONDS_MAX = 60;
 
+    /** The current batch. The custom processor appends each record as it is emitted. */
     private final List<LogRecordData> records = new ArrayList<>();
+
     private final CollectorAuthHeader authorization;
     private final OpenTelemetrySdk sdk;
     /** The request headers; read by the SDK's threads. */
     private volatile Map<String, String> headers = Map.of();
 
     private LogRecordExporter exporter = LogRecordExporter.noop();
+
+    /** The SDK's own processor, which receives no records and is kept only to be shut down. */
     private LogRecordProcessor bypassedProcessor = LogRecordProcessor.composite();
 
     /** @throws IOException if the OpenTelemetry environment variables are invalid */
@@ -82,7 +86,7 @@ final class OtlpLogSender implements ServerLogSender {
     public void send(List<ILoggingEvent> lines) throws IOException {
         headers = authorization.read();
         records.clear();
-        lines.forEach(this::convert);
+        lines.forEach(this::emitRecord);
         CompletableResultCode result = exporter.export(records).join(SEND_SECONDS_MAX, TimeUnit.SECONDS);
         if (result.isSuccess()) {
             return;
@@ -97,7 +101,7 @@ final class OtlpLogSender implements ServerLogSender {
         throw new IOException(ServerLogSender.reason(cause), cause);
     }
 
-    private void convert(ILoggingEvent line) {
+    private void emitRecord(ILoggingEvent line) {
         SortedMap<String, Object> fields = ServerLogFields.of(line);
         LogRecordBuilder logRecord = sdk.getSdkLoggerProvider()
                 .get(line.getLoggerName())

@@ -14,18 +14,20 @@ import org.jspecify.annotations.Nullable;
  * mix the two.
  */
 public final class Histogram {
-    private static final long MICRO = 1_000;
-    private static final long SECOND = 1_000_000_000;
+    private static final long NANOS_PER_MICRO = 1_000;
+    private static final long NANOS_PER_SECOND = 1_000_000_000;
 
-    private static final Scale OPERATIONS = new Scale(SECOND, steps(250, SECOND, 2, 2, 2.5));
-    private static final Scale REQUESTS = new Scale(SECOND, steps(100 * MICRO, 10 * SECOND, 2, 2.5, 2));
-    private static final Scale WORK = new Scale(1_000, steps(1, 1_000_000, 2, 2.5, 2));
-    private static final Scale SIZES = new Scale(1, steps(64, 64 << 20, 4));
+    private static final Scale OPERATIONS =
+            new Scale(NANOS_PER_SECOND, geometricBounds(250, NANOS_PER_SECOND, 2, 2, 2.5));
+    private static final Scale REQUESTS =
+            new Scale(NANOS_PER_SECOND, geometricBounds(100 * NANOS_PER_MICRO, 10 * NANOS_PER_SECOND, 2, 2.5, 2));
+    private static final Scale WORK = new Scale(1_000, geometricBounds(1, 1_000_000, 2, 2.5, 2));
+    private static final Scale SIZES = new Scale(1, geometricBounds(64, 64 << 20, 4));
 
     private final Scale scale;
     /** Inclusive upper bounds; a further bucket has all greater values. */
     private final long[] bounds;
-    /** A counter for each bucket, then the sum. */
+    /** The bucket counts at indexes 0 to {@code bounds.length}, followed by the sum of all values. */
     private final CounterArray cells;
     /** The latest traced value of each bucket; allocated lazily. Guarded by this. */
     private @Nullable TracedDuration @Nullable [] exemplars;
@@ -62,7 +64,10 @@ public final class Histogram {
         cells.addShared(bounds.length + 1, value);
     }
 
-    /** Records several values by their sum, as if all were equal. */
+    /**
+     * Records {@code count} values with this sum, all in the bucket of their mean. Only the single writer thread may
+     * call it.
+     */
     public void recordOwned(long count, long sum) {
         cells.addOwned(bucketOf(sum / count), count);
         cells.addOwned(bounds.length + 1, sum);
@@ -167,8 +172,11 @@ public final class Histogram {
         return bucket;
     }
 
-    /** Bounds from {@code first} to {@code last}; each is the previous one times the next factor. */
-    private static long[] steps(long first, long last, double... factors) {
+    /**
+     * Returns bucket bounds from {@code first} up to {@code last}. Each is the previous bound times the next factor;
+     * the factors repeat cyclically.
+     */
+    private static long[] geometricBounds(long first, long last, double... factors) {
         List<Long> bounds = new ArrayList<>();
         long bound = first;
         for (int i = 0; bound <= last; i++) {

@@ -41,18 +41,18 @@ public final class MetricFamilies {
     private final Map<String, MetricSnapshot> families = new HashMap<>();
     private final String prefix;
     private final Map<String, String> constantLabels;
-    private final BiConsumer<String, Throwable> failures;
+    private final BiConsumer<String, Throwable> failureReporter;
 
-    /** @param failures receives the name of a failed family or source, and the reason */
-    MetricFamilies(String prefix, Map<String, String> constantLabels, BiConsumer<String, Throwable> failures) {
+    /** @param failureReporter receives the name of a failed family or source, and the reason */
+    MetricFamilies(String prefix, Map<String, String> constantLabels, BiConsumer<String, Throwable> failureReporter) {
         this.prefix = prefix;
         this.constantLabels = constantLabels;
-        this.failures = failures;
+        this.failureReporter = failureReporter;
     }
 
     /** Collects the families of a source; if it fails, its earlier families are kept. */
     void collect(MetricSource source) {
-        guard(source.getClass().getSimpleName(), () -> source.collect(this));
+        runIsolated(source.getClass().getSimpleName(), () -> source.collect(this));
     }
 
     /** Adds a value that only grows while the server runs. The name ends with {@code _total}. */
@@ -116,15 +116,21 @@ public final class MetricFamilies {
         return new MetricMetadata(prefix + name, help, unit);
     }
 
+    /**
+     * Collects one metric family.
+     *
+     * @param values emits the labelled values
+     * @param sum combines values with identical labels
+     */
     private <T, P> void addFamily(
             String name,
             Consumer<Points<T>> values,
             BinaryOperator<T> sum,
             BiFunction<Labels, T, P> toDataPoint,
             Function<List<P>, MetricSnapshot> toFamily) {
-        guard(name, () -> {
+        runIsolated(name, () -> {
             Map<Labels, T> series = new HashMap<>();
-            values.accept((value, labels) -> series.merge(labels(labels), value, sum));
+            values.accept((value, labels) -> series.merge(withConstantLabels(labels), value, sum));
             List<P> points = new ArrayList<>(series.size());
             series.forEach((labels, value) -> points.add(toDataPoint.apply(labels, value)));
             if (!points.isEmpty()) {
@@ -143,11 +149,11 @@ public final class MetricFamilies {
      * Runs a collector and reports its failure. LinkageError is caught too, so that a library that cannot be loaded
      * loses only its own metrics.
      */
-    private void guard(String name, Runnable collector) {
+    private void runIsolated(String name, Runnable collector) {
         try {
             collector.run();
         } catch (RuntimeException | LinkageError e) {
-            failures.accept(name, e);
+            failureReporter.accept(name, e);
         }
     }
 
@@ -160,7 +166,7 @@ public final class MetricFamilies {
     }
 
     /** A metric's own label overrides a configured one with the same name. */
-    private Labels labels(String... namesAndValues) {
+    private Labels withConstantLabels(String... namesAndValues) {
         Labels labels = Labels.of(namesAndValues);
         for (Map.Entry<String, String> constant : constantLabels.entrySet()) {
             labels = labels.contains(constant.getKey()) ? labels : labels.add(constant.getKey(), constant.getValue());

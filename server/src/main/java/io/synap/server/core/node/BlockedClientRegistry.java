@@ -59,19 +59,19 @@ public final class BlockedClientRegistry {
     }
 
     /** Identifies a wait queue. @param isSortedSet whether the waiters for a key want a sorted set, not a list */
-    private record Name(DataTypeStore.Kind kind, Bytes bytes, int shard, int database, boolean isSortedSet) {
+    private record WaitQueueKey(DataTypeStore.Kind kind, Bytes bytes, int shard, int database, boolean isSortedSet) {
         /**
-         * Only keys are distinguished by database. All waiters of a room name are woken, and each checks its own
-         * database.
+         * Normalizes the database to 0 except for keys. Waiters for rooms (streams) of the same name therefore share a
+         * wait queue; all are woken, and each checks its own database.
          */
-        Name {
+        WaitQueueKey {
             database = kind == DataTypeStore.Kind.KEY ? database : 0;
         }
     }
 
     /** A waiter in the wait queue of one name. Its links are guarded by the name's entry in the map. */
     private static final class WaitQueueEntry {
-        final Name name;
+        final WaitQueueKey name;
         final Waiter waiter;
 
         @Nullable
@@ -80,7 +80,7 @@ public final class BlockedClientRegistry {
         @Nullable
         WaitQueueEntry next;
 
-        WaitQueueEntry(Name name, Waiter waiter) {
+        WaitQueueEntry(WaitQueueKey name, Waiter waiter) {
             this.name = name;
             this.waiter = waiter;
         }
@@ -127,13 +127,13 @@ public final class BlockedClientRegistry {
 
     private final ReadyCheck readyCheck;
 
-    private final ConcurrentHashMap<Name, WaitQueue> waitQueues = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<WaitQueueKey, WaitQueue> waitQueues = new ConcurrentHashMap<>();
     /** The number of waiters by shard, so that a change of a shard without waiters costs one read. */
-    private final AtomicIntegerArray counts = new AtomicIntegerArray(HashSlots.SHARDS);
+    private final AtomicIntegerArray waiterCountsByShard = new AtomicIntegerArray(HashSlots.SHARDS);
 
     private final AtomicLong bytes = new AtomicLong();
     /** The number of wait queues whose waiters are being served. */
-    private final AtomicInteger serving = new AtomicInteger();
+    private final AtomicInteger servingQueueCount = new AtomicInteger();
 
     BlockedClientRegistry(ReadyCheck readyCheck) {
         this.readyCheck = readyCheck;
@@ -141,7 +141,7 @@ public final class BlockedClientRegistry {
 
     /** The number of waiters for names in this shard. */
     public int count(int shard) {
-        return counts.get(shard);
+        return waiterCountsByShard.get(shard);
     }
 
     /**
@@ -179,29 +179,30 @@ public final class BlockedClientRegistry {
         }
         Waiter waiter = new Waiter(loop, attempt, waiterBytes);
         for (byte[] bytes : names) {
-            Name name = new Name(kind, Bytes.of(bytes), HashSlots.shardOf(bytes), database, isSortedSet);
+            WaitQueueKey name =
+                    new WaitQueueKey(kind, Bytes.of(bytes), HashSlots.shardOf(bytes), database, isSortedSet);
             WaitQueueEntry entry = new WaitQueueEntry(name, waiter);
             waiter.entries.add(entry);
             waitQueues.compute(
                     name, (mapKey, waitQueue) -> (waitQueue == null ? new WaitQueue() : waitQueue).add(entry));
-            counts.incrementAndGet(name.shard);
+            waiterCountsByShard.incrementAndGet(name.shard);
         }
         return waiter;
     }
 
     /** Wakes the waiters of a name that has data. Called by the engine under the shard's lock. */
     void ready(int shard, int database, DataTypeStore.Kind kind, byte[] name) {
-        if (counts.get(shard) > 0) {
-            wake(new Name(kind, Bytes.of(name), shard, database, /* isSortedSet= */ false));
+        if (waiterCountsByShard.get(shard) > 0) {
+            wake(new WaitQueueKey(kind, Bytes.of(name), shard, database, /* isSortedSet= */ false));
             if (kind == DataTypeStore.Kind.KEY) {
-                wake(new Name(kind, Bytes.of(name), shard, database, /* isSortedSet= */ true));
+                wake(new WaitQueueKey(kind, Bytes.of(name), shard, database, /* isSortedSet= */ true));
             }
         }
     }
 
     /** Whether the waiters of any key are being served. */
     public boolean isServing() {
-        return serving.get() > 0;
+        return servingQueueCount.get() > 0;
     }
 
     /**
@@ -213,7 +214,7 @@ public final class BlockedClientRegistry {
         // A key has two wait queues: one for list pops (i = 0), and one for sorted set pops (i = 1).
         for (int i = 0; i < 2 && !added[0]; i++) {
             withWaitQueue(
-                    new Name(DataTypeStore.Kind.KEY, Bytes.of(key), HashSlots.shardOf(key), database, i > 0),
+                    new WaitQueueKey(DataTypeStore.Kind.KEY, Bytes.of(key), HashSlots.shardOf(key), database, i > 0),
                     waitQueue -> added[0] = waitQueue.afterServing != null && waitQueue.afterServing.add(action));
         }
         return added[0];
@@ -225,7 +226,7 @@ public final class BlockedClientRegistry {
         // otherwise wait for that script too, although it holds none of their keys.
         if (waitQueue.afterServing == null && !first.isBlockedByScript) {
             waitQueue.afterServing = new ArrayList<>(0);
-            serving.incrementAndGet();
+            servingQueueCount.incrementAndGet();
         }
         var _ = first.wake();
     }
@@ -234,14 +235,14 @@ public final class BlockedClientRegistry {
         List<Runnable> actions = waitQueue.afterServing;
         if (actions != null) {
             waitQueue.afterServing = null;
-            serving.decrementAndGet();
+            servingQueueCount.decrementAndGet();
             actions.forEach(Runnable::run);
         }
     }
 
     /** Wakes all waiters for names in a shard. Called under its lock. */
     void wakeAll(int shard) {
-        for (Name name : waitQueues.keySet()) {
+        for (WaitQueueKey name : waitQueues.keySet()) {
             if (name.shard == shard) {
                 withWaitQueue(name, waitQueue -> wakeEach(waitQueue.first));
             }
@@ -262,7 +263,7 @@ public final class BlockedClientRegistry {
                 .forEach(this::wake);
     }
 
-    private void wake(Name name) {
+    private void wake(WaitQueueKey name) {
         switch (name.kind) {
             case QUEUE -> withWaitQueue(name, waitQueue -> wakeOne(waitQueue.first));
             case KEY -> withWaitQueue(name, this::beginServing);
@@ -270,7 +271,7 @@ public final class BlockedClientRegistry {
         }
     }
 
-    private void withWaitQueue(Name name, Consumer<WaitQueue> action) {
+    private void withWaitQueue(WaitQueueKey name, Consumer<WaitQueue> action) {
         // The map's compute excludes concurrent changes of the wait queue. The action is short, because waking only
         // schedules a task.
         waitQueues.computeIfPresent(name, (mapKey, waitQueue) -> {
@@ -296,12 +297,12 @@ public final class BlockedClientRegistry {
     private void remove(Waiter waiter) {
         bytes.addAndGet(-waiter.bytes);
         for (WaitQueueEntry entry : waiter.entries) {
-            waitQueues.computeIfPresent(entry.name, (mapKey, waitQueue) -> leave(waitQueue, entry));
-            counts.decrementAndGet(entry.name.shard);
+            waitQueues.computeIfPresent(entry.name, (mapKey, waitQueue) -> unlinkAndWakeSuccessor(waitQueue, entry));
+            waiterCountsByShard.decrementAndGet(entry.name.shard);
         }
     }
 
-    private @Nullable WaitQueue leave(WaitQueue waitQueue, WaitQueueEntry entry) {
+    private @Nullable WaitQueue unlinkAndWakeSuccessor(WaitQueue waitQueue, WaitQueueEntry entry) {
         WaitQueue remaining = waitQueue.remove(entry);
         if (remaining == null) {
             endServing(waitQueue);
@@ -356,13 +357,13 @@ public final class BlockedClientRegistry {
         }
 
         /**
-         * Moves this waiter to the tail of its wait queues, and wakes the head if a message is ready. A waiter calls it
-         * after receiving, to wait for more. A waiter that makes no immediate attempt must call it after
-         * {@link BlockedClientRegistry#add}.
+         * Moves this waiter to the tail of its wait queues, and wakes the head if a message is ready. Call it after
+         * receiving a message in order to wait for more, or after {@link BlockedClientRegistry#add} instead of
+         * {@link #tryNow}.
          */
         public void requeue() {
             for (WaitQueueEntry entry : entries) {
-                Name name = entry.name;
+                WaitQueueKey name = entry.name;
                 if (!ended) {
                     waitQueues.computeIfPresent(name, (mapKey, waitQueue) -> {
                         var _ = waitQueue.remove(entry);
@@ -401,7 +402,7 @@ public final class BlockedClientRegistry {
             // Wake the next waiter: more messages may be ready, or this waiter was woken for a message that it did not
             // take.
             for (WaitQueueEntry entry : entries) {
-                Name name = entry.name;
+                WaitQueueKey name = entry.name;
                 if (name.kind == DataTypeStore.Kind.QUEUE && count(name.shard) > 0) {
                     BlockedClientRegistry.this.wake(name);
                 }
@@ -410,17 +411,17 @@ public final class BlockedClientRegistry {
 
         /** Schedules an attempt on the loop; returns false if one is scheduled already. Thread-safe. */
         private boolean wake() {
-            boolean first = markWoken();
-            if (first) {
+            boolean isNewlyScheduled = markWoken();
+            if (isNewlyScheduled) {
                 loop.execute(this::run);
             }
-            return first;
+            return isNewlyScheduled;
         }
 
         private synchronized boolean markWoken() {
-            boolean first = !woken;
+            boolean isNewlyScheduled = !woken;
             woken = true;
-            return first;
+            return isNewlyScheduled;
         }
 
         private void run() {
@@ -438,7 +439,7 @@ public final class BlockedClientRegistry {
          */
         private void afterFailedAttempt() {
             for (WaitQueueEntry entry : entries) {
-                Name name = entry.name;
+                WaitQueueKey name = entry.name;
                 if (name.kind == DataTypeStore.Kind.QUEUE
                         && !isBlockedByScript
                         && readyCheck.hasReady(name.shard, name.bytes.toArray())) {

@@ -9,8 +9,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements SCAN, RANDOMKEY and key counts across all shards. Redis clients see rooms (streams) as keys, but rooms are
- * stored separately, so each shard is scanned in two phases: keys, then rooms. Confined to the thread of its accessor.
+ * Implements SCAN, RANDOMKEY and key counts across all shards. Confined to the thread of its accessor.
+ *
+ * <p>Redis clients see rooms (streams) as keys, but rooms are stored separately, so each shard is scanned in two
+ * phases: keys, then rooms. A room's number is its slot in the shard's room index; slots can be empty.
  */
 public final class CrossShardKeyScanner {
     /** The number of low cursor bits that hold the shard index. */
@@ -25,7 +27,13 @@ public final class CrossShardKeyScanner {
     private static final int ROOM_NUMBERS_PER_CALL_MAX = 4096;
 
     private final DataNode node;
+
+    /**
+     * Tracks the log position that the reply must wait for; {@code observe} adds the last write of a shard that was
+     * read.
+     */
     private final WalPositionTracker walPositions;
+
     private final ShardAccessor access;
 
     CrossShardKeyScanner(DataNode node, WalPositionTracker walPositions, ShardAccessor access) {
@@ -69,6 +77,7 @@ public final class CrossShardKeyScanner {
         if (shardCursor != 0) {
             return shardCursor << SHARD_BITS | index;
         }
+        // This shard is finished: continue at the start of the next one, or end the scan.
         return index + 1 == HashSlots.SHARDS ? 0 : index + 1;
     }
 
@@ -79,6 +88,9 @@ public final class CrossShardKeyScanner {
                 : 0;
     }
 
+    /**
+     * Visits rooms starting at slot {@code from}, and returns the next per-shard cursor, or 0 at the end of the shard.
+     */
     private long scanRooms(ShardRoomIndex rooms, long from, int countHint, Consumer<StreamRoom> visitor) {
         long end = Math.min(rooms.numberEnd(), from + ROOM_NUMBERS_PER_CALL_MAX);
         long number = from;
@@ -173,8 +185,8 @@ public final class CrossShardKeyScanner {
                 long total = rooms + shard.databases().keyCount(access.database());
                 // Choose a room with a probability equal to the rooms' share of the shard's entries, or always if no
                 // key was found.
-                boolean takesRoom = rooms > 0 && (entryAddress == 0 || Math.floorMod(random >>> 24, total) < rooms);
-                StreamRoom room = takesRoom ? randomRoom(shard.streams().roomIndex(), random) : null;
+                boolean choosesRoom = rooms > 0 && (entryAddress == 0 || Math.floorMod(random >>> 24, total) < rooms);
+                StreamRoom room = choosesRoom ? randomRoom(shard.streams().roomIndex(), random) : null;
                 if (room != null) {
                     walPositions.observe(index);
                     roomVisitor.accept(room);

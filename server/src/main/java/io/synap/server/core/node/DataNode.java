@@ -131,7 +131,7 @@ public final class DataNode {
         for (int i = 0; i < shards.length; i++) {
             shards[i] = engine.shard(i);
         }
-        engine.onReady(this::onDataReady);
+        engine.onReady(this::onEngineNotification);
     }
 
     /** Creates a node for a clock that is never adjusted. */
@@ -218,7 +218,10 @@ public final class DataNode {
         servingListeners.forEach(servingListener -> servingListener.action().run());
     }
 
-    /** Adds a listener for changes of the node's role or of the shard's placement. It must not block. */
+    /**
+     * Adds a listener for changes of the node's role or of the shard's placement (its owning shard group and migration
+     * state). The listener must not block.
+     */
     public void onServingChange(int shard, Runnable action) {
         servingListeners.add(new ServingListener(shard, action));
     }
@@ -247,6 +250,7 @@ public final class DataNode {
         }
         replayLocks.acquire(shardMask, /* mayExpand= */ false, /* mayBlock= */ true);
         try {
+            // This applies the operations to their shards, and records their keyspace notifications.
             replayNotifications.replay(record, shard -> shards[shard], keyChanges.expiredFields);
             for (int i = 0; i < record.count(); i++) {
                 keyChanges.onApplied(record.shard(i), record.operation(i));
@@ -305,6 +309,7 @@ public final class DataNode {
         replicas = registry;
     }
 
+    /** Returns the manager of tiered storage, which moves old stream events to disk. */
     public NodeHistory history() {
         return history;
     }
@@ -317,7 +322,7 @@ public final class DataNode {
         return longScriptLocks;
     }
 
-    public void limit(TransactionSizeLimit limit) {
+    public void setTransactionLimit(TransactionSizeLimit limit) {
         transactionLimit = limit;
     }
 
@@ -329,7 +334,7 @@ public final class DataNode {
      * Dispatches a notification from the engine: a system record has changed, databases were replaced, a shard's
      * placement has changed, or a queue, room or key has data for blocked clients.
      */
-    private void onDataReady(int shard, DataTypeStore.Kind kind, byte[] name) {
+    private void onEngineNotification(int shard, DataTypeStore.Kind kind, byte[] name) {
         if (kind == DataTypeStore.Kind.RECORD) {
             groups.sharedTopics().recordChanged(shard, name);
             records.onRecordChanged(name);
@@ -342,7 +347,8 @@ public final class DataNode {
                     .forEach(servingListener -> servingListener.action().run());
             ShardPlacement placement = shards[shard].placement();
             if (placement.state() == ShardPlacement.State.AWAY || placement.isSuperseded()) {
-                // Wake the blocked clients, so that their next attempt is redirected to the shard's owner.
+                // The shard has migrated away, or another group has taken it over. Wake the blocked clients, so that
+                // their next attempt is redirected to the owner.
                 waiters.wakeAll(shard);
             }
         } else {
@@ -394,7 +400,7 @@ public final class DataNode {
         return internalRooms;
     }
 
-    /** Whether only the server writes to a room. */
+    /** Whether the room (stream) is read-only for clients. The name is given by its native address and length. */
     boolean isReservedRoom(long name, int length) {
         return internalRooms.isReserved(name, length);
     }
@@ -432,7 +438,10 @@ public final class DataNode {
         return log == null ? Long.MAX_VALUE : log.synced();
     }
 
-    /** The shard sequences after which a client can resume: the applied ones, or in a cluster the committed ones. */
+    /**
+     * Returns the per-shard write sequence numbers from which a change feed client can resume: the applied ones, or in
+     * a cluster the committed ones.
+     */
     public ShardSequenceVector sequences() {
         ShardSequenceVector committed = log == null ? null : log.sequences();
         return committed != null ? committed : ShardSequenceVector.applied(engine);

@@ -22,6 +22,7 @@ public final class ExpirySweeper implements AutoCloseable {
     /** The maximum number of steps on one shard before the sweeper moves to the next shard. */
     private static final int STEPS_PER_ROUND = 16;
 
+    /** The interval between reclaims, in which the engine releases memory that it no longer uses. */
     private static final long RECLAIM_INTERVAL_MILLIS = 1000;
     /** The reclaim interval while memory is left to release, such as the pages of a large collection. */
     private static final long BUSY_RECLAIM_INTERVAL_MILLIS = 50;
@@ -40,13 +41,13 @@ public final class ExpirySweeper implements AutoCloseable {
     private final Thread thread;
     private volatile boolean closed;
     /**
-     * Each shard's write sequence number at the time its next deadline was cached in {@link #deadlines}; an unchanged
-     * number means that the cache is valid. A restored shard can repeat a number, so the cache is also cleared at each
-     * reclaim. Used only by the sweeper thread.
+     * Each shard's write sequence number at the time its next deadline was stored in {@link #cachedDeadlines}; an
+     * unchanged number means that the cache is valid. A restored shard can repeat a number, so the cache is also
+     * cleared at each reclaim. Used only by the sweeper thread.
      */
-    private final long[] sequences = new long[HashSlots.SHARDS];
+    private final long[] cachedAtSequences = new long[HashSlots.SHARDS];
 
-    private final long[] deadlines = new long[HashSlots.SHARDS];
+    private final long[] cachedDeadlines = new long[HashSlots.SHARDS];
 
     /** The earliest deadline of the current round; used only by the thread. */
     private long nextDeadline;
@@ -73,7 +74,7 @@ public final class ExpirySweeper implements AutoCloseable {
             node.idleDetector.beginRound();
             access.tick();
             if (node.time().steadyMillis() - lastReclaimMillis >= RECLAIM_INTERVAL_MILLIS) {
-                Arrays.fill(deadlines, 0);
+                Arrays.fill(cachedDeadlines, 0);
                 // If more memory is left to release, backdate the timestamp so that the next reclaim is due after the
                 // short interval.
                 long backdateMillis = releaseFreeMemory() ? RECLAIM_INTERVAL_MILLIS - BUSY_RECLAIM_INTERVAL_MILLIS : 0;
@@ -84,7 +85,7 @@ public final class ExpirySweeper implements AutoCloseable {
             // A replica expires nothing itself; it replays the removals of its primary.
             boolean isPrimary = node.role() == ReplicationRole.PRIMARY;
             for (int index = 0; index < HashSlots.SHARDS && isPrimary && !closed; index++) {
-                hasMore |= advance(access, index);
+                hasMore |= expireDueItems(access, index);
             }
             access.endBatch();
             if (!hasMore) {
@@ -119,7 +120,7 @@ public final class ExpirySweeper implements AutoCloseable {
     }
 
     /** Processes a shard's due items; returns whether more may be due. */
-    private boolean advance(ShardAccessor access, int index) {
+    private boolean expireDueItems(ShardAccessor access, int index) {
         for (int step = 0; step < STEPS_PER_ROUND; step++) {
             if (!isDue(index, access.now())) {
                 return false;
@@ -127,6 +128,8 @@ public final class ExpirySweeper implements AutoCloseable {
             if (!access.hasLogSpace(ExpiryOperationBuilder.OPERATION_BYTES_MAX) || !node.canLogRemovals()) {
                 return false;
             }
+            // ADVANCE is the engine operation that expires up to batchSize items. An expired room (stream) is removed
+            // in a transaction of its own.
             long processed = isRoomDue
                     ? removeRoom(access, index)
                     : access.advance(index, batchSize).number();
@@ -134,6 +137,7 @@ public final class ExpirySweeper implements AutoCloseable {
                 return false;
             }
             expired.add(processed);
+            // Let threads that wait for the shard's lock run before the next step.
             node.shard(index).locking().yieldToParked();
         }
         return true;
@@ -158,15 +162,15 @@ public final class ExpirySweeper implements AutoCloseable {
             return false;
         }
         try {
-            if (shard.sequence() != sequences[index] || deadlines[index] <= now) {
+            if (shard.sequence() != cachedAtSequences[index] || cachedDeadlines[index] <= now) {
                 StreamRoom room = shard.streams().roomIndex().firstToExpire();
                 long otherDeadline = shard.nextDeadline();
                 isRoomDue = room != null && room.isExpired(now) && room.expiresAt() <= otherDeadline;
-                sequences[index] = shard.sequence();
-                deadlines[index] = Math.min(otherDeadline, room == null ? Long.MAX_VALUE : room.expiresAt());
+                cachedAtSequences[index] = shard.sequence();
+                cachedDeadlines[index] = Math.min(otherDeadline, room == null ? Long.MAX_VALUE : room.expiresAt());
             }
-            nextDeadline = Math.min(nextDeadline, deadlines[index]);
-            return deadlines[index] <= now;
+            nextDeadline = Math.min(nextDeadline, cachedDeadlines[index]);
+            return cachedDeadlines[index] <= now;
         } finally {
             shard.unlock();
         }

@@ -54,7 +54,10 @@ public final class ExtensionMemoryBudget {
     /** Stands for no limit; small enough that additions do not overflow. */
     private static final long UNLIMITED = Long.MAX_VALUE / 4;
 
-    /** The minimum reserve. It exceeds what a worker writes before it trims its input. */
+    /**
+     * The lower bound of {@link #reserveBytes}. It is more than a worker writes as results before it frees memory by
+     * trimming its backlog.
+     */
     private static final long RESERVE_BYTES_MIN = 8 << 20;
 
     /**
@@ -66,10 +69,11 @@ public final class ExtensionMemoryBudget {
     /** Built-in jobs free memory, so each of their queues may hold this much while other jobs fill the share. */
     private static final long BUILT_IN_QUEUE_BYTES = 64 << 10;
 
-    private static final int EVICTIONS_MAX = 64;
+    private static final int EVICTIONS_PER_WRITE_MAX = 64;
     private static final byte[] PREFIX = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
-    private static final byte[] BENCHMARK = ExtensionMemoryUsage.BENCHMARK.getBytes(StandardCharsets.UTF_8);
-    private static final int SHARD = HashSlots.shardOf(PREFIX);
+    private static final byte[] BENCHMARK_PREFIX =
+            ExtensionMemoryUsage.BENCHMARK_PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final int EXTENSION_SHARD = HashSlots.shardOf(PREFIX);
 
     private static final Set<String> BUILT_IN_QUEUES = ExtensionRegistry.namesWith(ExtensionStorageFlag.BUILT_IN_QUEUE);
 
@@ -91,6 +95,7 @@ public final class ExtensionMemoryBudget {
         limits = configured;
     }
 
+    /** Returns the whole budget: the configured size, or by default half of the memory limit for queues and streams. */
     public long bytesMax() {
         return limits.bytesMax().orElse(memory.maxBytes() == 0 ? UNLIMITED : memory.messagingMaxBytes() / 2);
     }
@@ -124,7 +129,7 @@ public final class ExtensionMemoryBudget {
      */
     static boolean covers(long operation) {
         return startsWith(operation, PREFIX)
-                && !startsWith(operation, BENCHMARK)
+                && !startsWith(operation, BENCHMARK_PREFIX)
                 && (EncodedOperation.database(operation) == 0
                         || EncodedOperation.type(operation) == OperationType.QUEUE_PUBLISH);
     }
@@ -135,7 +140,7 @@ public final class ExtensionMemoryBudget {
     }
 
     public long usedBytes(DataNode node) {
-        return read(
+        return readUsageUnderLock(
                 node,
                 currentUsage ->
                         currentUsage.totals.data() + currentUsage.totals.jobs() + currentUsage.totals.of(Kind.BACKLOG));
@@ -143,20 +148,20 @@ public final class ExtensionMemoryBudget {
 
     /** Returns the bytes by which a room or queue may still grow; not positive if it is full. */
     public long freeBytes(DataNode node, String name) {
-        return read(node, currentUsage -> freeBytes(currentUsage.totals, currentUsage.entry(name, null)));
+        return readUsageUnderLock(node, currentUsage -> freeBytes(currentUsage.totals, currentUsage.entry(name, null)));
     }
 
-    private long read(DataNode node, ToLongFunction<ExtensionMemoryUsage> reader) {
-        Shard shard = node.shard(SHARD);
+    private long readUsageUnderLock(DataNode node, ToLongFunction<ExtensionMemoryUsage> reader) {
+        Shard shard = node.shard(EXTENSION_SHARD);
         shard.lockForInspection();
         try {
-            return reader.applyAsLong(usage(shard));
+            return reader.applyAsLong(usageRescannedIfStale(shard));
         } finally {
             shard.unlock();
         }
     }
 
-    private ExtensionMemoryUsage usage(Shard shard) {
+    private ExtensionMemoryUsage usageRescannedIfStale(Shard shard) {
         if (usage == null || usage.isStale()) {
             usage = new ExtensionMemoryUsage(shard);
         }
@@ -192,7 +197,7 @@ public final class ExtensionMemoryBudget {
      * @throws SynapException OUT_OF_MEMORY, QUEUE_FULL, TOO_MANY_REQUESTS
      */
     long admit(long operation, DataNode node, KeyEvictor evictor, ShardAccessor access) {
-        Shard shard = node.shard(SHARD);
+        Shard shard = node.shard(EXTENSION_SHARD);
         long nameAddress = EncodedOperation.key(operation);
         int length = EncodedOperation.keyLength(operation);
         long growth;
@@ -214,7 +219,7 @@ public final class ExtensionMemoryBudget {
                             && EncodedOperation.valueLength(operation) <= replacedBytes + SMALL_WRITE_BYTES_MAX)) {
                 return UNLIMITED;
             }
-            currentUsage = usage(shard);
+            currentUsage = usageRescannedIfStale(shard);
             entry = currentUsage.entry(
                     new String(RawMemory.toArray(nameAddress, length), StandardCharsets.ISO_8859_1), room);
             // A control event is recognized as a small backlog append without a source field.
@@ -237,7 +242,7 @@ public final class ExtensionMemoryBudget {
                 && (entry.kind == Kind.EVICTABLE || entry.kind == Kind.PINNED || entry.kind == Kind.PATTERNS)) {
             // Evict twice the growth, so that the usage converges on a limit that was lowered.
             long bytesToFree = 2 * growth;
-            for (int i = 0; i < EVICTIONS_MAX && bytesToFree > 0; i++) {
+            for (int i = 0; i < EVICTIONS_PER_WRITE_MAX && bytesToFree > 0; i++) {
                 long freed = evict(currentUsage.totals, entry, bytesToFree, shard, evictor, access);
                 bytesToFree = freed == 0 ? 0 : bytesToFree - freed;
             }
@@ -253,6 +258,7 @@ public final class ExtensionMemoryBudget {
     /** Throws if the entry's share is full; otherwise returns the overdraft of the write. */
     private long checkSharesAndGetOverdraft(
             ExtensionMemoryUsage.Totals totals, Entry entry, boolean isAppend, boolean isControlEvent) {
+        // Workers' results bypass the share limits, because the backlog can be trimmed only after they are stored.
         if ((isAppend && entry.has(ExtensionStorageFlag.RESULTS))
                 || entry.has(ExtensionStorageFlag.RESULTS_ON_DEMAND)) {
             return reserveBytes();
@@ -276,9 +282,9 @@ public final class ExtensionMemoryBudget {
     }
 
     /**
-     * Refuses a write if pinned bytes have reached a threshold of the project's ceiling or of the data share. The
-     * threshold depends on the write: 6/8 for patterns, which stops additional projects first; 7/8 for incoming lines
-     * and evictable data; 8/8 for the rest. Existing projects thus keep memory for their own records.
+     * Refuses a write if non-evictable bytes have reached a fraction of the project's ceiling or of the data share. The
+     * fractions are staggered, so that writes stop in this order: patterns at 6/8, incoming lines and evictable data at
+     * 7/8, and everything else at 8/8.
      */
     private void checkPinned(ExtensionMemoryUsage.Totals totals, Entry entry) {
         int thresholdEighths = switch (entry.kind) {
@@ -354,7 +360,7 @@ public final class ExtensionMemoryBudget {
         }
         StreamOperation trim = new StreamOperation.TrimRoom(
                 name, new Trim(Trim.By.BYTES, /* approximate= */ false, keptBytes, /* number= */ 0, /* limit= */ 0));
-        evictor.apply(SHARD, trim, access);
+        evictor.apply(EXTENSION_SHARD, trim, access);
         if (evictions.sum() == 0) {
             LOG.warn("logs have reached logs.stored_bytes_max, logs.project_bytes_max or logs.project_ceilings, so old"
                     + " records are evicted before their retention ends; synap_logs_budget_evictions_total counts"

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExtensionMemoryUsage {
     /** Rooms and queues with this prefix do not count. */
-    static final String BENCHMARK = ReservedNames.PREFIX + "benchmark:";
+    static final String BENCHMARK_PREFIX = ReservedNames.PREFIX + "benchmark:";
 
     /** The overhead charged for each room and queue, so that the budget also bounds the heap of their metadata. */
     private static final int METADATA_BYTES = 2048;
@@ -31,7 +31,10 @@ final class ExtensionMemoryUsage {
     /** The multiplier for the bytes of a room that also has a decoded copy on the heap. */
     private static final int HEAP_COPY_FACTOR = 4;
 
-    /** A scan is valid for this time per room, which limits scans to a few percent of the lock's time. */
+    /**
+     * How long a scan result stays cached, per scanned room or queue. Scaling with the size of the scan limits scanning
+     * to a few percent of the shard lock's time.
+     */
     private static final long VALID_NANOS_PER_ENTRY = 20_000;
 
     /** Up to this number of rooms and queues, scans are not cached. */
@@ -153,7 +156,7 @@ final class ExtensionMemoryUsage {
     private boolean addIfReserved(byte[] encoded, long bytes, @Nullable StreamRoom room) {
         String name = new String(encoded, StandardCharsets.ISO_8859_1);
         boolean hasReservedPrefix = name.startsWith(ReservedNames.PREFIX);
-        if (hasReservedPrefix && !name.startsWith(BENCHMARK)) {
+        if (hasReservedPrefix && !name.startsWith(BENCHMARK_PREFIX)) {
             Entry entry = entry(name, room);
             // A room with tiered storage cannot move everything to disk: the in-memory index (outline) of its sealed
             // events stays, as does a tail smaller than the minimum file size. Count those bytes as pinned, so that
@@ -168,7 +171,11 @@ final class ExtensionMemoryUsage {
         return hasReservedPrefix;
     }
 
-    /** @param room null for a queue, or if it is not known */
+    /**
+     * Returns the usage entry for a name, creating and counting it if necessary.
+     *
+     * @param room null for a queue, or if the room is not known
+     */
     Entry entry(String name, @Nullable StreamRoom room) {
         return entries.computeIfAbsent(name, _ -> new Entry(name, room != null && isEvictable(room)));
     }

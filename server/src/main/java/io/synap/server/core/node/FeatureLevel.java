@@ -41,13 +41,16 @@ public final class FeatureLevel {
     /** The level from which members know volatile-lru, volatile-lfu, volatile-random and allkeys-random. */
     public static final int EVICTION_POLICIES = 7;
 
-    /** The level from which a shared group continues the delivery numbers of a deleted one. */
+    /** The level from which a recreated shared consumer group continues the delivery numbering of the deleted group. */
     public static final int CONTINUED_DELIVERIES = 7;
 
-    /** The level from which no leader serves a superseded copy of a shard. */
+    /** The level from which no leader serves its stale copy of a shard that another shard group has taken over. */
     public static final int SUPERSEDED_SHARDS = 7;
 
-    /** The level from which a node forwards only within its session on a leader, which refuses requests of an older epoch. */
+    /**
+     * The level from which a member forwards requests within a session on the leader, which fences requests of older
+     * session epochs.
+     */
     public static final int MEMBER_SESSIONS = 8;
 
     /** The level from which a member tells the leader its own ID of each Redis connection that it relays. */
@@ -57,7 +60,7 @@ public final class FeatureLevel {
     public static final int REMEMBERED_NO_OPS = 8;
 
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
-    private static final String RECORD = "feature-level";
+    private static final String RECORD_NAME = "feature-level";
 
     private final SystemRecordService records;
 
@@ -69,7 +72,7 @@ public final class FeatureLevel {
 
     private volatile int level = 1;
 
-    /** See {@link #confirm}. */
+    /** The level that all members have confirmed, which the leader may use before it is committed; initially 0. */
     private volatile int confirmedLevel;
 
     FeatureLevel(SystemRecordService records) {
@@ -130,7 +133,7 @@ public final class FeatureLevel {
      * write fails, the requested level is reset, so that the next use retries.
      */
     public void raise(int next) {
-        records.put(RECORD, Bytes.utf8(Integer.toString(next)), SystemRecordService.ANY_VERSION)
+        records.put(RECORD_NAME, Bytes.utf8(Integer.toString(next)), SystemRecordService.ANY_VERSION)
                 .exceptionally(failed -> {
                     LOG.warn("the feature level stays {}: {}", level, failed.getMessage());
                     raiseAtFirstUse();
@@ -145,15 +148,15 @@ public final class FeatureLevel {
      */
     public void watch(IntConsumer listener) {
         records.onChange(name -> {
-            if (name.equals(RECORD)) {
-                read(listener);
+            if (name.equals(RECORD_NAME)) {
+                loadStoredLevel(listener);
             }
         });
-        read(listener);
+        loadStoredLevel(listener);
     }
 
-    private void read(IntConsumer listener) {
-        SystemRecordState record = records.get(RECORD);
+    private void loadStoredLevel(IntConsumer listener) {
+        SystemRecordState record = records.get(RECORD_NAME);
         if (record != null) {
             int next = Integer.parseInt(new String(record.value().toArray(), StandardCharsets.UTF_8));
             listener.accept(next);

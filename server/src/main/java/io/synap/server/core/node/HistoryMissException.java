@@ -28,7 +28,7 @@ public final class HistoryMissException extends ShardBusyException {
      * {@link HistoryReader#retry}, or close it.
      */
     public HistoryLoad load() {
-        return reader.load(ranges, attempts);
+        return reader.startLoad(ranges, attempts);
     }
 
     /**

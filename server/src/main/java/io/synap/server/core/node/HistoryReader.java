@@ -41,7 +41,7 @@ public final class HistoryReader {
     }
 
     /** The limit of pinned bytes for one request. */
-    private static final long BYTES_MAX = 64L << 20;
+    private static final long PINNED_BYTES_MAX = 64L << 20;
 
     /** The maximum number of retries of one request. A script can request different events each time. */
     private static final int ATTEMPTS_MAX = 256;
@@ -69,7 +69,7 @@ public final class HistoryReader {
     private boolean hasReportedFailure;
 
     /** The ranges that {@link #plan} has collected. */
-    private final List<HistoryFileRange> planned = new ArrayList<>();
+    private final List<HistoryFileRange> plannedRanges = new ArrayList<>();
 
     HistoryReader(ShardAccessor access) {
         this.access = access;
@@ -93,8 +93,10 @@ public final class HistoryReader {
     }
 
     /**
-     * Like {@link StreamRoom#read} or {@link StreamRoom#readBack}; it may stop early. Outside a transaction, the caller
-     * must keep the events already read, and continue with the next slice after a miss.
+     * Reads part of the events between two offsets into the sink, and may stop before the limits are reached. Outside a
+     * transaction, the caller must keep the events already read, and continue with the next slice after a miss.
+     *
+     * @return the offset at which to continue; negative at the end
      */
     public long readSlice(
             StreamRoom room,
@@ -110,7 +112,9 @@ public final class HistoryReader {
         return slice(() -> read(room, backwards, from, to, countMax, bytesMax, sink));
     }
 
-    /** As {@link #readSlice}, for any read of the open shard. */
+    /**
+     * Runs one step of an incremental read of the open shard with cache miss handling, and returns that step's result.
+     */
     public long slice(LongSupplier read) {
         long result = readHandlingMiss(read);
         // Outside a transaction, a finished slice is never read again, so its ranges are no longer needed.
@@ -153,7 +157,7 @@ public final class HistoryReader {
                 : room.read(from, to, countMax, bytesMax, sink);
     }
 
-    /** As {@link StreamRoom#withFields}. */
+    /** Returns the native address of an event including its fields, which for a sealed event come from the cache. */
     public long withFields(StreamRoom room, long event) {
         return room.sealedLength() == 0 ? event : readHandlingMiss(() -> room.withFields(event));
     }
@@ -188,9 +192,9 @@ public final class HistoryReader {
         List<HistoryFileRange> ranges;
         try {
             plan.run();
-            ranges = List.copyOf(planned);
+            ranges = List.copyOf(plannedRanges);
         } finally {
-            planned.clear();
+            plannedRanges.clear();
         }
         if (ranges.isEmpty()) {
             work.run();
@@ -199,7 +203,8 @@ public final class HistoryReader {
         if (!isWithinLimits(ranges, 1)) {
             throw loadLimitError();
         }
-        try (HistoryLoad load = blocksOnMiss() ? await(ranges) : load(ranges, 0)) {
+        try (HistoryLoad load = blocksOnMiss() ? loadBlocking(ranges) : startLoad(ranges, 0)) {
+            // isPinned() means that all ranges are in the cache and protected from eviction.
             if (!load.isPinned()) {
                 throw missError(ranges);
             }
@@ -217,7 +222,7 @@ public final class HistoryReader {
         try {
             history.stage(operation, access.now());
         } catch (HistoryFileCacheMissException e) {
-            planned.addAll(e.ranges());
+            plannedRanges.addAll(e.ranges());
         } finally {
             history.forceCacheMisses(false);
         }
@@ -225,14 +230,18 @@ public final class HistoryReader {
 
     /** The total size of the ranges that {@link #plan} has collected. */
     public long plannedBytes() {
-        return bytes(planned);
+        return bytes(plannedRanges);
     }
 
     private static long bytes(List<HistoryFileRange> ranges) {
         return ranges.stream().mapToLong(HistoryFileRange::length).sum();
     }
 
-    /** @param read must not have passed anything to its sink when it misses */
+    /**
+     * Runs a read. On a cache miss, either blocks until the data is loaded, or throws {@link #missError}.
+     *
+     * @param read must not have passed anything to its sink when it misses
+     */
     private long readHandlingMiss(LongSupplier read) {
         try {
             return read.getAsLong();
@@ -244,10 +253,10 @@ public final class HistoryReader {
         }
     }
 
-    private long readBlocking(LongSupplier read, List<HistoryFileRange> missed) {
-        List<HistoryFileRange> ranges = new ArrayList<>(missed);
+    private long readBlocking(LongSupplier read, List<HistoryFileRange> missedRanges) {
+        List<HistoryFileRange> ranges = new ArrayList<>(missedRanges);
         for (int attempts = 1; isWithinLimits(ranges, attempts); attempts++) {
-            try (var _ = await(List.copyOf(ranges))) {
+            try (var _ = loadBlocking(List.copyOf(ranges))) {
                 return read.getAsLong();
             } catch (HistoryFileCacheMissException e) {
                 ranges.addAll(e.ranges());
@@ -256,7 +265,7 @@ public final class HistoryReader {
         throw loadLimitError();
     }
 
-    private HistoryLoad await(List<HistoryFileRange> ranges) {
+    private HistoryLoad loadBlocking(List<HistoryFileRange> ranges) {
         HistoryLoad load = access.history().loadBlocking(ranges, access.transaction);
         if (!load.isPinned()) {
             throw load.failure();
@@ -266,23 +275,23 @@ public final class HistoryReader {
 
     private static boolean isWithinLimits(List<HistoryFileRange> ranges, int attempts) {
         // A single range is exempt from the byte limit, because one event can exceed it.
-        return attempts <= ATTEMPTS_MAX && (ranges.size() <= 1 || bytes(ranges) <= BYTES_MAX);
+        return attempts <= ATTEMPTS_MAX && (ranges.size() <= 1 || bytes(ranges) <= PINNED_BYTES_MAX);
     }
 
     private static SynapException loadLimitError() {
         return new RestrictionException(
                 ErrorCode.LIMIT_REACHED,
-                "a transaction, script, claim or DUMP can load " + (BYTES_MAX >> 20) + " MiB of sealed events in "
-                        + ATTEMPTS_MAX + " steps; ask for less");
+                "a transaction, script, claim or DUMP can load " + (PINNED_BYTES_MAX >> 20)
+                        + " MiB of sealed events in " + ATTEMPTS_MAX + " steps; ask for less");
     }
 
     /**
      * Returns the exception for a miss: a {@link HistoryMissException} if the request can be retried, otherwise an
      * error for the client.
      */
-    private SynapException missError(List<HistoryFileRange> missed) {
+    private SynapException missError(List<HistoryFileRange> missedRanges) {
         HistoryLoad previousLoad = retryLoad;
-        SynapException failure = previousLoad == null ? null : previousLoad.failureOf(missed);
+        SynapException failure = previousLoad == null ? null : previousLoad.failureOf(missedRanges);
         if (failure != null) {
             // A transaction keeps the failed load, so that its remaining commands fail the same way. Otherwise the next
             // request loads again.
@@ -290,7 +299,7 @@ public final class HistoryReader {
             retryLoad = hasReportedFailure ? previousLoad : null;
             return failure;
         }
-        List<HistoryFileRange> ranges = new ArrayList<>(missed);
+        List<HistoryFileRange> ranges = new ArrayList<>(missedRanges);
         int attempts = 1;
         if (previousLoad != null && needsPreviousRanges) {
             ranges.addAll(previousLoad.ranges);
@@ -301,7 +310,7 @@ public final class HistoryReader {
         }
         if (isTooLateToRetry() && lateMiss != LateMiss.SUSPEND) {
             // Prefetch the ranges, so that the client's retry can find them in the cache.
-            load(ranges, 0).close();
+            startLoad(ranges, 0).close();
             return new SynapException(
                     ErrorCode.HISTORY_UNAVAILABLE,
                     "the transaction or script cannot wait for these sealed events; read them again");
@@ -309,7 +318,7 @@ public final class HistoryReader {
         return new HistoryMissException(this, ranges, attempts);
     }
 
-    HistoryLoad load(List<HistoryFileRange> ranges, int attempts) {
+    HistoryLoad startLoad(List<HistoryFileRange> ranges, int attempts) {
         return access.history().load(ranges, attempts);
     }
 
@@ -335,6 +344,7 @@ public final class HistoryReader {
             retryLoad = null;
             hasReportedFailure = false;
         }
+        // From the second command on, the retried command has finished, so its ranges are no longer needed.
         needsPreviousRanges &= !hasBegunCommand;
         hasBegunCommand = true;
     }

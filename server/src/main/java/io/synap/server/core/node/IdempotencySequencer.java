@@ -99,7 +99,7 @@ public final class IdempotencySequencer {
     }
 
     /** Sets whether the session skips recording the request if it changes nothing. */
-    public void forgetsNoOps(boolean forgets) {
+    public void setForgetsNoOps(boolean forgets) {
         forgetsNoOps = forgets;
     }
 
@@ -120,12 +120,12 @@ public final class IdempotencySequencer {
         usedShards |= shards;
     }
 
-    void markDecided() {
+    void markOutcomeRecorded() {
         isOutcomeRecorded = true;
     }
 
     /** Whether the session has recorded the outcome, so that a retry would only return it. */
-    public boolean isDecided() {
+    public boolean isOutcomeRecorded() {
         return isOutcomeRecorded;
     }
 
@@ -137,6 +137,10 @@ public final class IdempotencySequencer {
         return isOutcomeRecorded ? 0 : usedShards;
     }
 
+    /**
+     * Fails with LEADER_LOST (outcome unknown) if {@link #checkOrder} found that a later request has overtaken this
+     * retry.
+     */
     private void ensureInOrder() {
         if (overtaken) {
             throw new SynapException(ErrorCode.LEADER_LOST);
@@ -151,8 +155,8 @@ public final class IdempotencySequencer {
     }
 
     /**
-     * Copies an operation and adds the request's next number. The target must have space for {@link
-     * IdempotencyHeader#BYTES} more bytes.
+     * Copies the encoded operation from one native address to another, and adds the idempotency header with the next
+     * operation number. The target must have space for {@link IdempotencyHeader#BYTES} more bytes.
      */
     void stamp(long operation, long target) {
         ensureInOrder();
@@ -161,7 +165,10 @@ public final class IdempotencySequencer {
                 operation, target, session.high(), session.low(), requestNumber, answeredBelow, operationCount++);
     }
 
-    /** As {@link #stamp}, for the one operation that stands for the whole request. */
+    /**
+     * Like {@link #stamp}, but always with operation number 0, for a single operation that records the outcome of the
+     * whole request.
+     */
     void stampWhole(long operation, long target) {
         ensureInOrder();
         IdempotencyHeader.copy(operation, target, session.high(), session.low(), requestNumber, answeredBelow, 0);

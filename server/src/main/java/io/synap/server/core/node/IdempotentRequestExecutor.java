@@ -63,6 +63,7 @@ public final class IdempotentRequestExecutor {
         // A request that names no shard stores its reply in shard 0 (bit mask 1).
         long lockedShards = shards == 0 && session != null ? 1 : shards;
         int replyShard = Long.numberOfTrailingZeros(lockedShards);
+        // The request is deduplicated as a whole, so its individual operations must not get idempotency headers.
         access.bindSession(null);
         access.begin(lockedShards, mayExpand);
         ShardTransaction transaction = access.transaction();
@@ -74,10 +75,10 @@ public final class IdempotentRequestExecutor {
             long probe = encodeRememberOperation(session, command, new byte[0]);
             // If the cluster's feature level does not allow logging the reply, this refuses the request before it
             // changes anything.
-            access.stamp(probe);
+            access.prepareOperation(probe);
             RequestStatus status = IdempotentWriteStamper.lockedStatus(access.shard(replyShard), probe);
             if (status != RequestStatus.NEW) {
-                session.markDecided();
+                session.markOutcomeRecorded();
                 return storedReply(replyShard, probe, status, command);
             }
             session.addUsedShards(1L << replyShard);
@@ -85,8 +86,10 @@ public final class IdempotentRequestExecutor {
             byte[] reply = new byte[0];
             try {
                 reply = work.get();
+                // A long script was suspended with its transaction still open, so store its reply and commit when it
+                // ends. Otherwise, record a request that wrote nothing if a delayed duplicate must not execute.
                 if (transaction.wasPaused) {
-                    session.markDecided();
+                    session.markOutcomeRecorded();
                     transaction.onSuspendedScriptEnd =
                             scriptReply -> completeSuspended(replyShard, session, command, scriptReply);
                 } else if (!transaction.hasWritten()
@@ -100,7 +103,7 @@ public final class IdempotentRequestExecutor {
                 // This also runs if the work threw after a write. The empty reply then prevents a retry from writing
                 // again.
                 if (remembersNoOp || (transaction.hasWritten() && !transaction.wasPaused)) {
-                    session.markDecided();
+                    session.markOutcomeRecorded();
                     var _ = access.writeTo(
                             replyShard, encodeRememberOperation(session, command, reply), ShardAccessor.noSink());
                 }
@@ -151,6 +154,7 @@ public final class IdempotentRequestExecutor {
         Bytes stored = reply.length > IdempotencyLimits.RESULT_BYTES_MAX ? Bytes.EMPTY : Bytes.of(reply);
         var operation = new ShardControlOperation.Remember(command.hashCode(), stored);
         long target = buffer.ensure(OperationCodec.encodedLengthMax(operation), 0);
+        // Leave space in front of the operation for the idempotency header.
         var _ = OperationCodec.encode(operation, target + IdempotencyHeader.BYTES);
         session.stampWhole(target + IdempotencyHeader.BYTES, target);
         return target;

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * accessor.
  */
 final class IdempotentWriteStamper {
-    private static final int RETAINED_BYTES_MAX = 1024 * 1024;
+    private static final int SCRATCH_RETAINED_BYTES_MAX = 1024 * 1024;
 
     /**
      * The number of sessions that a shard accepts even if the heap is full, so that clients can still connect and
@@ -45,7 +45,7 @@ final class IdempotentWriteStamper {
     void switchRequest(@Nullable IdempotencySequencer session, long usedShards) {
         if (currentRequest != null) {
             currentRequest.addUsedShards(usedShards);
-            scratch.shrinkTo(RETAINED_BYTES_MAX);
+            scratch.shrinkTo(SCRATCH_RETAINED_BYTES_MAX);
             batch.clear();
         }
         currentRequest = session;
@@ -81,7 +81,12 @@ final class IdempotentWriteStamper {
         return batch;
     }
 
-    /** Applies admission control to an operation. A duplicate is always admitted, because it stores nothing. */
+    /**
+     * Applies admission control to an operation. A duplicate is always admitted, because it stores nothing.
+     *
+     * @param operation the original operation
+     * @param stamped its copy with the idempotency header
+     */
     void admit(WriteAdmissionControl admission, long operation, long stamped, ShardAccessor access) {
         // Refuse to open another session while the heap is full, but never in the middle of a transaction that has
         // written.
@@ -130,11 +135,14 @@ final class IdempotentWriteStamper {
         }
     }
 
-    /** See {@link ShardBatchWriter#admitSession}. */
+    /**
+     * Throws TOO_MANY_SESSIONS if any of these locked shards (a bit mask) cannot accept the current request's session.
+     */
     void admitSession(long shards, ShardAccessor access) {
         if (currentRequest == null || shards == 0) {
             return;
         }
+        // The probe is an empty stamped operation that serves only to look up the request.
         long probe = access.lateAttempts().probe(currentRequest);
         for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
             if (lockedStatus(node.shard(Long.numberOfTrailingZeros(remaining)), probe)
@@ -162,7 +170,7 @@ final class IdempotentWriteStamper {
     void onExecuted(Shard shard, long operation, OperationOutcome outcome, ShardAccessor access) {
         IdempotencySequencer session = currentRequest;
         if (session != null && EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
-            session.markDecided();
+            session.markOutcomeRecorded();
             access.lateAttempts().rememberNoOp(session, shard, operation, outcome);
         }
     }

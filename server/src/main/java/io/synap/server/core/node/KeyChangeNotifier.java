@@ -14,8 +14,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Notifies WATCH and client-side caches (CLIENT TRACKING) when a key or a room changes. Thread-safe. An observer that
- * is added before a read is notified of the first change after that read.
+ * Notifies WATCH and client-side caches (CLIENT TRACKING) when a key or a room (stream) changes. Thread-safe. An
+ * observer that is added before a read is notified of the first change after that read. Operations, entries and names
+ * of type long are native addresses.
  */
 public final class KeyChangeNotifier {
     /** The memory limit of the tracking table. Above it, the oldest names are evicted and invalidated. */
@@ -49,7 +50,10 @@ public final class KeyChangeNotifier {
     /** The round-robin counter that selects the shard from which a tracked name is evicted. */
     private final AtomicInteger nextEvictionShard = new AtomicInteger();
 
-    /** Receives the hashes whose fields an ADVANCE expires, because the operation does not list them. */
+    /**
+     * Invalidates cached hashes whose fields have expired. The expiry operation (ADVANCE) does not list those hashes,
+     * so the engine reports them to this sink.
+     */
     final OperationResultSink expiredFields = new OperationResultSink() {
         @Override
         public void value(long entry) {}
@@ -63,7 +67,9 @@ public final class KeyChangeNotifier {
         }
     };
 
-    /** Whether there has ever been an observer. One field, because every write reads it. */
+    /**
+     * Whether an observer was ever registered. It lets writes skip all notification work with a single volatile read.
+     */
     private volatile boolean isUsed;
 
     KeyChangeNotifier() {}
@@ -122,7 +128,8 @@ public final class KeyChangeNotifier {
         byte type = EncodedOperation.type(operation);
         int database = EncodedOperation.database(operation);
         if (type == OperationType.FLUSH || type == OperationType.SWAP_DATABASES || type == OperationType.MOVE_PLACE) {
-            // WATCH detects these changes itself, see KeyWatch.
+            // A flush, database swap or shard migration can change any key, so invalidate all caches. WATCH detects
+            // these changes itself, see KeyWatch.
             trackingObservers.clear(shard);
             allChanged();
         } else if (type == OperationType.ADVANCE) {
@@ -153,6 +160,7 @@ public final class KeyChangeNotifier {
      * nor is the storage tier of its events.
      */
     private static boolean keepsValue(byte type) {
+        // This range of type codes holds the consumer group operations. Sealing moves events to disk.
         return (type >= OperationType.SHARED_FIRST && type < OperationType.TOPIC_FIRST)
                 || type == OperationType.ROOM_SEAL
                 || type == OperationType.ROOM_RESEAL;

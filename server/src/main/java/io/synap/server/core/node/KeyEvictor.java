@@ -25,7 +25,7 @@ final class KeyEvictor {
     private static final int RANDOM_SHARD_SHIFT = 58;
 
     /** The number of consecutive failed attempts after which eviction gives up, even if keys remain. */
-    private static final int MISSES_MAX = 2 * HashSlots.SHARDS;
+    private static final int CONSECUTIVE_FAILURES_MAX = 2 * HashSlots.SHARDS;
 
     /** The number of expired items that are removed in one step. */
     private static final int EXPIRY_BATCH_SIZE = 16;
@@ -39,14 +39,14 @@ final class KeyEvictor {
     private final DataNode node;
     private final DataMemoryBudget budget;
     private final RandomGenerator random;
-    private final LongAdder evicted;
+    private final LongAdder evictedKeyCount;
     private final NativeBuffer scratch = new NativeBuffer(1024);
 
-    KeyEvictor(DataNode node, RandomGenerator random, LongAdder evicted) {
+    KeyEvictor(DataNode node, RandomGenerator random, LongAdder evictedKeyCount) {
         this.node = node;
         this.budget = node.budget();
         this.random = random;
-        this.evicted = evicted;
+        this.evictedKeyCount = evictedKeyCount;
     }
 
     /**
@@ -63,7 +63,7 @@ final class KeyEvictor {
     }
 
     /** @throws ShardBusyException if a script holds shards, and this many bytes can be evicted once it ends */
-    void ensureNotHeld(long bytes) {
+    void throwIfScriptBlocksEviction(long bytes) {
         if (node.longScriptLocks().isAnyHeld() && bytes <= node.engine().evictableBytes(budget.effectivePolicy())) {
             throw node.longScriptLocks().busy();
         }
@@ -81,6 +81,10 @@ final class KeyEvictor {
         }
     }
 
+    /**
+     * Evicts from random shards until {@code neededBytes} are free or {@link #CATCH_UP_EVICTIONS_MAX} applies. Returns
+     * false if it runs out of candidates.
+     */
     private boolean evict(
             long neededBytes,
             long freeBytes,
@@ -89,24 +93,25 @@ final class KeyEvictor {
             int sparedLength,
             ShardAccessor access) {
         long freed = 0;
-        int misses = 0;
+        int consecutiveFailures = 0;
         for (int attempts = 0;
                 freeBytes + freed < neededBytes && (freed < neededBytes || attempts < CATCH_UP_EVICTIONS_MAX);
                 attempts++) {
             access.ensureLogSpace();
             long randomBits = random.nextLong();
             int index = nextShardWithKeys((int) (randomBits >>> RANDOM_SHARD_SHIFT), policy);
-            if (index < 0 || misses == MISSES_MAX) {
+            if (index < 0 || consecutiveFailures == CONSECUTIVE_FAILURES_MAX) {
                 return false;
             }
             long before = node.shard(index).usedBytes();
-            misses = evictOne(index, randomBits, policy, sparedKey, sparedLength, access) ? 0 : misses + 1;
+            consecutiveFailures =
+                    evictOne(index, randomBits, policy, sparedKey, sparedLength, access) ? 0 : consecutiveFailures + 1;
             freed += before - node.shard(index).usedBytes();
         }
         return true;
     }
 
-    /** Executes a removal that a budget has chosen. */
+    /** Applies and logs a removal, such as a stream trim, that a memory budget has requested. */
     void apply(int shard, Operation removal, ShardAccessor access) {
         long encoded = scratch.ensure(OperationCodec.encodedLengthMax(removal), 0);
         var _ = OperationCodec.encode(removal, encoded);
@@ -160,7 +165,7 @@ final class KeyEvictor {
                 long operation = encodeDelete(entry);
                 EncodedOperation.setDatabase(operation, shard.selectedDatabase());
                 if (access.writeTo(index, operation, ShardAccessor.noSink()).applied()) {
-                    evicted.increment();
+                    evictedKeyCount.increment();
                     return true;
                 }
             }
@@ -192,6 +197,9 @@ final class KeyEvictor {
         return shard.isServed() && !shard.locking().isHeldLong();
     }
 
+    /**
+     * Encodes the DELETE for the entry at a native address, and returns the operation's address in the scratch buffer.
+     */
     private long encodeDelete(long entry) {
         int keyLength = KeyValueEntry.keyLength(entry);
         long target = scratch.ensure(EncodedOperation.PREFIX_BYTES_MAX + (long) keyLength, 0);

@@ -96,19 +96,21 @@ public final class LateAttemptGuard {
         access.begin(shards);
         try {
             for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
-                rememberRejection(node.shard(Long.numberOfTrailingZeros(remaining)), probe, error);
+                rememberRejectionInShard(node.shard(Long.numberOfTrailingZeros(remaining)), probe, error);
             }
         } finally {
             access.commit();
         }
     }
 
-    private void rememberRejection(Shard shard, long probe, ErrorCode error) {
+    private void rememberRejectionInShard(Shard shard, long probe, ErrorCode error) {
         RequestStatus status = IdempotentWriteStamper.lockedStatus(shard, probe);
         switch (status) {
             case NEW -> rememberSkipped(shard, probe, error);
             case OUT_OF_WINDOW, TOO_MANY_SESSIONS -> throw IdempotentWriteStamper.refusal(status, probe);
             case DONE, TYPE_MISMATCH -> {
+                // Another attempt is already recorded. If it changed data, reporting this rejection would wrongly tell
+                // the client that nothing happened.
                 if (!shard.sessions().hasNoOpResult(probe)) {
                     throw new SynapException(
                             ErrorCode.RESULT_FORGOTTEN, "another attempt of this request was executed");
@@ -118,7 +120,7 @@ public final class LateAttemptGuard {
     }
 
     /** Sets the attempt whose fence is checked in each shard that the current command uses; null clears it. */
-    public void fence(@Nullable RequestAttempt attempt) {
+    public void setFencedAttempt(@Nullable RequestAttempt attempt) {
         currentAttempt = attempt;
     }
 
@@ -126,13 +128,13 @@ public final class LateAttemptGuard {
      * Checks and raises the fence up front, in this group's first shard, for a command that writes on another thread.
      */
     public void fenceAtStart(RequestAttempt attempt) {
-        long first = Long.lowestOneBit(node.groups().servedShards());
+        long firstShardMask = Long.lowestOneBit(node.groups().servedShards());
         // Unlike begin(), lockAny() does not mark the shard as used, so the command can still be forwarded to another
         // shard group.
-        access.lockAny(first);
+        access.lockAny(firstShardMask);
         currentAttempt = attempt;
         try {
-            checkFence(first & node.groups().servedShards());
+            checkFence(firstShardMask & node.groups().servedShards());
         } finally {
             currentAttempt = null;
             access.commit();
@@ -160,6 +162,8 @@ public final class LateAttemptGuard {
     }
 
     private void raiseFence(Shard shard, RequestAttempt attempt) {
+        // Store the fence as a pseudo session: the retry ID is the session ID, and the attempt number is the request
+        // number.
         long rememberOperation = probe(new IdempotencySequencer(attempt.retryId(), attempt.number(), attempt.number()));
         RequestStatus status = IdempotentWriteStamper.lockedStatus(shard, rememberOperation);
         if (status == RequestStatus.NEW) {
@@ -187,7 +191,7 @@ public final class LateAttemptGuard {
      */
     private void applyAndLog(Shard shard, long rememberOperation) {
         node.ensureServing();
-        access.ensureLevel(rememberOperation);
+        access.ensureFeatureLevel(rememberOperation);
         try {
             shard.apply(rememberOperation, access.now(), outcome, OperationResultSink.NONE);
             shard.selectDatabase(access.database());

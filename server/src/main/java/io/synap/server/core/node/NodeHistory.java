@@ -24,11 +24,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages a node's tiered storage, in which old events of rooms are sealed into history files: its availability, its
- * loads, and the backpressure on appends. Thread-safe.
+ * Manages a node's tiered storage ("history"): its availability, its loads from disk, and the backpressure on appends.
+ * Thread-safe.
  *
- * <p>While a room is far above its {@code memory_bytes}, appends are throttled to half the sealing rate. Sealing thus
- * catches up, even after the setting was lowered, and writers still make progress.
+ * <p>When a room (stream) holds more than its {@code memory_bytes} setting, its oldest events are <em>sealed</em>:
+ * moved into immutable history files on disk. While a room is far above that size, appends are throttled to half the
+ * sealing rate. Sealing thus catches up, even after the setting was lowered, and writers still make progress.
  */
 public final class NodeHistory {
     /**
@@ -62,7 +63,7 @@ public final class NodeHistory {
     /** Bit i is set if shard i may have events to seal. */
     private final AtomicLong sealableShards = new AtomicLong();
 
-    /** See {@link #setFullMember}. */
+    /** The name of a cluster member whose disk is full while no quorum has space; otherwise empty. */
     private volatile String memberWithFullDisk = "";
 
     private volatile Predicate<HistoryFileId> lossCheck = _ -> false;
@@ -79,9 +80,9 @@ public final class NodeHistory {
     }
 
     /** Sets the store of a node with persistence, before clients are served. */
-    public void setStore(DiskHistoryFileStore files) {
-        store = files;
-        files.onWritten(this::signalProgress);
+    public void setStore(DiskHistoryFileStore fileStore) {
+        store = fileStore;
+        fileStore.onWritten(this::signalProgress);
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = node.shard(index);
             ShardHistory rooms = shard.streams().history();
@@ -111,14 +112,14 @@ public final class NodeHistory {
      *
      * @param name a member whose disk is full; empty if a quorum has space
      */
-    public void setFullMember(String name) {
+    public void setMemberWithFullDisk(String name) {
         memberWithFullDisk = name;
     }
 
     /** Whether history may grow. */
     public boolean hasDiskSpace() {
-        DiskHistoryFileStore files = store;
-        return files != null && files.hasDiskSpace() && memberWithFullDisk.isEmpty();
+        DiskHistoryFileStore fileStore = store;
+        return fileStore != null && fileStore.hasDiskSpace() && memberWithFullDisk.isEmpty();
     }
 
     /**
@@ -168,10 +169,10 @@ public final class NodeHistory {
 
     /** Whether a room can get the setting {@code memory_bytes}. */
     public boolean isAvailable() {
-        return store != null && (node.leadership() == null || hasLevel());
+        return store != null && (node.leadership() == null || featureLevelAllowsHistory());
     }
 
-    private boolean hasLevel() {
+    private boolean featureLevelAllowsHistory() {
         return node.featureLevel().inUse() >= FeatureLevel.HISTORY;
     }
 
@@ -200,6 +201,7 @@ public final class NodeHistory {
     public Settings validateSettings(Settings requested, StreamRoom.Config current) {
         Long memoryBytes = requested.memoryBytes();
         Boolean compacted = requested.compacted();
+        // A null setting keeps the current value, and a memory_bytes of 0 disables tiered storage.
         if ((memoryBytes == null ? current.memoryBytes() : memoryBytes) == 0) {
             // Omit a redundant memory_bytes of 0, so that it does not raise the feature level.
             return current.memoryBytes() != 0
@@ -221,14 +223,15 @@ public final class NodeHistory {
 
     /** Whether another history file may be queued for writing. */
     public boolean canSeal() {
-        DiskHistoryFileStore files = store;
-        return files != null && files.unwrittenBytes() < lagBytesMax() && hasDiskSpace();
+        DiskHistoryFileStore fileStore = store;
+        return fileStore != null && fileStore.unwrittenBytes() < lagBytesMax() && hasDiskSpace();
     }
 
     /** Whether sealing has stopped, because the disk does not respond. */
-    private boolean isStalled(DiskHistoryFileStore files) {
-        return files.unwrittenBytes() >= lagBytesMax()
-                && files.stalledNanos() > TimeUnit.MILLISECONDS.toNanos(Math.max(STALL_MILLIS_MIN, readTimeoutMillis));
+    private boolean isStalled(DiskHistoryFileStore fileStore) {
+        return fileStore.unwrittenBytes() >= lagBytesMax()
+                && fileStore.stalledNanos()
+                        > TimeUnit.MILLISECONDS.toNanos(Math.max(STALL_MILLIS_MIN, readTimeoutMillis));
     }
 
     private long lagBytesMax() {
@@ -238,9 +241,9 @@ public final class NodeHistory {
 
     /** Whether sealing can free memory, at once or after a wait for the disk. */
     boolean canFreeMemory() {
-        DiskHistoryFileStore files = store;
+        DiskHistoryFileStore fileStore = store;
         long shards = sealableShards.get();
-        if (shards == 0 || files == null || !hasDiskSpace() || isStalled(files)) {
+        if (shards == 0 || fileStore == null || !hasDiskSpace() || isStalled(fileStore)) {
             return false;
         }
         for (; shards != 0; shards &= shards - 1) {
@@ -258,13 +261,13 @@ public final class NodeHistory {
      *     {@link ShardBusyException} while the room lags behind
      */
     void admit(long operation, ShardAccessor access) {
-        DiskHistoryFileStore files = store;
-        if (EncodedOperation.type(operation) != OperationType.ROOM_APPEND || files == null) {
+        DiskHistoryFileStore fileStore = store;
+        if (EncodedOperation.type(operation) != OperationType.ROOM_APPEND || fileStore == null) {
             return;
         }
         Shard shard = node.shardOf(operation);
         boolean isDiskFull = !hasDiskSpace();
-        boolean isStalled = isStalled(files);
+        boolean isStalled = isStalled(fileStore);
         // Skip the checks if the disk is healthy and no room of the shard needs sealing, or if a transaction has
         // already written and must not stop halfway.
         if ((!isDiskFull && !isStalled && !shard.streams().history().isSealDue())
@@ -272,7 +275,7 @@ public final class NodeHistory {
             return;
         }
         CompletableFuture<Void> nextProgress = nextProgressSignal.get();
-        long excess;
+        long bytesOverLimit;
         access.acquire(shard);
         try {
             StreamRoom room = shard.streams()
@@ -280,7 +283,7 @@ public final class NodeHistory {
             if (room == null || room.config().memoryBytes() == 0) {
                 return;
             }
-            excess = room.unsealedBytes() - room.config().memoryBytes();
+            bytesOverLimit = room.unsealedBytes() - room.config().memoryBytes();
         } finally {
             shard.unlock();
         }
@@ -301,7 +304,7 @@ public final class NodeHistory {
                             + " later");
         }
         // Transactions are not throttled: a script would wait with its shard locked, which prevents sealing.
-        if (excess > lagBytesMax() && !access.isInTransaction() && !access.hasChanged()) {
+        if (bytesOverLimit > lagBytesMax() && !access.isInTransaction() && !access.hasChanged()) {
             if (appendCreditBytes.get() <= 0) {
                 throw backpressureError(nextProgress);
             }
@@ -338,17 +341,17 @@ public final class NodeHistory {
         return freed > 0;
     }
 
-    private ShardBusyException backpressureError(CompletableFuture<Void> until) {
+    private ShardBusyException backpressureError(CompletableFuture<Void> progressSignal) {
         waits.increment();
         // Retry the waiting writes after a delay even without progress, so that they detect a hung disk.
         var _ = CompletableFuture.runAsync(
                 () -> {
-                    if (nextProgressSignal.compareAndSet(until, new CompletableFuture<>())) {
-                        until.complete(null);
+                    if (nextProgressSignal.compareAndSet(progressSignal, new CompletableFuture<>())) {
+                        progressSignal.complete(null);
                     }
                 },
                 CompletableFuture.delayedExecutor(STALL_MILLIS_MIN, TimeUnit.MILLISECONDS));
-        return new ShardBusyException(until, "the disk cannot keep up with sealing events; retry later");
+        return new ShardBusyException(progressSignal, "the disk cannot keep up with sealing events; retry later");
     }
 
     /** Called after this many bytes were sealed; grants half of them as append credit. */

@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
  */
 public final class RedisDatabaseService {
     /** The usual size of the operation that removes a room, with a long name. */
-    private static final int ROOM_BYTES = 128;
+    private static final int ROOM_REMOVAL_BYTES = 128;
 
     private final DataNode node;
     private final ShardAccessor access;
@@ -39,7 +39,9 @@ public final class RedisDatabaseService {
         this.access = access;
     }
 
-    /** The number of keys in the current database, with the rooms that are keys for the client. */
+    /**
+     * Returns the number of keys in the current database, including the rooms (streams) that the client sees as keys.
+     */
     public long size(EffectivePermissions permissions) {
         long size = access.keys().keyCount();
         if (permissions.allowsAllRooms(Permission.READ)) {
@@ -49,7 +51,8 @@ public final class RedisDatabaseService {
                 index < HashSlots.SHARDS && permissions.allowsAny(PermissionDomain.STREAM, Permission.READ);
                 index++) {
             try {
-                size += keyRooms(access.openAt(index), access.database()).size();
+                size += roomsVisibleAsKeys(access.openAt(index), access.database())
+                        .size();
             } finally {
                 access.close();
             }
@@ -57,7 +60,7 @@ public final class RedisDatabaseService {
         return size;
     }
 
-    private List<StreamRoom> keyRooms(Shard shard, int database) {
+    private List<StreamRoom> roomsVisibleAsKeys(Shard shard, int database) {
         List<StreamRoom> rooms = new ArrayList<>();
         for (StreamRoom room : shard.streams().roomIndex().of(database).all()) {
             if (access.rooms().isKey(room)) {
@@ -70,14 +73,17 @@ public final class RedisDatabaseService {
     /** The approximate size of {@link #flush} in the log. */
     public long logBytes() {
         // Count one FLUSH operation per shard, plus one removal per room.
-        long rooms = HashSlots.SHARDS;
+        long operationCount = HashSlots.SHARDS;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            rooms += node.shard(index).streams().roomCount();
+            operationCount += node.shard(index).streams().roomCount();
         }
-        return rooms * ROOM_BYTES;
+        return operationCount * ROOM_REMOVAL_BYTES;
     }
 
-    /** Removes the keys of a range of databases, and the rooms that the client may remove, as one record. */
+    /**
+     * Removes the keys of the databases {@code first} to {@code last} inclusive, and the rooms that the client may
+     * remove, atomically in one log record.
+     */
     public void flush(int first, int last) {
         access.ensureServing();
         long shards = access.batches().lockServed();
@@ -87,7 +93,7 @@ public final class RedisDatabaseService {
             List<StreamRoom> expired = new ArrayList<>();
             for (int database = first; database <= last; database++) {
                 for (Shard shard : shardsOf(shards)) {
-                    rooms.addAll(keyRooms(shard, database));
+                    rooms.addAll(roomsVisibleAsKeys(shard, database));
                     for (StreamRoom room :
                             shard.streams().roomIndex().of(database).all()) {
                         if (room.isExpired(access.now())) {
@@ -133,14 +139,14 @@ public final class RedisDatabaseService {
                 }
             }
             if (first != second) {
-                swap(first, second, shardsOf(shards));
+                swapInShards(first, second, shardsOf(shards));
             }
         } finally {
             access.commit();
         }
     }
 
-    private void swap(int first, int second, List<Shard> shards) {
+    private void swapInShards(int first, int second, List<Shard> shards) {
         Set<Bytes> excludedRooms = new HashSet<>();
         // Only database 0 has rooms that must stay in place.
         for (Shard shard : first == 0 || second == 0 ? shards : List.<Shard>of()) {
@@ -150,6 +156,8 @@ public final class RedisDatabaseService {
         Map<Integer, List<Bytes>> byShard =
                 excludedRooms.stream().collect(Collectors.groupingBy(name -> HashSlots.shardOf(name.toArray())));
         for (Shard shard : shards) {
+            // The operation's database and argument are the two databases. Its value lists the rooms that stay in
+            // place.
             writer.begin(
                     OperationType.SWAP_DATABASES,
                     OperationFlags.HAS_ARGUMENT,
@@ -160,7 +168,7 @@ public final class RedisDatabaseService {
             byShard.getOrDefault(shard.index(), List.of()).forEach(writer::putShortBytes);
             long operation = writer.end();
             EncodedOperation.setDatabase(operation, first);
-            access.ensureLevel(operation);
+            access.ensureFeatureLevel(operation);
             var _ = access.batches().applyToAll(operation, 1L << shard.index());
         }
     }

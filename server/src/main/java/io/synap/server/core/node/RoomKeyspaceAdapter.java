@@ -160,33 +160,40 @@ public final class RoomKeyspaceAdapter {
         return room != null && room.isExpired(access.now()) ? room : null;
     }
 
-    /** Executes an operation that has a {@linkplain #conflictingRoom conflicting room}. */
-    OperationOutcome write(int index, long operation, OperationResultSink sink, OperationOutcome outcome) {
-        long groupShards = EncodedOperation.database(operation) == 0 ? exclusiveGroupShards(1L << index) : 0;
-        access.begin(1L << index | notYetLocked(groupShards));
+    /**
+     * Executes an operation that has a {@linkplain #conflictingRoom conflicting room}. An expired room is removed
+     * first. A live room is treated like a key: SET and collection stores replace it, EXPIRE changes its TTL, and
+     * DELETE removes it.
+     */
+    OperationOutcome write(int shardIndex, long operation, OperationResultSink sink, OperationOutcome outcome) {
+        long consumerGroupShards =
+                EncodedOperation.database(operation) == 0 ? exclusiveGroupShards(1L << shardIndex) : 0;
+        access.begin(1L << shardIndex | notYetLocked(consumerGroupShards));
         try {
-            StreamRoom room = conflictingRoom(access.shard(index), operation);
+            // Look the room up again, because the shard was unlocked after the caller's check.
+            StreamRoom room = conflictingRoom(access.shard(shardIndex), operation);
             if (room == null) {
-                return access.writeTo(index, operation, sink);
+                return access.writeTo(shardIndex, operation, sink);
             }
             outcome.clear();
             if (room.isExpired(access.now())) {
                 remove(List.of(room), OperationType.ROOM_EXPIRED, null);
-                return access.writeTo(index, operation, sink);
+                return access.writeTo(shardIndex, operation, sink);
             }
             ensureTypeIndependent(operation);
             if (EncodedOperation.type(operation) == OperationType.SET) {
-                return set(index, room, operation, outcome);
+                return replaceRoomWithValue(shardIndex, room, operation, outcome);
             }
             require(Permission.CONFIGURE, room.database(), room.name());
             if (EncodedOperation.type(operation) == OperationType.EXPIRE) {
-                return expire(index, room, operation, outcome);
+                return changeRoomTtl(shardIndex, room, operation, outcome);
             }
             boolean storesValue = storesValue(operation);
             access.batches().ensureValueFits(operation);
+            // An overwrite emits no keyspace event for the removal; a plain deletion emits the default event (null).
             remove(List.of(room), OperationType.ROOM_DELETE, storesValue ? KeyspaceEventType.NONE : null);
             if (storesValue) {
-                return access.writeTo(index, operation, sink);
+                return access.writeTo(shardIndex, operation, sink);
             }
             return removalOutcome(outcome);
         } finally {
@@ -229,7 +236,8 @@ public final class RoomKeyspaceAdapter {
         return outcome;
     }
 
-    private OperationOutcome set(int index, StreamRoom room, long operation, OperationOutcome outcome) {
+    private OperationOutcome replaceRoomWithValue(
+            int index, StreamRoom room, long operation, OperationOutcome outcome) {
         if (EncodedOperation.has(operation, OperationFlags.IF_VERSION)) {
             throw new SynapException(ErrorCode.WRONG_TYPE);
         }
@@ -242,12 +250,12 @@ public final class RoomKeyspaceAdapter {
                 ? room.expiresAt()
                 : EncodedOperation.deadline(operation);
         remove(List.of(room), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
-        return writeInSameDatabase(operation, index, plainSet(operation, deadline));
+        return writeInSameDatabase(operation, index, encodeUnconditionalSet(operation, deadline));
     }
 
     /** Encodes an unconditional copy of a SET with this deadline. It is valid until the writer's next use. */
-    private long plainSet(long operation, long deadline) {
-        long plain = begin(OperationType.SET, operation, deadline)
+    private long encodeUnconditionalSet(long operation, long deadline) {
+        long plain = beginWithSameKey(OperationType.SET, operation, deadline)
                 .putRaw(EncodedOperation.value(operation), EncodedOperation.valueLength(operation))
                 .end();
         EncodedOperation.setEvent(plain, EncodedOperation.event(operation));
@@ -255,7 +263,7 @@ public final class RoomKeyspaceAdapter {
         return plain;
     }
 
-    private OperationOutcome expire(int index, StreamRoom room, long operation, OperationOutcome outcome) {
+    private OperationOutcome changeRoomTtl(int index, StreamRoom room, long operation, OperationOutcome outcome) {
         boolean expires = EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE);
         long deadline = EncodedOperation.deadline(operation);
         // Nothing changes if the NX, XX, GT or LT condition of EXPIRE fails, or if PERSIST finds no TTL.
@@ -269,13 +277,14 @@ public final class RoomKeyspaceAdapter {
             remove(List.of(room), OperationType.ROOM_DELETE, null);
             return removalOutcome(outcome);
         }
-        long change = begin(OperationType.ROOM_EXPIRE, operation, deadline).end();
+        long change =
+                beginWithSameKey(OperationType.ROOM_EXPIRE, operation, deadline).end();
         (expires ? KeyspaceEventType.EXPIRE : KeyspaceEventType.PERSIST).writeTo(change);
         return writeInSameDatabase(operation, index, change);
     }
 
     /** Starts an operation with the key of another one. */
-    private OperationWriter begin(byte type, long original, long deadline) {
+    private OperationWriter beginWithSameKey(byte type, long original, long deadline) {
         int flags = deadline == 0 ? 0 : OperationFlags.HAS_DEADLINE;
         return writer.begin(
                 type, flags, EncodedOperation.key(original), EncodedOperation.keyLength(original), deadline, 0);
@@ -283,7 +292,7 @@ public final class RoomKeyspaceAdapter {
 
     private OperationOutcome writeInSameDatabase(long original, int index, long operation) {
         EncodedOperation.setDatabase(operation, EncodedOperation.database(original));
-        access.ensureLevel(operation);
+        access.ensureFeatureLevel(operation);
         return access.writeTo(index, operation, ShardAccessor.noSink());
     }
 
@@ -309,7 +318,7 @@ public final class RoomKeyspaceAdapter {
                 replaced.add(room);
                 if (EncodedOperation.type(operation) == OperationType.SET
                         && EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE)) {
-                    operations.replace(i, plainSet(operation, room.expiresAt()));
+                    operations.replace(i, encodeUnconditionalSet(operation, room.expiresAt()));
                 }
             }
         }
@@ -379,8 +388,8 @@ public final class RoomKeyspaceAdapter {
     }
 
     /**
-     * Excludes the shards that the transaction already holds. Requesting one again would fail for a script that has
-     * declared no key in it, even though it was locked for the script's exclusive groups.
+     * Removes the shards that the transaction already holds from a bit mask. A script may request only the shards of
+     * its declared keys, so requesting a consumer group's shard again would fail although it is already locked.
      */
     private long notYetLocked(long shards) {
         return shards & ~access.transaction.locks.held();

@@ -147,7 +147,7 @@ public final class RoomSealer {
         try {
             long encoded = StreamOperationCodec.write(operation, writer);
             EncodedOperation.setDatabase(encoded, room.database());
-            access.ensureLevel(encoded);
+            access.ensureFeatureLevel(encoded);
             long before = shard.sequence();
             access.applyAndLog(shard.index(), encoded);
             return shard.sequence() != before;

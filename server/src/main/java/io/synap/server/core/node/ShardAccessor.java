@@ -60,13 +60,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardAccessor {
     private static final int SCRATCH_RETAINED_BYTES_MAX = 1024 * 1024;
-    private static final long LOG_SPACE_SECONDS_MAX = 10;
+    private static final long LOG_SPACE_WAIT_SECONDS_MAX = 10;
 
     private final WriteAdmissionControl admission;
     private final OperationOutcome outcome = new OperationOutcome();
     private final NativeBuffer scratch = NativeBuffer.uncounted(64 * 1024);
     private final ExpiryOperationBuilder expiryBuilder;
-    private final IdempotentWriteStamper stamper;
+    private final IdempotentWriteStamper idempotencyStamper;
     private final LateAttemptGuard lateAttempts;
     private final WalWriterWaker waker;
     private final RoomKeyspaceAdapter rooms;
@@ -79,13 +79,19 @@ public final class ShardAccessor {
     private @Nullable ShardTransaction spareTransaction;
 
     final DataNode node;
+
+    /**
+     * Tracks the log position that must be durable before the reply is sent; {@code observe} adds the last write of a
+     * shard that was read.
+     */
     final WalPositionTracker walPositions;
+
     ShardTransaction transaction;
     /** The keyspace notification recorder of {@link #transaction}. */
     private KeyspaceNotificationRecorder notifications;
     /** Whether the thread may wait for a shard that a long-running script holds; an event loop may not. */
     boolean mayBlock = true;
-    /** See {@link DataNode#newAccessForMetrics}. */
+    /** Whether this accessor only reads metrics, and therefore does not wait for scripts that hold a shard. */
     boolean isMetricsReader;
     /** The time of the current batch. */
     long now;
@@ -105,10 +111,13 @@ public final class ShardAccessor {
     /** The number of writes made through this accessor. */
     private long changes;
 
-    /** See {@link #refusedShards()}. */
+    /** The shards of the current command's failed {@link #ensureServed} check, as a bit mask. */
     private long refusedShards;
 
-    /** See {@link #fenceShards}. */
+    /**
+     * The shards to treat as migrating, so that a request cannot overtake the client's earlier forwarded requests; a
+     * bit mask.
+     */
     private long fencedShards;
 
     ShardAccessor(DataNode node, WriteAdmissionControl admission) {
@@ -124,11 +133,11 @@ public final class ShardAccessor {
         admission.transaction = transaction;
         this.expiryBuilder = new ExpiryOperationBuilder(node.keyChanges().expiredFields);
         this.waker = new WalWriterWaker(log, node.repliesAwaitSync());
-        this.stamper = new IdempotentWriteStamper(node);
+        this.idempotencyStamper = new IdempotentWriteStamper(node);
         this.rooms = new RoomKeyspaceAdapter(node, this);
         this.historyReader = new HistoryReader(this);
         this.lateAttempts = new LateAttemptGuard(node, this, admission);
-        this.batches = new ShardBatchWriter(node, this, admission, stamper);
+        this.batches = new ShardBatchWriter(node, this, admission, idempotencyStamper);
         tick();
     }
 
@@ -153,7 +162,7 @@ public final class ShardAccessor {
         return transaction;
     }
 
-    /** The rules for rooms as keys. */
+    /** Returns the adapter that makes rooms (streams) behave as Redis keys. */
     public RoomKeyspaceAdapter rooms() {
         return rooms;
     }
@@ -190,15 +199,15 @@ public final class ShardAccessor {
      * Prepares an encoded operation in place: sets its keyspace event type and database, lets it exceed the value size
      * limit if its transaction has already written, and checks that the cluster's feature level supports it.
      */
-    void stamp(long operation) {
-        stampEvent(operation);
+    void prepareOperation(long operation) {
+        applyPendingEventType(operation);
         if (database != 0 && OperationType.hasDatabase(EncodedOperation.type(operation))) {
             EncodedOperation.setDatabase(operation, database);
         }
         if (transaction.followsWrite() && canExceedValueLimit(operation)) {
             EncodedOperation.allowOvershoot(operation);
         }
-        ensureLevel(operation);
+        ensureFeatureLevel(operation);
     }
 
     private boolean canExceedValueLimit(long operation) {
@@ -210,26 +219,32 @@ public final class ShardAccessor {
                                 > node.engine().valueBytesMax());
     }
 
-    /** Returns the message size limit for the current command; see {@link ShardTransaction#followsWrite}. */
+    /**
+     * Returns the message size limit for the current command. It is raised after a transaction's first write, because a
+     * transaction cannot roll back and should not fail halfway.
+     */
     public int messageLimit(int bytesMax) {
         return transaction.followsWrite()
                 ? EngineOptions.withOvershoot(bytesMax, node.engine().valueBytesMax())
                 : bytesMax;
     }
 
-    private void stampEvent(long operation) {
+    private void applyPendingEventType(long operation) {
         if (pendingEventType != null) {
             pendingEventType.writeTo(operation);
             pendingEventType = null;
         }
     }
 
-    /** Whether operations of a feature level are accepted. A server without a cluster raises its level for them. */
+    /**
+     * Whether operations of this feature level (data format version) may be written. Always true on a standalone
+     * server, which raises its level on first use.
+     */
     public boolean mayUseLevel(int level) {
         return node.leadership() == null || node.featureLevel().allows(level);
     }
 
-    void ensureLevel(long operation) {
+    void ensureFeatureLevel(long operation) {
         node.featureLevel().use(EncodedOperation.featureLevel(operation), node.leadership() != null);
     }
 
@@ -291,8 +306,8 @@ public final class ShardAccessor {
     }
 
     /**
-     * Checks the {@link LateAttemptGuard} fence, and unlocks the shard if the command is refused. A shard that is
-     * locked only for eviction is not checked.
+     * Refuses a delayed attempt of a request whose retry has already reached this shard, and then unlocks the shard. A
+     * shard that is locked only for eviction is not checked.
      */
     private void checkAttemptFence(Shard shard) {
         try {
@@ -420,7 +435,10 @@ public final class ShardAccessor {
                 : new SynapException(ErrorCode.CROSS_SLOT);
     }
 
-    /** Like {@link #lockedShard}, by shard index. Returns an empty placeholder if this node does not serve the shard. */
+    /**
+     * Locks the shard with this index and returns it; {@link #close} must follow. Returns an empty placeholder if this
+     * node does not serve the shard.
+     */
     public Shard openAt(int index) {
         Shard shard = node.shard(index);
         if (shard.isServed()) {
@@ -450,7 +468,7 @@ public final class ShardAccessor {
         return shard;
     }
 
-    /** The shard that is open. */
+    /** Returns the currently open shard, after selecting this accessor's database in it. */
     public Shard openShard() {
         Shard shard = lockedShard;
         if (shard == null) {
@@ -545,7 +563,10 @@ public final class ShardAccessor {
         }
     }
 
-    /** A shard by its index, to be read while this accessor has locked it. */
+    /**
+     * Returns a shard that this accessor has already locked. If the transaction holds it, also selects this accessor's
+     * database in it.
+     */
     public Shard shard(int index) {
         Shard shard = node.shard(index);
         if ((transaction.locks.held() & 1L << index) != 0) {
@@ -735,24 +756,24 @@ public final class ShardAccessor {
         }
     }
 
-    /** As {@link #ensureWritable(long, int)}. */
+    /** Throws NO_PERMISSION if only the server may write to the room. */
     public void ensureWritable(Bytes room) {
         if (node.isReservedRoom(room)) {
             throw reservedRoomError();
         }
     }
 
-    /** See {@link InternalRoomRegistry#isInternal}. */
+    /** Whether the room is one of the server's internal rooms. */
     public boolean isInternalRoom(byte[] name) {
         return node.internalRooms().isInternal(name);
     }
 
-    /** See {@link InternalRoomRegistry#isPartition}. */
+    /** Whether the room stores a partition of a topic. */
     public boolean isPartitionRoom(byte[] name) {
         return database() == 0 && node.internalRooms().isPartition(name);
     }
 
-    /** See {@link InternalRoomRegistry#defaultsOf}. */
+    /** Returns the default settings for creating a room with this name. */
     public @Nullable Settings defaultsOf(NativeRange room) {
         return node.internalRooms().defaultsOf(database(), room);
     }
@@ -788,7 +809,7 @@ public final class ShardAccessor {
 
     /** Binds the following writes to a request of an idempotency session; null unbinds them. */
     public void bindSession(@Nullable IdempotencySequencer session) {
-        stamper.switchRequest(session, usedShards);
+        idempotencyStamper.switchRequest(session, usedShards);
     }
 
     /**
@@ -797,7 +818,7 @@ public final class ShardAccessor {
      * @throws SynapException OVERLOADED if there is none for ten seconds
      */
     public void awaitLogSpace(long bytes) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LOG_SPACE_SECONDS_MAX);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LOG_SPACE_WAIT_SECONDS_MAX);
         while (!hasLogSpace(bytes)) {
             CountDownLatch space = new CountDownLatch(1);
             whenLogSpace(space::countDown);
@@ -816,7 +837,7 @@ public final class ShardAccessor {
      */
     public OperationOutcome write(long operation, OperationResultSink sink) {
         // Consume the pending event type first, so that a refusal does not leave it for the next operation.
-        stampEvent(operation);
+        applyPendingEventType(operation);
         node.ensureServing();
         ensureLogSpace();
         int index = DataNode.shardIndex(operation);
@@ -826,16 +847,16 @@ public final class ShardAccessor {
             ensureServed(1L << index);
         }
         usedShards |= 1L << index;
-        stamp(operation);
-        long stamped = stamper.stamped(operation);
-        stamper.admit(admission, operation, stamped, this);
+        prepareOperation(operation);
+        long stamped = idempotencyStamper.stamped(operation);
+        idempotencyStamper.admit(admission, operation, stamped, this);
         byte type = EncodedOperation.type(operation);
         if (writeTo(index, stamped, sink).applied()) {
             changes++;
             // Creating or configuring a queue or room is idempotent, so the command can still be retried or forwarded.
             hasChanged |= type != OperationType.QUEUE_CONFIGURE && type != OperationType.ROOM_CONFIGURE;
         } else if (outcome.rejection() == ErrorCode.INVALID_ARGUMENT) {
-            stamper.ensureNotReused(stamped, this);
+            idempotencyStamper.ensureNotReused(stamped, this);
         }
         return outcome;
     }
@@ -886,25 +907,32 @@ public final class ShardAccessor {
             walPositions.observe(shard.index());
             return;
         }
+        // Fetch events that have moved to disk first, so that a cache miss cannot interrupt the operation.
         historyReader.stage(shard, operation);
         long before = shard.streams().usedBytes();
         apply(shard, operation, sink);
         admission.chargeDelivery(shard.streams().usedBytes() - before);
     }
 
+    /**
+     * Applies an operation to a locked shard and logs it. The engine is called through the notification recorder, which
+     * captures the keyspace events.
+     */
     private void apply(Shard shard, long operation, OperationResultSink sink) {
         if (isInTransaction()) {
             if (transaction.dryRun != null) {
+                // A dry run only finds the stream events that must be loaded from disk, so it aborts the command
+                // instead of writing.
                 throw transaction.dryRun.stop(shard, operation);
             }
             transaction.ensureUndeliveredNotRemoved(operation);
-            transaction.ensureCapacity(1, EncodedOperation.length(operation));
+            transaction.ensureRecordCapacity(1, EncodedOperation.length(operation));
             var _ = applyInTransaction(shard, operation, sink, /* isMemoryStable= */ false);
         } else {
             notifications.apply(shard, operation, now, outcome, sink);
             append(shard, operation);
         }
-        stamper.onExecuted(shard, operation, outcome, this);
+        idempotencyStamper.onExecuted(shard, operation, outcome, this);
     }
 
     /**
@@ -1014,7 +1042,7 @@ public final class ShardAccessor {
         admission.ensureDiskSpace();
     }
 
-    /** See {@link DataMemoryBudget#keptErrorBytes}. */
+    /** Returns how many bytes of a consumer's error text the memory budget allows to be stored. */
     public int keptErrorBytes(NativeRange error) {
         return node.budget().keptErrorBytes(error);
     }
@@ -1039,7 +1067,8 @@ public final class ShardAccessor {
     /**
      * Applies an operation to a locked shard, and adds it to the transaction's log record.
      *
-     * @param isMemoryStable see {@link ShardTransaction#add}
+     * @param isMemoryStable whether the operation's memory stays valid until the commit, so that it need not be
+     *     copied
      */
     OperationOutcome applyInTransaction(Shard shard, long operation, OperationResultSink sink, boolean isMemoryStable) {
         notifications.apply(shard, operation, now, outcome, sink);
@@ -1064,7 +1093,10 @@ public final class ShardAccessor {
         node.idleDetector.reportActivity();
     }
 
-    /** Makes this the accessor of an event loop. See {@link WalWriterWaker#coalesceOn}. */
+    /**
+     * Makes this the accessor of an event loop: it no longer blocks on shards that scripts hold, and its wake-ups of
+     * the log writer are coalesced on that loop.
+     */
     public void coalesceWakeUpsOn(Executor loop) {
         mayBlock = false;
         waker.coalesceOn(loop);

@@ -14,19 +14,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes a batch of operations, or one operation on many shards, atomically as one log record. Confined to the thread
  * of its accessor.
+ *
+ * <p>An operation is passed as the native address of its encoding, and a set of shards as a bit mask. To admit a write
+ * is to check that memory and disk have space for it. A room is a stream; Redis clients see it as a key, so a key write
+ * can replace it.
  */
 public final class ShardBatchWriter {
     private final DataNode node;
     private final ShardAccessor access;
     private final WriteAdmissionControl admission;
-    private final IdempotentWriteStamper stamper;
+    private final IdempotentWriteStamper idempotencyStamper;
 
     ShardBatchWriter(
-            DataNode node, ShardAccessor access, WriteAdmissionControl admission, IdempotentWriteStamper stamper) {
+            DataNode node,
+            ShardAccessor access,
+            WriteAdmissionControl admission,
+            IdempotentWriteStamper idempotencyStamper) {
         this.node = node;
         this.access = access;
         this.admission = admission;
-        this.stamper = stamper;
+        this.idempotencyStamper = idempotencyStamper;
     }
 
     /**
@@ -39,22 +46,24 @@ public final class ShardBatchWriter {
         node.ensureServing();
         access.ensureLogSpace();
         access.ensureServed(operations.shards());
-        stamp(operations);
-        OperationBatch batch = stamper.stamped(operations);
-        stamper.admit(admission, operations, batch, condition, access);
+        prepareOperations(operations);
+        // In an idempotency session, use a copy whose operations carry the session ID and request number.
+        OperationBatch batch = idempotencyStamper.stamped(operations);
+        idempotencyStamper.admit(admission, operations, batch, condition, access);
         long shards = batch.shards();
         access.begin(shards);
         try {
-            if (stamper.wasSkipped(batch, access)) {
+            // If the condition failed in an earlier attempt of this request, the retry gets the same result.
+            if (idempotencyStamper.wasSkipped(batch, access)) {
                 return false;
             }
-            if (stamper.isDuplicate(batch)) {
+            if (idempotencyStamper.isDuplicate(batch)) {
                 // An earlier attempt has executed the batch. The reply must still wait until that write is durable.
                 access.walPositions.adoptShardPosition(Long.numberOfTrailingZeros(shards));
                 return true;
             }
             if (batch.violates(condition, access::existsLocked)) {
-                stamper.rememberSkipped(batch, access);
+                idempotencyStamper.rememberSkipped(batch, access);
                 return false;
             }
             ensureValuesFit(batch);
@@ -70,12 +79,12 @@ public final class ShardBatchWriter {
 
     /** @throws SynapException TOO_MANY_SESSIONS if one of these locked shards would refuse the session of the request */
     public void admitSession(long shards) {
-        stamper.admitSession(shards, access);
+        idempotencyStamper.admitSession(shards, access);
     }
 
-    /** As {@link ShardAccessor#admit(long)}, for the size of these operations. */
+    /** Prepares the operations, and checks that memory and disk have space for them. */
     public void admit(OperationBatch batch) {
-        stamp(batch);
+        prepareOperations(batch);
         admission.admit(batch, 0, access);
     }
 
@@ -92,15 +101,20 @@ public final class ShardBatchWriter {
         applyLocked(batch, null);
     }
 
-    /** @param replaced a room that is removed first, unless the batch is refused; the caller checks the permissions */
-    public void applyLocked(OperationBatch batch, @Nullable StreamRoom replaced) {
-        stamper.ensureNoSession();
-        stamp(batch);
+    /**
+     * Like {@link #applyLocked(OperationBatch)}, but can first remove a room.
+     *
+     * @param replacedRoom the room to remove unless the batch is refused, or null; the caller checks the
+     *     permissions
+     */
+    public void applyLocked(OperationBatch batch, @Nullable StreamRoom replacedRoom) {
+        idempotencyStamper.ensureNoSession();
+        prepareOperations(batch);
         admission.admitOnDisk(batch);
         access.transaction().locks.acquireMore(batch.shards());
         ensureValuesFit(batch);
-        if (replaced != null) {
-            access.rooms().remove(List.of(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
+        if (replacedRoom != null) {
+            access.rooms().remove(List.of(replacedRoom), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
         }
         access.rooms().removeConflictingRooms(batch);
         applyAll(batch, /* isMemoryStable= */ false);
@@ -123,17 +137,24 @@ public final class ShardBatchWriter {
         }
     }
 
+    /**
+     * Applies a batch within the current transaction.
+     *
+     * @param isMemoryStable whether the batch's memory stays unchanged until the commit, so that it need not be
+     *     copied
+     */
     void applyAll(OperationBatch batch, boolean isMemoryStable) {
         node.ensureServing();
         access.ensureServed(batch.shards());
         if (access.transaction.dryRun != null) {
+            // A dry run only checks limits, so it aborts the command before any change.
             throw access.transaction.dryRun.stop();
         }
         for (int i = 0; i < batch.count(); i++) {
             access.transaction.ensureUndeliveredNotRemoved(batch.operation(i));
         }
         access.markChanged();
-        access.transaction().ensureCapacity(batch.count(), batch.bytes());
+        access.transaction().ensureRecordCapacity(batch.count(), batch.bytes());
         try {
             for (int i = 0; i < batch.count(); i++) {
                 long operation = batch.operation(i);
@@ -148,8 +169,8 @@ public final class ShardBatchWriter {
     /** Removes all keys as one operation; returns how many there were. */
     public long flushAll(long flushOperation) {
         access.ensureServing();
-        stamper.ensureNoSession();
-        access.stamp(flushOperation);
+        idempotencyStamper.ensureNoSession();
+        access.prepareOperation(flushOperation);
         long shards = lockServed();
         try {
             return applyToAll(flushOperation, shards);
@@ -207,9 +228,13 @@ public final class ShardBatchWriter {
         throw new SynapException(ErrorCode.SHARD_MOVING);
     }
 
-    private void stamp(OperationBatch batch) {
+    /**
+     * Sets the selected database and the keyspace event type in each operation, and checks that the cluster supports
+     * it.
+     */
+    private void prepareOperations(OperationBatch batch) {
         for (int i = 0; i < batch.count(); i++) {
-            access.stamp(batch.operation(i));
+            access.prepareOperation(batch.operation(i));
         }
     }
 }

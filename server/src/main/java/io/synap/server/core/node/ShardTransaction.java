@@ -58,7 +58,7 @@ public final class ShardTransaction {
     private static final int OVERSHOOT_MAX = 16;
 
     /** The overhead of an operation in the {@link TransactionSizeLimit}, in addition to its size in the log. */
-    private static final int OPERATION_BYTES = 64;
+    private static final int OPERATION_OVERHEAD_BYTES = 64;
 
     /**
      * A hard limit, even for a command that has started. This limit and the next leave a margin below the log's maximum
@@ -79,7 +79,7 @@ public final class ShardTransaction {
     /** The number of calls of {@link ShardAccessor#begin} without a commit. */
     int depth;
 
-    /** The shards that were changed. */
+    /** The changed shards; bit i is shard i. */
     long writtenShards;
 
     /** The bytes that this transaction was allowed to write above the memory limit. */
@@ -88,7 +88,7 @@ public final class ShardTransaction {
     /** Whether the transaction has passed admission control as a whole, see {@link #markAdmitted}. */
     boolean isAdmitted;
 
-    /** See {@link #afterCommit}. */
+    /** The actions to run after the commit; each receives the log position that must be synced first. */
     List<LongConsumer> afterCommitActions = new ArrayList<>();
 
     /** Whether the transaction has been paused, after which its command cannot be retried. */
@@ -110,9 +110,9 @@ public final class ShardTransaction {
     private boolean continuesAfterErrors;
 
     /** The first error that forbids the writes of later steps; null if there was none. See {@link #noteError}. */
-    private @Nullable SynapException refusal;
+    private @Nullable SynapException writeBlockingError;
 
-    /** Whether {@link #refusal} comes from an earlier step, so that this step may not write. */
+    /** Whether {@link #writeBlockingError} comes from an earlier step, so that this step may not write. */
     private boolean refusesWrites;
 
     /** The error of a script's read that Redis would have served; null if there was none. */
@@ -124,12 +124,16 @@ public final class ShardTransaction {
      */
     private @Nullable SynapException refusedReceive;
 
-    /** See {@link #noteRefusedRead}. */
+    /**
+     * The rooms (streams) in which a consumer group read was refused for capacity. This transaction may not remove
+     * their events.
+     */
     final Set<Bytes> roomsWithRefusedRead = new HashSet<>();
 
     /** Whether an earlier command of this transaction has written. */
     private boolean followsWrite;
 
+    /** Whether the current command has published beyond a queue's capacity; reset by {@link #beginCommand}. */
     private boolean hasQueueOvershoot;
 
     /** The number of commands that were admitted above the {@link TransactionSizeLimit}. */
@@ -143,7 +147,7 @@ public final class ShardTransaction {
     Consumer<byte[]> onSuspendedScriptEnd;
 
     private boolean hasExternalEffects;
-    // The address range that was passed to borrow().
+    // The start of the caller's native memory whose operations are logged without a copy, see {@link #borrow}.
     private long borrowedStart;
     private long borrowedEnd;
 
@@ -167,10 +171,10 @@ public final class ShardTransaction {
      * @throws SynapException LIMIT_REACHED, or the refusal of an earlier step, if the command may not write
      */
     void ensureCapacity(TransactionSizeLimit limit, boolean addsData) {
-        if (refusesWrites && refusal != null) {
-            throw refusal;
+        if (refusesWrites && writeBlockingError != null) {
+            throw writeBlockingError;
         }
-        long bytes = record.bytes() + (long) OPERATION_BYTES * record.count();
+        long bytes = record.bytes() + (long) OPERATION_OVERHEAD_BYTES * record.count();
         if (addsData
                 && bytes > limit.bytesMax()
                 && bytes <= 2 * limit.bytesMax()
@@ -182,7 +186,7 @@ public final class ShardTransaction {
     }
 
     /** @throws SynapException LIMIT_REACHED if the record cannot take these operations */
-    void ensureCapacity(int operations, long bytes) {
+    void ensureRecordCapacity(int operations, long bytes) {
         if (record.bytes() + bytes + (long) OPERATION_HEADER_BYTES * operations > RECORD_BYTES_MAX
                 || record.count() + operations > RECORD_OPERATIONS_MAX) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "the writes exceed the largest record of the log");
@@ -201,7 +205,7 @@ public final class ShardTransaction {
         record.add(
                 shard.index(),
                 shard.sequence(),
-                isMemoryStable || isBorrowed ? operation : copy(operation, length),
+                isMemoryStable || isBorrowed ? operation : copyToChunk(operation, length),
                 length);
         writtenShards |= 1L << shard.index();
     }
@@ -217,7 +221,7 @@ public final class ShardTransaction {
         }
     }
 
-    private long copy(long operation, int length) {
+    private long copyToChunk(long operation, int length) {
         if (length > chunkEnd - chunkPosition) {
             long bytes = Math.max(CHUNK_BYTES, length);
             chunkPosition = MallocAllocator.allocate(bytes);
@@ -291,7 +295,7 @@ public final class ShardTransaction {
     /** Begins a command of EXEC or {@code transaction.run}, which runs even if an earlier command has failed. */
     public void beginStep() {
         continuesAfterErrors = true;
-        refusesWrites = refusal != null;
+        refusesWrites = writeBlockingError != null;
         beginCommand();
     }
 
@@ -349,8 +353,10 @@ public final class ShardTransaction {
      */
     public void noteError(SynapException error, boolean isReceive) {
         if (stopsWrites(error, isReceive)) {
-            if (continuesAfterErrors && refusal == null && !error.equals(refusedReceive)) {
-                refusal = copyOf(error);
+            // Keep only the first error. A removal that failed because of an earlier refused receive does not block
+            // other writes.
+            if (continuesAfterErrors && writeBlockingError == null && !error.equals(refusedReceive)) {
+                writeBlockingError = copyOf(error);
             }
         } else if (depth > 0 && dryRun == null && error.code().isCapacityRefusal()) {
             refusedReceive = copyOf(error);
@@ -363,7 +369,7 @@ public final class ShardTransaction {
      */
     public void noteFailedScriptRead(SynapException error) {
         failedScriptRead = copyOf(error);
-        refusal = refusal == null ? failedScriptRead : refusal;
+        writeBlockingError = writeBlockingError == null ? failedScriptRead : writeBlockingError;
     }
 
     /** @throws SynapException the error of {@link #noteFailedScriptRead} */
@@ -380,19 +386,21 @@ public final class ShardTransaction {
     void noteDeniedRoom(SynapException error) {
         if (dryRun != null) {
             dryRun.noteDeniedRoom();
-        } else if (continuesAfterErrors && refusal == null) {
-            refusal = copyOf(error);
+        } else if (continuesAfterErrors && writeBlockingError == null) {
+            writeBlockingError = copyOf(error);
         }
     }
 
     /** Records that a consumer group's read of this room was refused for capacity. */
     public void noteRefusedRead(NativeRange room) {
+        // In a dry run, ignore the refusal if an earlier command may change the room, because the real execution could
+        // then succeed.
         if (depth > 0 && (dryRun == null || !dryRun.isDependent())) {
             roomsWithRefusedRead.add(Bytes.of(room));
         }
     }
 
-    /** See {@link #noteRefusedRead}. */
+    /** Whether a consumer group's read of this room was refused for capacity earlier in the transaction. */
     public boolean hasRefusedRead(NativeRange room) {
         return !roomsWithRefusedRead.isEmpty() && roomsWithRefusedRead.contains(Bytes.of(room));
     }
@@ -414,7 +422,8 @@ public final class ShardTransaction {
                 || type == OperationType.ROOM_DELETE
                 || type == OperationType.QUEUE_PURGE
                 || type == OperationType.QUEUE_DELETE) {
-            // A read of several rooms skips a full group without an error.
+            // A read of several rooms silently skips a consumer group that has too many pending entries. No error was
+            // recorded then, so create it here.
             if (refusedReceive == null
                     && roomsWithRefusedRead.contains(Bytes.of(RawMemory.toArray(
                             EncodedOperation.key(operation), EncodedOperation.keyLength(operation))))) {
@@ -436,7 +445,8 @@ public final class ShardTransaction {
 
     /**
      * Whether this error must stop later writes, because they could remove data that the failed command did not store
-     * or return.
+     * or return. That holds for restrictions that Redis does not have, for failed reads of stream events from disk, and
+     * for capacity errors of commands other than receives.
      */
     public static boolean stopsWrites(SynapException error, boolean isReceive) {
         return error instanceof RestrictionException
@@ -460,6 +470,12 @@ public final class ShardTransaction {
         return writtenShards != 0 || hasExternalEffects || !afterCommitActions.isEmpty();
     }
 
+    /**
+     * Starts the transaction or a nested level, and locks the shards.
+     *
+     * @param mayExpand whether any further shard may be locked later
+     * @param mayBlock whether the thread may wait for a long script
+     */
     void enter(long shards, boolean mayExpand, boolean mayBlock, long now) {
         if (depth == 0) {
             locks.acquire(shards, mayExpand, mayBlock);
@@ -480,7 +496,7 @@ public final class ShardTransaction {
         hadDiskSpace = false;
         historyWaitNanos = 0;
         continuesAfterErrors = false;
-        refusal = null;
+        writeBlockingError = null;
         failedScriptRead = null;
         refusedReceive = null;
         refusesWrites = false;

@@ -57,15 +57,20 @@ public final class SystemRecordService implements AutoCloseable {
     private final DataNode node;
     private final ExecutorService executor = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("synap-records").daemon().factory());
-    private final AtomicInteger pending = new AtomicInteger();
+    private final AtomicInteger pendingWrites = new AtomicInteger();
     private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
+
+    /**
+     * The changed records whose listeners have not finished. A name is removed only afterwards, see
+     * {@link #areListenersCurrent}.
+     */
     private final Queue<String> changedNames = new ConcurrentLinkedQueue<>();
     /** The thread of the executor while it waits for an fsync, so that other fsyncs do not wake it. */
-    private volatile @Nullable Thread awaitingSync;
+    private volatile @Nullable Thread threadAwaitingSync;
 
     // Used only on the executor's thread.
     private @Nullable ShardAccessor access;
-    private final OperationBatch operation = new OperationBatch();
+    private final OperationBatch encodeBuffer = new OperationBatch();
 
     SystemRecordService(DataNode node) {
         this.node = node;
@@ -144,13 +149,13 @@ public final class SystemRecordService implements AutoCloseable {
 
     private CompletionStage<Long> write(SystemRecordOperation change) {
         CompletableFuture<Long> result = new CompletableFuture<>();
-        if (pending.incrementAndGet() > PENDING_MAX) {
-            pending.decrementAndGet();
+        if (pendingWrites.incrementAndGet() > PENDING_MAX) {
+            pendingWrites.decrementAndGet();
             throw new SynapException(ErrorCode.OVERLOADED);
         }
         try {
             executor.execute(() -> {
-                pending.decrementAndGet();
+                pendingWrites.decrementAndGet();
                 try {
                     result.complete(execute(change));
                 } catch (Exception e) { // The caller receives the exception through the future.
@@ -165,12 +170,12 @@ public final class SystemRecordService implements AutoCloseable {
 
     private long execute(SystemRecordOperation change) throws InterruptedException {
         ShardAccessor accessor = access();
-        operation.clear();
-        operation.add(change);
+        encodeBuffer.clear();
+        encodeBuffer.add(change);
         accessor.tick();
         ensureSize(change);
-        accessor.awaitLogSpace(operation.bytes() + OVERHEAD_BYTES);
-        OperationOutcome outcome = accessor.write(operation.operation(0), ShardAccessor.noSink());
+        accessor.awaitLogSpace(encodeBuffer.bytes() + OVERHEAD_BYTES);
+        OperationOutcome outcome = accessor.write(encodeBuffer.operation(0), ShardAccessor.noSink());
         ErrorCode rejection = outcome.rejection();
         long version = outcome.version();
         accessor.endBatch();
@@ -189,7 +194,7 @@ public final class SystemRecordService implements AutoCloseable {
         if (accessor == null) {
             accessor = node.newAccess();
             access = accessor;
-            node.onSynced(_ -> LockSupport.unpark(awaitingSync));
+            node.onSynced(_ -> LockSupport.unpark(threadAwaitingSync));
         }
         return accessor;
     }
@@ -212,7 +217,7 @@ public final class SystemRecordService implements AutoCloseable {
     }
 
     private void awaitSync(long position) {
-        awaitingSync = Thread.currentThread();
+        threadAwaitingSync = Thread.currentThread();
         try {
             while (position > node.synced()) {
                 node.ensureServing();
@@ -223,7 +228,7 @@ public final class SystemRecordService implements AutoCloseable {
                 LockSupport.parkNanos(this, SYNC_CHECK_NANOS);
             }
         } finally {
-            awaitingSync = null;
+            threadAwaitingSync = null;
         }
     }
 

@@ -77,8 +77,10 @@ public final class TransactionDryRun implements AutoCloseable {
      */
     private final Map<Long, Integer> firstWriterByNameHash = new HashMap<>();
 
+    /** The messages that the transaction would add to each queue, accumulated to check the queue's capacity. */
     private final IdentityHashMap<Queue, PlannedMessages> plannedMessagesByQueue = new IdentityHashMap<>();
-    private final Set<Long> createdRooms = new HashSet<>();
+
+    private final Set<Long> createdRoomHashes = new HashSet<>();
 
     private int commandIndex;
 
@@ -134,9 +136,12 @@ public final class TransactionDryRun implements AutoCloseable {
         }
         boolean isLarge = bytes
                 > Math.min(EncodedOperation.KEY_BYTES_MAX, access.node.engine().valueBytesMax());
+        // Redis's DENYOOM flag marks the commands that can add data.
         boolean addsMessages = command.domain() != PermissionDomain.KV && command.has(RedisCommandFlag.DENYOOM);
         boolean readsEvents =
                 command.domain() == PermissionDomain.STREAM && (!command.writes() || command.returnsData());
+        // Stream reads need a check only if tiered storage (history) is in use, because they may have to load events
+        // from disk.
         return isLarge
                 || addsMessages
                 || LIMIT_PRONE_COMMANDS.contains(command.redisName())
@@ -192,20 +197,21 @@ public final class TransactionDryRun implements AutoCloseable {
      * @throws SynapException if the whole transaction is refused, or must be retried
      */
     public boolean check(CommandSpec command, Runnable handler) {
-        long overcommit = access.transaction.overcommitBytes;
+        long savedOvercommitBytes = access.transaction.overcommitBytes;
         try {
             handler.run();
             return !isDependent;
         } catch (SynapException e) {
-            // A refusal before the first change need not abort the transaction: it becomes its command's reply, and
-            // stops later writes by itself.
+            // A busy shard restarts the whole transaction. A refusal aborts it only if an earlier command may have
+            // changed data; otherwise the real execution returns the refusal as this command's reply and blocks later
+            // writes.
             if (e instanceof ShardBusyException || (followsChange && refusesTransaction(command, e))) {
                 throw e;
             }
             return false;
         } finally {
             // Undo the handler's side effects on the accessor: admitted memory and pending notification state.
-            access.transaction.overcommitBytes = overcommit;
+            access.transaction.overcommitBytes = savedOvercommitBytes;
             access.transaction.notifications.beginCommand();
             access.event(null);
         }
@@ -243,8 +249,8 @@ public final class TransactionDryRun implements AutoCloseable {
      * Records a room that the current command would create, and returns how many the transaction would create so far.
      */
     public int recordCreatedRoom(NativeRange name) {
-        createdRooms.add(hash(name.address(), name.length()));
-        return createdRooms.size();
+        createdRoomHashes.add(hash(name.address(), name.length()));
+        return createdRoomHashes.size();
     }
 
     /**

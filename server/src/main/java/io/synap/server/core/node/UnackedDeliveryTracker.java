@@ -25,7 +25,12 @@ public final class UnackedDeliveryTracker {
     /** An unacknowledged message: its ID and its delivery number. */
     public record Delivery(long id, int number) {}
 
-    /** @param serial the order in which the queue's deliveries were tracked */
+    /**
+     * A tracked delivery.
+     *
+     * @param holder the subscription that received the message
+     * @param serial the position of this delivery in the queue's delivery order
+     */
     private record Entry(Holder holder, Delivery delivery, long serial) {}
 
     /** A point in a queue's delivery order. It covers only the deliveries made before it. */
@@ -38,7 +43,10 @@ public final class UnackedDeliveryTracker {
             this.serial = queue.serial;
         }
 
-        /** Removes the covered deliveries that the outcome has settled, which are its items without an error. */
+        /**
+         * Stops tracking the messages that an operation has settled, unless they were redelivered after this
+         * checkpoint. Each item of the outcome holds a message ID, and an error if that message was not settled.
+         */
         public void removeSettled(OperationOutcome outcome) {
             synchronized (queue) {
                 for (int i = 0; i < outcome.count(); i++) {
@@ -84,7 +92,12 @@ public final class UnackedDeliveryTracker {
         return queue == null ? null : new Checkpoint(queue);
     }
 
-    /** Reports changed leases: the items of the outcome without an error. */
+    /**
+     * Notifies the subscriptions whose leases an operation has changed. Each error-free item of the outcome holds the
+     * ID of such a message.
+     *
+     * @param name the native address of the queue name
+     */
     public void onLeasesExtended(long name, int length, OperationOutcome outcome, long deadlineMillis) {
         QueueDeliveries queue = find(name, length);
         if (queue == null) {
@@ -156,7 +169,7 @@ public final class UnackedDeliveryTracker {
         private final Runnable onCapacity;
         private final LongConsumer onLeaseChanged;
         private final LongObjectHashMap<Delivery> held = new LongObjectHashMap<>();
-        private boolean waiting;
+        private boolean awaitsCapacity;
         private boolean closed;
 
         private Holder(QueueDeliveries queue, Executor loop, Runnable onCapacity, LongConsumer onLeaseChanged) {
@@ -201,8 +214,8 @@ public final class UnackedDeliveryTracker {
          */
         public boolean isFull(int countMax) {
             synchronized (queue) {
-                waiting = held.size() >= countMax;
-                return waiting;
+                awaitsCapacity = held.size() >= countMax;
+                return awaitsCapacity;
             }
         }
 
@@ -226,7 +239,7 @@ public final class UnackedDeliveryTracker {
             // Oldest first, because the messages are requeued in slices, between which other consumers receive.
             unacked.sort(Comparator.comparingLong(Delivery::id));
             synchronized (queue) {
-                waiting = false;
+                awaitsCapacity = false;
                 unacked.forEach(delivery -> queue.entries.remove(scrambledKey(delivery.id)));
                 held.clear();
             }
@@ -236,8 +249,8 @@ public final class UnackedDeliveryTracker {
 
         private void onRemoved(long id) {
             held.remove(scrambledKey(id));
-            if (waiting) {
-                waiting = false;
+            if (awaitsCapacity) {
+                awaitsCapacity = false;
                 loop.execute(onCapacity);
             }
         }

@@ -50,7 +50,7 @@ final class WriteAdmissionControl {
      * The maximum number of eviction rounds for a batch. A round can evict a key that the batch replaces, which
      * increases the batch's growth.
      */
-    private static final int ROUNDS_MAX = 4;
+    private static final int EVICTION_ROUNDS_MAX = 4;
 
     /** The overcommit limit of all transactions together, if nothing can be evicted for them. */
     private static final long OVERCOMMIT_BYTES_MAX = 64L << 20;
@@ -88,7 +88,7 @@ final class WriteAdmissionControl {
     /** The free memory under the limit for everything except keys. */
     private long messagingFreeBytes = Long.MAX_VALUE;
 
-    /** The memory limit at the last {@link #refresh}. */
+    /** The memory limit at the last {@link #refreshFreeBytes}; 0 for no limit. */
     private long maxBytesAtRefresh = -1;
 
     private long refreshedNanos;
@@ -96,7 +96,9 @@ final class WriteAdmissionControl {
     /** The bytes overcommitted since {@link #evictOvercommitted}. */
     private long overcommittedBytes;
 
-    /** See {@link ShardAccessor#useAuditReserve}. */
+    /**
+     * Whether this accessor writes the audit log, and may therefore exceed {@code memory.max} by part of the reserve.
+     */
     boolean usesAuditReserve;
 
     /** The current transaction of its accessor. */
@@ -119,11 +121,11 @@ final class WriteAdmissionControl {
                 || maxBytesAtRefresh != budget.maxBytes()
                 || logCapacity() != LogCapacity.ENOUGH
                 || (maxBytesAtRefresh != 0 && System.nanoTime() - refreshedNanos > READ_INTERVAL_NANOS)) {
-            refresh();
+            refreshFreeBytes();
         }
     }
 
-    private void refresh() {
+    private void refreshFreeBytes() {
         maxBytesAtRefresh = budget.maxBytes();
         refreshedNanos = System.nanoTime();
         if (logCapacity() == LogCapacity.ENOUGH) {
@@ -190,6 +192,8 @@ final class WriteAdmissionControl {
         }
         boolean isKeyWrite = isKeyOperation(operation);
         if (!isKeyWrite) {
+            // Tiered storage can delay or refuse an append while sealing (moving old stream events to disk) lags
+            // behind.
             node.history().admit(operation, access);
         }
         // Internal rooms and queues have their own budget. It may grant an overdraft: bytes by which this write may
@@ -198,7 +202,7 @@ final class WriteAdmissionControl {
                 ? budget.extensions().admit(operation, node, evictor, access)
                 : 0;
         if (!fits(neededBytes, isKeyWrite)) {
-            neededBytes = Math.max(0, growth(operation, access));
+            neededBytes = Math.max(0, exactGrowth(operation, access));
             freeMemoryOrRefuse(
                     neededBytes,
                     usesAuditReserve ? budget.extensions().reserveBytes() / AUDIT_RESERVE_DIVISOR : overdraft,
@@ -213,7 +217,7 @@ final class WriteAdmissionControl {
     /**
      * Admits an atomic batch.
      *
-     * @param condition see {@link OperationBatch#violates}
+     * @param condition IF_ABSENT or IF_PRESENT if the batch runs only when that holds for all its keys; otherwise 0
      */
     void admit(OperationBatch batch, int condition, ShardAccessor access) {
         long neededBytes = 0;
@@ -228,11 +232,11 @@ final class WriteAdmissionControl {
             return;
         }
         if (!fits(neededBytes, isKeyWrite)) {
-            neededBytes = growth(batch, condition, access);
-            for (int round = 0; round < ROUNDS_MAX && !fits(neededBytes, isKeyWrite); round++) {
+            neededBytes = exactBatchGrowth(batch, condition, access);
+            for (int round = 0; round < EVICTION_ROUNDS_MAX && !fits(neededBytes, isKeyWrite); round++) {
                 freeMemoryOrRefuse(
                         neededBytes, /* overdraft= */ 0, isKeyWrite, /* sparedKey= */ 0, /* sparedLength= */ 0, access);
-                neededBytes = growth(batch, condition, access);
+                neededBytes = exactBatchGrowth(batch, condition, access);
             }
         }
         checkDiskAndCharge(neededBytes, batch.bytes());
@@ -260,7 +264,7 @@ final class WriteAdmissionControl {
         if (fits(1, /* isKeyWrite= */ false)) {
             return;
         }
-        refresh();
+        refreshFreeBytes();
         // Refuse if over half of the overcommit limit is used and eviction cannot recover it: either messaging data,
         // which is never evicted, is above its limit, or there are too few evictable keys.
         if (freeBytes != DISK_FULL_MARKER
@@ -274,7 +278,12 @@ final class WriteAdmissionControl {
         }
     }
 
-    /** Admits growth of queues, rooms and topics. */
+    /**
+     * Admits growth of queues, rooms and topics.
+     *
+     * @param bytes the memory growth
+     * @param logBytes the size of the write in the log
+     */
     void admitBytes(long bytes, long logBytes, ShardAccessor access) {
         if (!fits(bytes, /* isKeyWrite= */ false)) {
             freeMemoryOrRefuse(
@@ -293,6 +302,7 @@ final class WriteAdmissionControl {
      * the operation's event count, see {@link GroupMemoryPressure}.
      */
     boolean admitsDelivery(Shard shard, long operation) {
+        // The value 0 means that there is no memory pressure, so the read is not throttled.
         long throttlingPeriod = fits(1, /* isKeyWrite= */ false) && !budget.groupPressure.isActive()
                 ? 0
                 : budget.groupPressure.update(node);
@@ -346,10 +356,11 @@ final class WriteAdmissionControl {
             long sparedKey,
             int sparedLength,
             ShardAccessor access) {
-        refreshUnlessDiskFull();
+        refreshOrThrowIfDiskFull();
         if (node.history().canFreeMemory()) {
             sealFor(neededBytes, overdraft, isKeyWrite, access);
         }
+        // After an overcommit, raise the cached free memory so that the caller sees the write as fitting.
         if (access.isInTransaction() && tryOvercommit(neededBytes, isKeyWrite, access.transaction)) {
             freeBytes = Math.max(freeBytes, neededBytes);
             messagingFreeBytes = Math.max(messagingFreeBytes, neededBytes);
@@ -369,7 +380,7 @@ final class WriteAdmissionControl {
             if (!access.isInTransaction()) {
                 // If the evictable keys are in shards that a script holds, make the command wait instead of refusing
                 // it.
-                evictor.ensureNotHeld(neededBytes - freeBytes);
+                evictor.throwIfScriptBlocksEviction(neededBytes - freeBytes);
             }
             throw LimitHitCounter.MEMORY.recordRefusal(new SynapException(
                     ErrorCode.OUT_OF_MEMORY,
@@ -390,12 +401,12 @@ final class WriteAdmissionControl {
         while (hasSealed && !fits(neededBytes, isKeyWrite)) {
             long missingBytes = neededBytes - (isKeyWrite ? freeBytes : Math.min(freeBytes, messagingFreeBytes));
             hasSealed = node.history().freeMemory(missingBytes, neededBytes > 0 && missingBytes > overdraft, access);
-            refreshUnlessDiskFull();
+            refreshOrThrowIfDiskFull();
         }
     }
 
-    private void refreshUnlessDiskFull() {
-        refresh();
+    private void refreshOrThrowIfDiskFull() {
+        refreshFreeBytes();
         if (freeBytes == DISK_FULL_MARKER) {
             throw LimitHitCounter.DISK.recordRefusal(new SynapException(ErrorCode.DISK_FULL));
         }
@@ -443,12 +454,12 @@ final class WriteAdmissionControl {
         }
         long neededBytes = overcommittedBytes;
         overcommittedBytes = 0;
-        refresh();
+        refreshFreeBytes();
         try {
             if (freeBytes != DISK_FULL_MARKER
                     && node.history()
                             .freeMemory(-Math.min(freeBytes, messagingFreeBytes), /* mayWait= */ false, access)) {
-                refresh();
+                refreshFreeBytes();
             }
             if (freeBytes < 0 && freeBytes != DISK_FULL_MARKER) {
                 // The overcommitted bytes are already stored, so add them back to get the free memory before those
@@ -461,18 +472,18 @@ final class WriteAdmissionControl {
         }
     }
 
-    private long growth(OperationBatch batch, int condition, ShardAccessor access) {
+    private long exactBatchGrowth(OperationBatch batch, int condition, ShardAccessor access) {
         if (batch.violates(condition, access::isPresent)) {
             return 0;
         }
         long growth = 0;
         for (int i = 0; i < batch.count(); i++) {
-            growth += growth(batch.operation(i), access);
+            growth += exactGrowth(batch.operation(i), access);
         }
         return Math.max(0, growth);
     }
 
-    private long growth(long operation, ShardAccessor access) {
+    private long exactGrowth(long operation, ShardAccessor access) {
         Shard shard = node.shardOf(operation);
         access.acquire(shard);
         try {
@@ -540,6 +551,10 @@ final class WriteAdmissionControl {
         };
     }
 
+    /**
+     * Estimates the memory growth of the operation at a native address without locking its shard; 0 if it needs no
+     * memory.
+     */
     private static long estimateBytes(long operation) {
         byte type = EncodedOperation.type(operation);
         return switch (type) {

@@ -99,6 +99,7 @@ public enum KeyspaceEventType {
      * operations.
      */
     public static @Nullable KeyspaceEventType of(long operation) {
+        // An operation stores the ordinal plus 1; the value 0 means that no event type is set.
         int code = EncodedOperation.event(operation);
         if (code != 0) {
             return ALL[code - 1];

@@ -24,14 +24,15 @@ import org.jspecify.annotations.Nullable;
  * Applies operations to shards, and records the keyspace notifications that they cause. While notifications are
  * disabled, it just applies the operations. Confined to the thread of its accessor; the caller has locked the shards.
  *
- * <p>Events, their names and their order are those of Redis 7.0. An operation on many events of a room causes one
- * notification.
+ * <p>Events, their names and their order are those of Redis 7.0. An operation on many entries of a room (stream) causes
+ * one notification. Operations are passed as native addresses. The SHARED_ operation types belong to stream consumer
+ * groups, and ADVANCE is active expiry.
  */
 public final class KeyspaceNotificationRecorder {
     private final KeyspaceNotificationQueue notifications;
     private final List<KeyspaceNotification> buffered = new ArrayList<>();
-    private final OperationBodyReader body = new OperationBodyReader();
-    private final ExpiredKeys expired = new ExpiredKeys();
+    private final OperationBodyReader bodyReader = new OperationBodyReader();
+    private final ExpiredKeys expiredKeySink = new ExpiredKeys();
     private final OperationOutcome replayOutcome = new OperationOutcome();
     private long bufferedBytes;
     private boolean needsWake;
@@ -60,7 +61,7 @@ public final class KeyspaceNotificationRecorder {
         this.notifications = notifications;
     }
 
-    /** As {@link Shard#apply}; {@link #commit} follows. */
+    /** Applies an operation to the shard, and buffers its notifications until {@link #commit}. */
     public void apply(Shard shard, long operation, long now, OperationOutcome outcome, OperationResultSink sink) {
         enabledFlags = notifications.enabledFlags();
         if (enabledFlags == 0) {
@@ -70,7 +71,11 @@ public final class KeyspaceNotificationRecorder {
         }
     }
 
-    /** Applies a record that the primary has logged, as {@link Shard#replay}; {@link #commit} follows. */
+    /**
+     * Applies a record that the primary has logged, and buffers its notifications until {@link #commit}.
+     *
+     * @param advanceSink receives the entries that expiry operations remove
+     */
     public void replay(WalRecordBuilder record, IntFunction<Shard> shards, OperationResultSink advanceSink) {
         enabledFlags = notifications.enabledFlags();
         for (int i = 0; i < record.count(); i++) {
@@ -82,7 +87,7 @@ public final class KeyspaceNotificationRecorder {
                 continue;
             }
             capturePriorState(shard, operation, record.time());
-            OperationResultSink sink = isAdvance(operation) ? expired.delegateTo(baseSink) : baseSink;
+            OperationResultSink sink = isAdvance(operation) ? expiredKeySink.delegateTo(baseSink) : baseSink;
             shard.replay(record.sequence(i), record.time(), operation, replayOutcome, sink);
             recordEvents(shard, operation, replayOutcome);
         }
@@ -149,7 +154,7 @@ public final class KeyspaceNotificationRecorder {
     private void applyAndRecord(
             Shard shard, long operation, long now, OperationOutcome outcome, OperationResultSink sink) {
         capturePriorState(shard, operation, now);
-        shard.apply(operation, now, outcome, isAdvance(operation) ? expired.delegateTo(sink) : sink);
+        shard.apply(operation, now, outcome, isAdvance(operation) ? expiredKeySink.delegateTo(sink) : sink);
         recordEvents(shard, operation, outcome);
     }
 
@@ -199,8 +204,8 @@ public final class KeyspaceNotificationRecorder {
         if (groups == null) {
             return 0;
         }
-        long name = body.of(operation).bytes();
-        SharedConsumerGroup group = groups.find(name, body.bytesLength());
+        long name = bodyReader.of(operation).bytes();
+        SharedConsumerGroup group = groups.find(name, bodyReader.bytesLength());
         return group == null ? 0 : group.consumerCount();
     }
 
@@ -229,7 +234,7 @@ public final class KeyspaceNotificationRecorder {
         switch (type) {
             case OperationType.SET -> recordSet(operation);
             case OperationType.DELETE ->
-                add(
+                bufferEvent(
                         EncodedOperation.has(operation, OperationFlags.EVICTED)
                                 ? KeyspaceEventType.EVICTED
                                 : KeyspaceEventType.DEL);
@@ -245,22 +250,22 @@ public final class KeyspaceNotificationRecorder {
 
     private void recordMiss(Shard shard) {
         if (room(shard) == null) {
-            add(KeyspaceEventType.KEYMISS);
+            bufferEvent(KeyspaceEventType.KEYMISS);
         }
     }
 
     private void recordChange(KeyspaceEventType event) {
         recordKeyCreated();
-        add(event);
+        bufferEvent(event);
     }
 
     /** Records NEW for a created key, preceded by EXPIRED if it replaces an expired key. */
     private void recordKeyCreated() {
         if (wasExpired) {
-            add(KeyspaceEventType.EXPIRED);
+            bufferEvent(KeyspaceEventType.EXPIRED);
         }
         if (!existed) {
-            add(KeyspaceEventType.NEW);
+            bufferEvent(KeyspaceEventType.NEW);
         }
     }
 
@@ -274,13 +279,13 @@ public final class KeyspaceNotificationRecorder {
                 existed = false;
                 recordKeyCreated();
                 if (event == KeyspaceEventType.COPY_TO || event == KeyspaceEventType.RESTORE) {
-                    add(event);
+                    bufferEvent(event);
                 } else {
                     destinationEvent = notification(event);
                 }
             }
             case RENAME_FROM, MOVE_FROM -> {
-                add(event);
+                bufferEvent(event);
                 if (destinationEvent != null) {
                     buffered.add(destinationEvent);
                     destinationEvent = null;
@@ -295,7 +300,7 @@ public final class KeyspaceNotificationRecorder {
                     recordChange(event);
                 }
                 if (emptied) {
-                    add(KeyspaceEventType.DEL);
+                    bufferEvent(KeyspaceEventType.DEL);
                 }
             }
         }
@@ -304,16 +309,16 @@ public final class KeyspaceNotificationRecorder {
     private void recordSet(long operation) {
         recordChange(KeyspaceEventType.SET);
         if (EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
-            add(KeyspaceEventType.EXPIRE);
+            bufferEvent(KeyspaceEventType.EXPIRE);
         }
     }
 
     private void recordExpire(long operation, OperationOutcome outcome) {
         if (!EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
-            add(KeyspaceEventType.PERSIST);
+            bufferEvent(KeyspaceEventType.PERSIST);
         } else {
             // Version 0 means that the deadline was in the past, so the key was deleted.
-            add(outcome.version() == 0 ? KeyspaceEventType.DEL : KeyspaceEventType.EXPIRE);
+            bufferEvent(outcome.version() == 0 ? KeyspaceEventType.DEL : KeyspaceEventType.EXPIRE);
         }
     }
 
@@ -323,33 +328,33 @@ public final class KeyspaceNotificationRecorder {
         }
         switch (type) {
             case OperationType.ROOM_CONFIGURE -> recordRoomCreated();
-            case OperationType.ROOM_DELETE -> add(KeyspaceEventType.DEL);
-            case OperationType.ROOM_EXPIRED -> add(KeyspaceEventType.EXPIRED);
+            case OperationType.ROOM_DELETE -> bufferEvent(KeyspaceEventType.DEL);
+            case OperationType.ROOM_EXPIRED -> bufferEvent(KeyspaceEventType.EXPIRED);
             case OperationType.ROOM_APPEND -> {
                 recordRoomCreated();
-                add(KeyspaceEventType.XADD);
+                bufferEvent(KeyspaceEventType.XADD);
                 // The outcome's number is the count of events that the append has trimmed.
                 if (outcome.number() > 0) {
-                    add(KeyspaceEventType.XTRIM);
+                    bufferEvent(KeyspaceEventType.XTRIM);
                 }
             }
-            case OperationType.ROOM_TRIM -> add(KeyspaceEventType.XTRIM);
-            case OperationType.ROOM_REMOVE -> add(KeyspaceEventType.XDEL);
-            case OperationType.ROOM_SET_ID -> add(KeyspaceEventType.XSETID);
+            case OperationType.ROOM_TRIM -> bufferEvent(KeyspaceEventType.XTRIM);
+            case OperationType.ROOM_REMOVE -> bufferEvent(KeyspaceEventType.XDEL);
+            case OperationType.ROOM_SET_ID -> bufferEvent(KeyspaceEventType.XSETID);
             case OperationType.SHARED_CREATE -> {
                 recordRoomCreated();
-                add(KeyspaceEventType.XGROUP_CREATE);
+                bufferEvent(KeyspaceEventType.XGROUP_CREATE);
             }
-            case OperationType.SHARED_SET_POSITION -> add(KeyspaceEventType.XGROUP_SETID);
-            case OperationType.SHARED_DELETE -> add(KeyspaceEventType.XGROUP_DESTROY);
-            case OperationType.SHARED_CREATE_CONSUMER -> add(KeyspaceEventType.XGROUP_CREATECONSUMER);
+            case OperationType.SHARED_SET_POSITION -> bufferEvent(KeyspaceEventType.XGROUP_SETID);
+            case OperationType.SHARED_DELETE -> bufferEvent(KeyspaceEventType.XGROUP_DESTROY);
+            case OperationType.SHARED_CREATE_CONSUMER -> bufferEvent(KeyspaceEventType.XGROUP_CREATECONSUMER);
             case OperationType.SHARED_DELETE_CONSUMER -> recordConsumerDeleted(outcome);
             case OperationType.SHARED_READ,
                     OperationType.SHARED_REREAD,
                     OperationType.SHARED_CLAIM,
                     OperationType.SHARED_AUTO_CLAIM -> {
                 if (consumerCount(shard, operation) > consumersBefore) {
-                    add(KeyspaceEventType.XGROUP_CREATECONSUMER);
+                    bufferEvent(KeyspaceEventType.XGROUP_CREATECONSUMER);
                 }
             }
             default -> {}
@@ -358,7 +363,7 @@ public final class KeyspaceNotificationRecorder {
 
     private void recordRoomCreated() {
         if (!existed) {
-            add(KeyspaceEventType.NEW);
+            bufferEvent(KeyspaceEventType.NEW);
         }
     }
 
@@ -368,11 +373,11 @@ public final class KeyspaceNotificationRecorder {
      */
     private void recordConsumerDeleted(OperationOutcome outcome) {
         if (outcome.itemNumber(0) == 0) {
-            add(KeyspaceEventType.XGROUP_DELCONSUMER);
+            bufferEvent(KeyspaceEventType.XGROUP_DELCONSUMER);
         }
     }
 
-    private void add(KeyspaceEventType event) {
+    private void bufferEvent(KeyspaceEventType event) {
         KeyspaceNotification notification = notification(event);
         if (notification == null) {
             return;
@@ -414,16 +419,16 @@ public final class KeyspaceNotificationRecorder {
         @Override
         public void value(long entry) {
             setKey(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
-            add(KeyspaceEventType.EXPIRED);
+            bufferEvent(KeyspaceEventType.EXPIRED);
             next.value(entry);
         }
 
         @Override
         public void fieldsExpired(long entry, boolean removesKey) {
             setKey(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
-            add(KeyspaceEventType.HEXPIRED);
+            bufferEvent(KeyspaceEventType.HEXPIRED);
             if (removesKey) {
-                add(KeyspaceEventType.DEL);
+                bufferEvent(KeyspaceEventType.DEL);
             }
             next.fieldsExpired(entry, removesKey);
         }

@@ -35,7 +35,7 @@ public final class CustomMetrics {
 
     private static final String TOTAL = "_total";
     /** The suffixes that Prometheus and OpenMetrics reserve. */
-    private static final Pattern RESERVED = Pattern.compile(".*_(total|count|sum|bucket|created)");
+    private static final Pattern RESERVED_SUFFIX = Pattern.compile(".*_(total|count|sum|bucket|created)");
 
     private static final Pattern LABEL = Pattern.compile("(?!(le|quantile)$)[a-z][a-z0-9_]{0,31}");
     private static final Pattern LABEL_VALUE = Pattern.compile("[^\\p{Cc}\\p{Cs}]{0,100}");
@@ -57,7 +57,10 @@ public final class CustomMetrics {
             Map<String, String> labels,
             List<Double> values) {}
 
-    /** A metric at one moment. The value of a counter or a gauge is the sum of its series. Immutable. */
+    /**
+     * An immutable snapshot of a metric. Every series is stored as a histogram; for a counter or gauge it has no bucket
+     * bounds, and its sum is the value.
+     */
     public record Metric(
             String name, String type, String help, Map<SortedMap<String, String>, HistogramSnapshot> series) {
         /** The milliseconds of one unit; 0 unless it is a histogram of durations. */
@@ -108,7 +111,7 @@ public final class CustomMetrics {
         SortedMap<String, String> labels = labels(change.labels());
         double[] values = array(change.values());
         synchronized (this) {
-            Entry entry = entry(change, metrics.get(change.name()));
+            Entry entry = validateOrCreateEntry(change, metrics.get(change.name()));
             HistogramSnapshot before = entry.series.get(labels);
             if (before == null) {
                 if (seriesCount >= seriesMax) {
@@ -125,7 +128,7 @@ public final class CustomMetrics {
         }
     }
 
-    private Entry entry(Change change, @Nullable Entry existing) {
+    private Entry validateOrCreateEntry(Change change, @Nullable Entry existing) {
         if (existing != null) {
             if (!existing.type.equals(change.type())) {
                 throw invalid(change.name() + " is a " + existing.type + "; delete it to change its type");
@@ -169,7 +172,7 @@ public final class CustomMetrics {
         if (isCounter && !name.endsWith(TOTAL)) {
             throw invalid("the name of a counter ends with _total, as in " + name + TOTAL);
         }
-        if (RESERVED.matcher(isCounter ? withoutTotal(name) : name).matches()) {
+        if (RESERVED_SUFFIX.matcher(isCounter ? withoutTotal(name) : name).matches()) {
             throw invalid("_total is only for the end of a counter, and Prometheus reserves _count, _sum, _bucket and"
                     + " _created");
         }

@@ -129,41 +129,50 @@ final class PerformanceAssessment {
             String name, PerformanceSampleWindow.Durations durations, LatencyBaselines.@Nullable Baseline baseline) {
         long count = durations.values().count();
         double mean = durations.meanMillis();
-        Double change = null;
+        Double changePercent = null;
         String level = OK;
         if (baseline != null) {
-            change = roundToHundredths(100 * (mean / baseline.meanMs() - 1));
+            changePercent = roundToHundredths(100 * (mean / baseline.meanMs() - 1));
             // A regression needs enough samples, and a minimum absolute slowdown in microseconds.
             if (count >= config.samplesMin() && (mean - baseline.meanMs()) * 1000 >= config.floorMicros()) {
                 level = checkRegression(
                         name,
-                        change,
-                        name + " takes " + text(mean) + " ms, " + text(change) + " % more than its baseline of "
+                        changePercent,
+                        name + " takes " + text(mean) + " ms, " + text(changePercent) + " % more than its baseline of "
                                 + text(baseline.meanMs()) + " ms");
             }
         }
         operations.add(new Operation(
                 name,
                 count,
-                rounded(window.perSecond(count)),
-                rounded(mean),
-                rounded(durations.quantileMillis(0.5)),
-                rounded(durations.quantileMillis(0.95)),
-                rounded(durations.quantileMillis(0.99)),
+                roundToFourDigits(window.perSecond(count)),
+                roundToFourDigits(mean),
+                roundToFourDigits(durations.quantileMillis(0.5)),
+                roundToFourDigits(durations.quantileMillis(0.95)),
+                roundToFourDigits(durations.quantileMillis(0.99)),
                 baseline == null ? null : baseline.meanMs(),
-                change,
+                changePercent,
                 level));
     }
 
-    private String checkRegression(String name, double change, String summary) {
+    /**
+     * Returns the level of an operation's slowdown against its baseline, and adds a finding for the highest threshold
+     * that it exceeds.
+     */
+    private String checkRegression(String name, double changePercent, String summary) {
         List<Integer> thresholds = List.of(config.warningPercent(), config.errorPercent(), config.criticalPercent());
         SortedMap<String, String> labels = new TreeMap<>(Map.of("metric", REGRESSION, "operation", name));
-        evaluated.add(new Metric(REGRESSION, labels, change, config.warningPercent(), summary));
-        for (int step = thresholds.size(); step > 0; step--) {
-            if (change > thresholds.get(step - 1)) {
-                findings.add(
-                        new Finding(REGRESSION, name, LEVELS.get(step), change, thresholds.get(step - 1), summary));
-                return LEVELS.get(step);
+        evaluated.add(new Metric(REGRESSION, labels, changePercent, config.warningPercent(), summary));
+        for (int levelIndex = thresholds.size(); levelIndex > 0; levelIndex--) {
+            if (changePercent > thresholds.get(levelIndex - 1)) {
+                findings.add(new Finding(
+                        REGRESSION,
+                        name,
+                        LEVELS.get(levelIndex),
+                        changePercent,
+                        thresholds.get(levelIndex - 1),
+                        summary));
+                return LEVELS.get(levelIndex);
             }
         }
         return OK;
@@ -198,12 +207,12 @@ final class PerformanceAssessment {
     }
 
     /** Rounds to four significant digits, or to an integer from 1000 upwards. */
-    static double rounded(double value) {
+    static double roundToFourDigits(double value) {
         return Math.abs(value) >= 1000 ? Math.rint(value) : new BigDecimal(value, DIGITS).doubleValue();
     }
 
     private static String text(double value) {
-        return plain(BigDecimal.valueOf(rounded(value)));
+        return plain(BigDecimal.valueOf(roundToFourDigits(value)));
     }
 
     private static String plain(BigDecimal value) {

@@ -24,7 +24,7 @@ public final class PerformanceHtmlReport {
     public static final String POLICY = "default-src 'none'; style-src " + Sha256.cspSource(STYLE)
             + "; img-src data:; base-uri 'none'; form-action 'none'";
 
-    private static final Map<String, String> RESOURCES = Map.of(
+    private static final Map<String, String> RESOURCE_TITLES = Map.of(
             "cpu", "Processors",
             "event_loop", "Busiest event loop",
             "memory", "Memory",
@@ -84,7 +84,7 @@ public final class PerformanceHtmlReport {
             html.add(
                     "<div class=\"{}\"><dt>{}</dt><dd class=\"value\">{} %</dd><dd>{}</dd></div>",
                     text(resource, "level"),
-                    RESOURCES.getOrDefault(text(resource, "name"), text(resource, "name")),
+                    RESOURCE_TITLES.getOrDefault(text(resource, "name"), text(resource, "name")),
                     String.format(Locale.ROOT, "%.1f", resource.path("percent").asDouble()),
                     threshold.isEmpty() ? "no threshold" : "threshold " + threshold + " %");
         }
@@ -103,7 +103,7 @@ public final class PerformanceHtmlReport {
         appendChart(points, "Requests a second", "requests_per_second");
         for (JsonNode resource : report.path("resources")) {
             String name = text(resource, "name");
-            appendChart(points, RESOURCES.getOrDefault(name, name) + " in %", name + "_percent");
+            appendChart(points, RESOURCE_TITLES.getOrDefault(name, name) + " in %", name + "_percent");
         }
         html.add("</div></section>");
     }
@@ -113,12 +113,13 @@ public final class PerformanceHtmlReport {
                 .mapToDouble(point -> point.path(field).asDouble())
                 .max()
                 .orElse(0);
-        double top = field.endsWith("_percent") ? 100 : Math.max(1, highest);
+        double axisMax = field.endsWith("_percent") ? 100 : Math.max(1, highest);
         StringBuilder line = new StringBuilder();
         for (int i = 0; i < points.size(); i++) {
+            // The chart is 1000 units high, and the y axis of SVG points downwards.
             line.append(i)
                     .append(',')
-                    .append(Math.round(1000 * (1 - points.get(i).path(field).asDouble() / top)))
+                    .append(Math.round(1000 * (1 - points.get(i).path(field).asDouble() / axisMax)))
                     .append(' ');
         }
         html.add(

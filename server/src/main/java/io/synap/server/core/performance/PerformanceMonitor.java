@@ -62,7 +62,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     private final boolean enabled;
     private final PerformanceProbe probe;
     private final Clock clock;
-    private final Consumer<List<FiringAlert>> alerts;
+    private final Consumer<List<FiringAlert>> alertListener;
     private final LatencyBaselines baselines;
     private final CustomMetrics custom;
     private final Semaphore permits = new Semaphore(REQUESTS_MAX);
@@ -75,12 +75,14 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     private final Deque<PerformanceSampleWindow.Sample> samples =
             new ArrayDeque<>(List.of(PerformanceSampleWindow.Sample.START));
     private final Deque<Point> history = new ArrayDeque<>();
+
+    /** Whether the last sample failed, so that only the first of consecutive failures is logged. */
     private boolean isFailing;
 
     /**
      * Creates the monitor; sampling begins with {@link #start}.
      *
-     * @param alerts receives the alerts that rules on this monitor have fired; it must not block
+     * @param alertListener receives the alerts that rules on this monitor have fired; it must not block
      */
     public PerformanceMonitor(
             PerformanceConfig config,
@@ -88,12 +90,12 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
             PerformanceProbe probe,
             SystemRecordService records,
             Clock clock,
-            Consumer<List<FiringAlert>> alerts) {
+            Consumer<List<FiringAlert>> alertListener) {
         this.config = config;
         this.enabled = enabled;
         this.probe = probe;
         this.clock = clock;
-        this.alerts = alerts;
+        this.alertListener = alertListener;
         this.baselines = new LatencyBaselines(config, records);
         this.custom = new CustomMetrics(config.customSeriesMax());
     }
@@ -103,25 +105,26 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
      */
     public void start() {
         if (enabled) {
-            long step = TimeUnit.SECONDS.toMillis(config.windowSeconds()) / SAMPLES_PER_WINDOW;
-            var _ = executor.scheduleWithFixedDelay(this::sample, step, step, TimeUnit.MILLISECONDS);
+            long intervalMillis = TimeUnit.SECONDS.toMillis(config.windowSeconds()) / SAMPLES_PER_WINDOW;
+            var _ = executor.scheduleWithFixedDelay(
+                    this::sample, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
         }
     }
 
     synchronized void sample() {
         try {
-            PerformanceSampleWindow step = new PerformanceSampleWindow(samples.getLast(), read());
-            PerformanceProbe.Reading reading = step.to().server();
-            samples.add(step.to());
+            PerformanceSampleWindow interval = new PerformanceSampleWindow(samples.getLast(), takeSample());
+            PerformanceProbe.Reading reading = interval.to().server();
+            samples.add(interval.to());
             history.add(new Point(
-                    step.to().millis(),
-                    PerformanceAssessment.rounded(step.perSecond(step.requests())),
-                    PerformanceAssessment.roundToHundredths(step.cpuPercent()),
-                    PerformanceAssessment.roundToHundredths(step.loopPercent()),
+                    interval.to().millis(),
+                    PerformanceAssessment.roundToFourDigits(interval.perSecond(interval.requests())),
+                    PerformanceAssessment.roundToHundredths(interval.cpuPercent()),
+                    PerformanceAssessment.roundToHundredths(interval.loopPercent()),
                     PerformanceAssessment.roundToHundredths(reading.memory().percent()),
                     PerformanceAssessment.roundToHundredths(reading.data().percent()),
                     PerformanceAssessment.roundToHundredths(reading.disk().percent()),
-                    PerformanceAssessment.roundToHundredths(step.errorPercent())));
+                    PerformanceAssessment.roundToHundredths(interval.errorPercent())));
             isFailing = false;
         } catch (RuntimeException e) {
             if (!isFailing && !executor.isShutdown()) {
@@ -137,13 +140,13 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
         }
     }
 
-    private PerformanceSampleWindow.Sample read() {
+    private PerformanceSampleWindow.Sample takeSample() {
         return new PerformanceSampleWindow.Sample(clock.millis(), probe.read(), custom.all());
     }
 
     private synchronized PerformanceSampleWindow window() {
         ensureEnabled();
-        return new PerformanceSampleWindow(samples.getFirst(), read());
+        return new PerformanceSampleWindow(samples.getFirst(), takeSample());
     }
 
     private PerformanceAssessment assess() {
@@ -156,7 +159,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
         return List.copyOf(history);
     }
 
-    /** @throws SynapException NOT_SUPPORTED */
+    /** Returns the metrics that clients record. @throws SynapException NOT_SUPPORTED if metrics are disabled */
     public CustomMetrics custom() {
         ensureEnabled();
         return custom;
@@ -169,10 +172,10 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
 
     @Override
     public void onAlertsFiring(List<FiringAlert> report) {
-        alerts.accept(report);
+        alertListener.accept(report);
     }
 
-    /** The finding count by metric. Not for event loops. */
+    /** Returns the number of findings (threshold violations) by metric. Must not be called on an event loop. */
     public Map<String, Long> findings() {
         return assess().findings.stream()
                 .collect(Collectors.groupingBy(PerformanceAssessment.Finding::metric, Collectors.counting()));
@@ -249,7 +252,8 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
         commonFields.put("time_ms", window.to().millis());
         commonFields.put("window_ms", window.millis());
         commonFields.put("requests", window.requests());
-        commonFields.put("requests_per_second", PerformanceAssessment.rounded(window.perSecond(window.requests())));
+        commonFields.put(
+                "requests_per_second", PerformanceAssessment.roundToFourDigits(window.perSecond(window.requests())));
         commonFields.put("faults", window.faults());
         return commonFields;
     }
@@ -290,7 +294,11 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
                 () -> Map.of("baselines", baselines.all(custom.all()).values()));
     }
 
-    /** @throws SynapException INVALID_ARGUMENT */
+    /**
+     * Sets the baseline of an operation: the expected mean latency against which regressions are detected.
+     *
+     * @throws SynapException INVALID_ARGUMENT
+     */
     public CompletionStage<Map<String, Object>> setBaseline(String operation, double meanMillis) {
         checkOperation(operation);
         if (!(meanMillis >= BASELINE_MILLIS_MIN && meanMillis <= BASELINE_MILLIS_MAX)) {
@@ -320,7 +328,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
                             entry.getKey(),
                             Math.max(
                                     BASELINE_MILLIS_MIN,
-                                    PerformanceAssessment.rounded(
+                                    PerformanceAssessment.roundToFourDigits(
                                             entry.getValue().meanMillis())),
                             "captured"))
                     .toList();
@@ -330,7 +338,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
         });
     }
 
-    /** @param operation null for all */
+    /** Removes stored baselines. @param operation the operation whose baseline is removed; null for all */
     public CompletionStage<Map<String, Object>> resetBaselines(@Nullable String operation) {
         return submit(() -> baselines
                 .change(stored -> stored.keySet().removeIf(name -> operation == null || operation.equals(name)))

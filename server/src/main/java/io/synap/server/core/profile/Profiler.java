@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One recording of this process, on a thread of its own. Thread-safe. Java Flight Recorder is started by the first recording, and
- * belongs to the process, so there is one recording at a time in all of it.
+ * Records one CPU or allocation profile of this process with Java Flight Recorder (JFR), on a dedicated thread.
+ * Thread-safe. JFR is process-wide, so only one recording can run at a time.
  */
 public final class Profiler {
     public static final long DURATION_MILLIS_MIN = 100;
@@ -51,11 +51,11 @@ public final class Profiler {
 
     private final JfrSampleType sampleType;
     private final Duration duration;
-    private final boolean withCollapsed;
+    private final boolean includeCollapsedStacks;
     private final CountDownLatch cancelled = new CountDownLatch(1);
 
     /** @throws SynapException INVALID_ARGUMENT unless the event is cpu, java or alloc */
-    public Profiler(String event, Duration duration, boolean withCollapsed) {
+    public Profiler(String event, Duration duration, boolean includeCollapsedStacks) {
         this.sampleType = switch (event) {
             case "cpu" -> JfrSampleType.ofCpu();
             case "java" -> JfrSampleType.EXECUTION;
@@ -63,7 +63,7 @@ public final class Profiler {
             default -> throw new SynapException(ErrorCode.INVALID_ARGUMENT, "'event' must be cpu, java or alloc");
         };
         this.duration = duration;
-        this.withCollapsed = withCollapsed;
+        this.includeCollapsedStacks = includeCollapsedStacks;
     }
 
     /**
@@ -115,7 +115,9 @@ public final class Profiler {
             }
             RecordedProfile profile = new RecordedProfile(sampleType);
             profile.read(file);
-            return profile.json(start, recorded, withCollapsed).toString().getBytes(StandardCharsets.UTF_8);
+            return profile.json(start, recorded, includeCollapsedStacks)
+                    .toString()
+                    .getBytes(StandardCharsets.UTF_8);
         } finally {
             Files.delete(file);
         }
@@ -136,7 +138,7 @@ public final class Profiler {
         int cores = Runtime.getRuntime().availableProcessors();
         long intervalMillis = Math.max(INTERVAL_MILLIS_MIN, Math.ceilDiv(1000 * cores, CHUNK_SAMPLES_MAX));
         // The time in which a chunk reaches its sample limit at the highest sampling rate.
-        Duration chunk = Duration.ofMillis(
+        Duration chunkDuration = Duration.ofMillis(
                 sampleType == JfrSampleType.ALLOCATION
                         ? 1000L * CHUNK_SAMPLES_MAX / ALLOCATIONS_PER_SECOND
                         : CHUNK_SAMPLES_MAX * intervalMillis / cores);
@@ -145,7 +147,7 @@ public final class Profiler {
         recording.start();
         LOG.info("recording a profile for {} ms", duration.toMillis());
         long end = System.nanoTime() + duration.toNanos();
-        while (!cancelled.await(Math.min(chunk.toNanos(), end - System.nanoTime()), TimeUnit.NANOSECONDS)
+        while (!cancelled.await(Math.min(chunkDuration.toNanos(), end - System.nanoTime()), TimeUnit.NANOSECONDS)
                 && end - System.nanoTime() > 0
                 && recording.getSize() < FILE_BYTES_MAX) {
             // Taking a snapshot makes JFR start another chunk.

@@ -24,13 +24,15 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 final class ClusterBucket {
-    /** Covers the report interval and the jitter of reports. */
+    /** The headroom in milliseconds of refill. It covers the report interval plus jitter. */
     private static final long HEADROOM_MILLIS = 250;
 
     /** The base limit of a negative balance, in milliseconds of refill. */
     private static final long DEBT_MILLIS = 1_000;
 
+    /** Owns the buckets of all clients, and collects their usage for the reports to other nodes. */
     private final QuotaLedger ledger;
+
     private final long clientId;
     private final long capacity;
     private final Bucket tokens;
@@ -41,6 +43,7 @@ final class ClusterBucket {
      */
     private @Nullable Bucket guaranteedShare;
 
+    /** The node count for which {@link #guaranteedShare} was created. */
     private int shareNodes;
 
     /** The tokens spent on this node since the last report. Negative after a refund of reported tokens. */
@@ -96,7 +99,9 @@ final class ClusterBucket {
         }
     }
 
-    /** Returns whether this is the first change since the last report. */
+    /**
+     * Adds tokens to the usage for the next report, and returns whether this is the first change since the last report.
+     */
     private boolean addUnreported(long spent) {
         boolean isFirstUnreportedChange = !awaitsReport;
         unreported += spent;
@@ -104,6 +109,10 @@ final class ClusterBucket {
         return isFirstUnreportedChange;
     }
 
+    /**
+     * Returns the bucket of the guaranteed share, and recreates it when the node count changes. Its capacity is at
+     * least the cost of the most expensive request.
+     */
     private Bucket guaranteedShare() {
         int nodes = ledger.otherNodes() + 1;
         if (guaranteedShare == null || nodes != shareNodes) {

@@ -61,7 +61,7 @@ public final class EffectivePermissions {
      */
     public static final String AUDIT_PREFIX = "synap-audit";
 
-    private static final byte[] AUDIT_ROOMS = AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] AUDIT_PREFIX_BYTES = AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);
 
     private static final byte[] INTERNAL_PREFIX = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
 
@@ -70,10 +70,10 @@ public final class EffectivePermissions {
             .map(name -> name.getBytes(StandardCharsets.UTF_8))
             .toArray(byte[][]::new);
 
-    private static final byte[] JOB_QUEUES = JobStorageNames.PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] JOB_QUEUE_PREFIX = JobStorageNames.PREFIX.getBytes(StandardCharsets.UTF_8);
 
-    private static final int DOMAINS = PermissionDomain.values().length;
-    private static final int PERMISSIONS = Permission.values().length;
+    private static final int DOMAIN_COUNT = PermissionDomain.values().length;
+    private static final int PERMISSION_COUNT = Permission.values().length;
     private static final int NAME_SHOWN_MAX = 128;
 
     /** Every permission on everything. */
@@ -91,25 +91,25 @@ public final class EffectivePermissions {
      * The audit room, which is hidden from this client. Empty if internal names are not protected at all, as for an
      * administrator.
      */
-    private final String hiddenRoom;
+    private final String hiddenAuditRoom;
 
-    private final byte[] hiddenName;
+    private final byte[] hiddenAuditRoomBytes;
     /** For each domain and permission, the patterns of names. */
-    private final Glob[][] patterns = new Glob[DOMAINS * PERMISSIONS][];
+    private final Glob[][] patterns = new Glob[DOMAIN_COUNT * PERMISSION_COUNT][];
     /**
      * The patterns that give access to internal rooms and queues: those that start with the reserved prefix, or all
      * patterns of an administrator.
      */
-    private final Glob[][] explicitPatterns = new Glob[DOMAINS * PERMISSIONS][];
+    private final Glob[][] explicitPatterns = new Glob[DOMAIN_COUNT * PERMISSION_COUNT][];
 
     /** For each domain and permission, whether every name is allowed. */
-    private final boolean[] allowsAllNames = new boolean[DOMAINS * PERMISSIONS];
+    private final boolean[] allowsAllNames = new boolean[DOMAIN_COUNT * PERMISSION_COUNT];
 
     private final boolean unlimited;
     private final boolean deniesDangerous;
 
     /** The namespace guard; null if no namespace restricts these permissions. */
-    private final @Nullable Guard guard;
+    private final @Nullable NamespaceGuard guard;
 
     /**
      * Excludes the names that namespaces guard, unless the client is a backend for them.
@@ -117,7 +117,7 @@ public final class EffectivePermissions {
      * @param granted the permissions without the guard
      * @param mayBeBackend whether the client has a server account, which a backend needs
      */
-    private record Guard(NamespaceResolver namespaces, EffectivePermissions granted, boolean mayBeBackend) {
+    private record NamespaceGuard(NamespaceResolver namespaces, EffectivePermissions granted, boolean mayBeBackend) {
         boolean appliesToPermission(PermissionDomain domain, Permission permission) {
             return namespaces.guards(domain, permission) && !isBackend(domain, "*");
         }
@@ -134,27 +134,28 @@ public final class EffectivePermissions {
         }
 
         boolean excludes(PermissionDomain domain, Permission permission, String pattern) {
+            // The third argument is the literal prefix of the pattern, up to its first wildcard.
             return namespaces.guards(permission, pattern, WILDCARDS.split(pattern, 2)[0])
                     && !isBackend(domain, pattern);
         }
     }
 
     /** For each domain and permission, the guard if it can exclude a name. */
-    private final @Nullable Guard[] guards = new Guard[DOMAINS * PERMISSIONS];
+    private final @Nullable NamespaceGuard[] guards = new NamespaceGuard[DOMAIN_COUNT * PERMISSION_COUNT];
 
     private EffectivePermissions(
             List<PermissionGrant> grants,
             String user,
             @Nullable EffectivePermissions upperBound,
-            String hiddenRoom,
-            @Nullable Guard guard) {
+            String hiddenAuditRoom,
+            @Nullable NamespaceGuard guard) {
         this.guard = guard;
-        this.hiddenRoom = hiddenRoom;
-        this.hiddenName = hiddenRoom.getBytes(StandardCharsets.UTF_8);
+        this.hiddenAuditRoom = hiddenAuditRoom;
+        this.hiddenAuditRoomBytes = hiddenAuditRoom.getBytes(StandardCharsets.UTF_8);
         this.grants = grants;
         this.user = user;
         this.upperBound = upperBound;
-        boolean all = true;
+        boolean allowsEverything = true;
         deniesDangerous = grants.stream().anyMatch(PermissionGrant::deniesDangerous)
                 || (upperBound != null && upperBound.deniesDangerous);
         boolean isAdmin = !deniesDangerous
@@ -189,13 +190,18 @@ public final class EffectivePermissions {
                 allowsAllNames[index] &= guards[index] == null;
                 patterns[index] = globs.toArray(new Glob[0]);
                 explicitPatterns[index] = explicitGlobs.toArray(new Glob[0]);
-                all &= allowsAllNames[index];
+                allowsEverything &= allowsAllNames[index];
             }
         }
-        unlimited = all;
+        unlimited = allowsEverything;
     }
 
-    /** @param user replaces {@code ${user}}; empty if there is none, then grants that need one allow nothing */
+    /**
+     * Compiles grants into permissions.
+     *
+     * @param user the name that replaces {@code ${user}}; if it is empty, grants with that placeholder allow
+     *     nothing
+     */
     public static EffectivePermissions of(Collection<PermissionGrant> grants, String user) {
         return new EffectivePermissions(List.copyOf(grants), user, null, "", null);
     }
@@ -203,7 +209,7 @@ public final class EffectivePermissions {
     /** Returns the intersection of these permissions with the other ones. */
     public EffectivePermissions within(EffectivePermissions other) {
         EffectivePermissions outer = upperBound == null ? other : upperBound.within(other);
-        return outer.isUnlimited() ? this : new EffectivePermissions(grants, user, outer, hiddenRoom, guard);
+        return outer.isUnlimited() ? this : new EffectivePermissions(grants, user, outer, hiddenAuditRoom, guard);
     }
 
     /**
@@ -228,7 +234,7 @@ public final class EffectivePermissions {
         return namespaces.all().isEmpty()
                 ? this
                 : new EffectivePermissions(
-                        grants, user, upperBound, hiddenRoom, new Guard(namespaces, this, mayBeBackend));
+                        grants, user, upperBound, hiddenAuditRoom, new NamespaceGuard(namespaces, this, mayBeBackend));
     }
 
     /** The granted permissions. Only for code that applies namespace rules itself. */
@@ -262,9 +268,9 @@ public final class EffectivePermissions {
         return grant.pattern().replace(USER_PLACEHOLDER, escaped);
     }
 
-    @SuppressWarnings("EnumOrdinal") // the index stays in this object
+    @SuppressWarnings("EnumOrdinal") // The index is never persisted, so it may depend on the enum order.
     private static int index(PermissionDomain domain, Permission permission) {
-        return domain.ordinal() * PERMISSIONS + permission.ordinal();
+        return domain.ordinal() * PERMISSION_COUNT + permission.ordinal();
     }
 
     /** The grants from which these permissions were compiled. */
@@ -277,7 +283,7 @@ public final class EffectivePermissions {
         return unlimited;
     }
 
-    /** Whether dangerous commands are denied. Such a client is never an administrator. */
+    /** Whether the commands of Redis's ACL category "dangerous" are denied. Such a client is never an administrator. */
     public boolean deniesDangerous() {
         return deniesDangerous;
     }
@@ -305,12 +311,12 @@ public final class EffectivePermissions {
             return true;
         }
         if (protectsInternalNames(domain)
-                && ((domain == PermissionDomain.STREAM && isHidden(name, length))
+                && ((domain == PermissionDomain.STREAM && isAuditRoom(name, length))
                         || (needsExplicitGrant(domain, permission, name, length)
                                 && !allowsExplicitly(index, name, length)))) {
             return false;
         }
-        Guard activeGuard = guards[index];
+        NamespaceGuard activeGuard = guards[index];
         if (activeGuard != null && activeGuard.excludes(domain, permission, name, length)) {
             return false;
         }
@@ -324,7 +330,7 @@ public final class EffectivePermissions {
 
     /** Whether the domain has names that a wildcard of this client does not match. */
     private boolean protectsInternalNames(PermissionDomain domain) {
-        return (domain == PermissionDomain.STREAM || domain == PermissionDomain.QUEUE) && !hiddenRoom.isEmpty();
+        return (domain == PermissionDomain.STREAM || domain == PermissionDomain.QUEUE) && !hiddenAuditRoom.isEmpty();
     }
 
     /**
@@ -336,7 +342,7 @@ public final class EffectivePermissions {
             return false;
         }
         if (domain == PermissionDomain.QUEUE) {
-            return !startsWith(name, length, JOB_QUEUES);
+            return !startsWith(name, length, JOB_QUEUE_PREFIX);
         }
         for (byte[] room : SECRET_ROOMS) {
             if (RawMemory.same(name, length, room)) {
@@ -370,8 +376,8 @@ public final class EffectivePermissions {
         return length >= prefix.length && RawMemory.same(name, prefix.length, prefix);
     }
 
-    private boolean isHidden(long name, int length) {
-        return RawMemory.same(name, length, hiddenName) || startsWith(name, length, AUDIT_ROOMS);
+    private boolean isAuditRoom(long name, int length) {
+        return RawMemory.same(name, length, hiddenAuditRoomBytes) || startsWith(name, length, AUDIT_PREFIX_BYTES);
     }
 
     /** Whether the permission holds for a name, which is copied to native memory if it needs a check. */
@@ -397,7 +403,7 @@ public final class EffectivePermissions {
         }
     }
 
-    /** As {@link #require(PermissionDomain, Permission, NativeRange)}. */
+    /** Throws NO_PERMISSION if the permission does not hold for the name. */
     public void require(PermissionDomain domain, Permission permission, byte[] name) {
         if (!allows(domain, permission, name)) {
             throw refusal(unguarded().allows(domain, permission, name), domain, permission, name);
@@ -416,6 +422,11 @@ public final class EffectivePermissions {
         }
     }
 
+    /**
+     * Creates the NO_PERMISSION error.
+     *
+     * @param isGranted true if a grant covers the name and only a namespace guard excludes it
+     */
     private static SynapException refusal(
             boolean isGranted, PermissionDomain domain, Permission permission, byte[] name) {
         String shown = shorten(new String(name, StandardCharsets.UTF_8));
@@ -429,7 +440,7 @@ public final class EffectivePermissions {
 
     private boolean allowsPattern(PermissionDomain domain, Permission permission, String pattern) {
         int index = index(domain, permission);
-        Guard activeGuard = guards[index];
+        NamespaceGuard activeGuard = guards[index];
         if (activeGuard != null && activeGuard.excludes(domain, permission, pattern)) {
             return false;
         }
@@ -466,7 +477,7 @@ public final class EffectivePermissions {
         return other instanceof EffectivePermissions that
                 && grants.equals(that.grants)
                 && user.equals(that.user)
-                && hiddenRoom.equals(that.hiddenRoom)
+                && hiddenAuditRoom.equals(that.hiddenAuditRoom)
                 && Objects.equals(upperBound, that.upperBound);
     }
 

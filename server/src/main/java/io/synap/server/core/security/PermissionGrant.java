@@ -30,10 +30,11 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
     private static final int RESOURCE_CHARS_MAX = 1024;
 
     public PermissionGrant {
-        // An implied INSPECT is not stored, because storing it requires a higher feature level.
-        boolean implied = permissions.contains(Permission.READ) || permissions.contains(Permission.ADMIN);
+        // READ and ADMIN imply INSPECT. Drop a redundant INSPECT, because storing it would require a higher data format
+        // version (feature level).
+        boolean impliesInspect = permissions.contains(Permission.READ) || permissions.contains(Permission.ADMIN);
         permissions = permissions.stream()
-                .filter(permission -> !implied || permission != Permission.INSPECT)
+                .filter(permission -> !impliesInspect || permission != Permission.INSPECT)
                 .collect(Collectors.toUnmodifiableSet());
     }
 
@@ -98,8 +99,8 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
     }
 
     /**
-     * Returns the domains of this grant. A replay sends requests to other hosts, so {@code *} includes that domain only
-     * for an administrator, who could grant it anyway.
+     * Returns the domains of this grant. The REPLAY domain lets a client resend recorded requests to other hosts, so
+     * {@code *} includes it only for an administrator, who could grant it anyway.
      */
     Set<PermissionDomain> domains() {
         return resource.equals(ALL) && !permissions.contains(Permission.ADMIN)
@@ -114,12 +115,12 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
     public List<PermissionGrant> without(Collection<PermissionDomain> removed) {
         List<PermissionGrant> remaining = new ArrayList<>();
         for (PermissionDomain domain : domains()) {
-            Set<Permission> kept = new HashSet<>(permissions);
+            Set<Permission> domainPermissions = new HashSet<>(permissions);
             if (domain != PermissionDomain.QUEUE) {
-                kept.remove(Permission.INSPECT);
+                domainPermissions.remove(Permission.INSPECT);
             }
-            if (!removed.contains(domain) && !kept.isEmpty()) {
-                remaining.add(new PermissionGrant(resource.equals(ALL) ? domain.text() : resource, kept));
+            if (!removed.contains(domain) && !domainPermissions.isEmpty()) {
+                remaining.add(new PermissionGrant(resource.equals(ALL) ? domain.text() : resource, domainPermissions));
             }
         }
         return remaining;

@@ -141,6 +141,7 @@ public final class SentryReporter implements AutoCloseable {
         return new TreeMap<>(counts);
     }
 
+    /** Sends one event, and returns its outcome label for {@link #counts()}. */
     private String send(ObjectNode event, Instant time) {
         if (!limits.allows(
                 event.has(SentryEventPayloads.EXCEPTION) ? SentryRateLimits.ERROR : SentryRateLimits.DEFAULT)) {
@@ -162,14 +163,14 @@ public final class SentryReporter implements AutoCloseable {
                 return "limited";
             }
             if (response.statusCode() / 100 != 2) {
-                return failed("status " + response.statusCode());
+                return recordFailure("status " + response.statusCode());
             }
             isFailing = false;
             return "sent";
         } catch (ExecutionException e) {
-            return failed(String.valueOf(e.getCause()));
+            return recordFailure(String.valueOf(e.getCause()));
         } catch (TimeoutException e) {
-            return failed("no response in " + TIMEOUT.toSeconds() + " seconds");
+            return recordFailure("no response in " + TIMEOUT.toSeconds() + " seconds");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return "dropped";
@@ -178,7 +179,7 @@ public final class SentryReporter implements AutoCloseable {
         }
     }
 
-    private String failed(String reason) {
+    private String recordFailure(String reason) {
         if (!isFailing) {
             LOG.warn("{} does not accept events: {}; further failures are only counted", dsn, reason);
         }

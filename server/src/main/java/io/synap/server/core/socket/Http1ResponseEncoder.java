@@ -41,7 +41,7 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
     }
 
     private final Shared shared;
-    private List<CharSequence> defaults = List.of();
+    private List<CharSequence> defaultHeaders = List.of();
     private boolean isHeadRequest;
     private boolean wroteFullResponse;
     /** The context of the queued flush; null if none is queued. */
@@ -68,8 +68,8 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
      *
      * @param namesAndValues alternating. They are not validated, so they must not contain unchecked input
      */
-    public void defaults(List<CharSequence> namesAndValues) {
-        defaults = namesAndValues;
+    public void setDefaultHeaders(List<CharSequence> namesAndValues) {
+        defaultHeaders = namesAndValues;
     }
 
     @Override
@@ -80,13 +80,13 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
     @Override
     protected void encodeHeaders(HttpHeaders headers, ByteBuf target) {
         int size = 0;
-        for (int i = 0; i < defaults.size(); i += 2) {
-            CharSequence name = defaults.get(i);
+        for (int i = 0; i < defaultHeaders.size(); i += 2) {
+            CharSequence name = defaultHeaders.get(i);
             if (!headers.contains(name)) {
-                size = appendHeader(name, defaults.get(i + 1), size);
+                size = appendHeader(name, defaultHeaders.get(i + 1), size);
             }
         }
-        defaults = List.of();
+        defaultHeaders = List.of();
         for (Iterator<Map.Entry<CharSequence, CharSequence>> iterator = headers.iteratorCharSequence();
                 iterator.hasNext(); ) {
             Map.Entry<CharSequence, CharSequence> header = iterator.next();
@@ -131,6 +131,8 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
 
     @Override
     public void flush(ChannelHandlerContext context) {
+        // Flush streamed responses and full write buffers immediately. Flushes of complete responses are batched per
+        // event loop.
         if (!wroteFullResponse || !context.channel().isWritable()) {
             context.flush();
         } else if (queuedContext == null) {

@@ -39,7 +39,10 @@ public final class SealingThread implements AutoCloseable {
     private final DataNode node;
     private final DiskHistoryFileStore store;
     private final RoomSealer sealer;
+
+    /** Checks in the background that a history file is intact before it is resealed. */
     private final ResealSourceVerifier verifier;
+
     private final long resealDelayMillis;
     private final Semaphore signal = new Semaphore(0);
     private final Thread thread;
@@ -127,6 +130,7 @@ public final class SealingThread implements AutoCloseable {
                         return madeProgress;
                     }
                     access.ensureServing();
+                    // Prefer sealing. Otherwise reseal a verified file whose reseal delay has passed.
                     madeProgress |= (history.isSealDue() && sealer.sealDue(nextShard, access))
                             || (isResealDue
                                     && sealer.reseal(

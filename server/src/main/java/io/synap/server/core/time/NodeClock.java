@@ -35,8 +35,10 @@ public final class NodeClock {
     /** Differences up to this are ignored: two clocks are read one after the other, in whole milliseconds. */
     private static final long READ_JITTER_MILLIS_MAX = 5;
 
-    /** Smaller steps of the wall clock are not logged. */
-    private static final long STEP_MILLIS_MIN = 1000;
+    /**
+     * The clock difference from which a wall clock jump or a skew is logged, and the state is persisted immediately.
+     */
+    private static final long SIGNIFICANT_DIFFERENCE_MILLIS = 1000;
 
     /** Wall clocks that differ by at most this count as synchronized. */
     private static final long SKEW_MILLIS_MAX = 500;
@@ -75,7 +77,7 @@ public final class NodeClock {
     private final long startNanos;
     private final boolean isMember;
     /** The engine time at which the machine booted. */
-    private volatile long bootedMillis;
+    private volatile long engineTimeAtBootMillis;
     /** The engine time at {@link #startNanos}, plus the time that the machine has been suspended since. */
     private volatile long startMillis;
 
@@ -137,9 +139,10 @@ public final class NodeClock {
         startNanos = reading.nanos()
                 - Duration.between(Instant.ofEpochMilli(wallMillis), reading.wall())
                         .toNanos();
-        bootedMillis = startMillis - reading.uptimeMillis();
+        engineTimeAtBootMillis = startMillis - reading.uptimeMillis();
         long ahead = wallMillis - startMillis;
-        wallOffsetMillis = isStep(ahead - persisted.wallAheadMillis()) ? ahead : persisted.wallAheadMillis();
+        // Keep the persisted offset unless the measured one differs by more than read jitter.
+        wallOffsetMillis = exceedsReadJitter(ahead - persisted.wallAheadMillis()) ? ahead : persisted.wallAheadMillis();
         // shownAheadMillis is the persisted client offset, and wallAheadMillis the persisted offset of this machine's
         // wall clock.
         clientOffsetMillis = isMember
@@ -165,7 +168,7 @@ public final class NodeClock {
 
     /** A monotonic clock for durations. It does not jump when this server adopts another server's time. */
     public long steadyMillis() {
-        return now() - bootedMillis;
+        return now() - engineTimeAtBootMillis;
     }
 
     private long engineTimeAt(long nanos) {
@@ -196,9 +199,10 @@ public final class NodeClock {
 
     /**
      * Returns the client offset: how far the clock that clients see is ahead of engine time; negative if it is behind.
+     * First updates the offsets if the wall clock has jumped.
      */
     public long wallAheadMillis() {
-        if (isStep(clocks.wall().millis() - now() - wallOffsetMillis)) {
+        if (exceedsReadJitter(clocks.wall().millis() - now() - wallOffsetMillis)) {
             detectClockJumps();
         }
         return clientOffsetMillis;
@@ -226,7 +230,9 @@ public final class NodeClock {
         long now = now();
         // The leader's engine time lies between the value it sent and that value plus the transit time. Move into that
         // range.
-        shift(Math.clamp(now, leader.stateMillis(), leader.stateMillis() + transitMillisMax) - now);
+        shiftEngineTime(Math.clamp(now, leader.stateMillis(), leader.stateMillis() + transitMillisMax) - now);
+        // In ClusterTime, stateMillis is the engine time, wallAheadMillis the sender's wall clock offset, and
+        // shownAheadMillis the client offset.
         leaderOffsetMillis = leader.wallAheadMillis();
         clientOffsetMillis = leader.shownAheadMillis();
         slewing = false;
@@ -239,7 +245,7 @@ public final class NodeClock {
      * @param lastMillis the latest time in the data; the clock is advanced to at least this
      */
     public synchronized void lead(long lastMillis) {
-        shift(Math.max(0, lastMillis - now()));
+        shiftEngineTime(Math.max(0, lastMillis - now()));
         leaderOffsetMillis = null;
         estimated = false;
     }
@@ -268,9 +274,9 @@ public final class NodeClock {
     }
 
     /** Moves engine time forward, or backward for a negative amount. */
-    private synchronized void shift(long millis) {
+    private synchronized void shiftEngineTime(long millis) {
         startMillis += millis;
-        bootedMillis += millis;
+        engineTimeAtBootMillis += millis;
         wallOffsetMillis -= millis;
     }
 
@@ -294,17 +300,21 @@ public final class NodeClock {
         }
     }
 
-    /** Checks whether the machine has slept and whether the wall clock was set. */
+    /**
+     * Advances engine time by any time that the machine was suspended, and updates the offsets if the wall clock was
+     * adjusted.
+     */
     private synchronized void detectClockJumps() {
         Reading reading = Reading.of(clocks);
         // Uptime includes suspension and the monotonic clock does not, so their difference is the time suspended.
-        long suspendedMillis =
-                reading.uptimeMillis() < 0 ? 0 : reading.uptimeMillis() + bootedMillis - engineTimeAt(reading.nanos());
+        long suspendedMillis = reading.uptimeMillis() < 0
+                ? 0
+                : reading.uptimeMillis() + engineTimeAtBootMillis - engineTimeAt(reading.nanos());
         if (suspendedMillis > READ_JITTER_MILLIS_MAX) {
             startMillis += suspendedMillis;
         }
         long step = reading.wall().toEpochMilli() - engineTimeAt(reading.nanos()) - wallOffsetMillis;
-        if (isStep(step)) {
+        if (exceedsReadJitter(step)) {
             wallOffsetMillis += step;
             clientOffsetMillis += isMember ? 0 : step;
             logStep(step);
@@ -312,7 +322,7 @@ public final class NodeClock {
     }
 
     private static void logStep(long step) {
-        if (Math.abs(step) >= STEP_MILLIS_MIN) {
+        if (Math.abs(step) >= SIGNIFICANT_DIFFERENCE_MILLIS) {
             LOG.warn(
                     "the wall clock was set {} by {} ms; TTLs, leases and delays do not change",
                     step > 0 ? "forward" : "back",
@@ -324,7 +334,7 @@ public final class NodeClock {
      * Whether a difference between clocks is too large to be read jitter, so that the wall clock must have been
      * adjusted.
      */
-    private static boolean isStep(long millis) {
+    private static boolean exceedsReadJitter(long millis) {
         return Math.abs(millis) > READ_JITTER_MILLIS_MAX;
     }
 
@@ -354,6 +364,7 @@ public final class NodeClock {
      * thread that may block on the disk.
      */
     public void checkAndPersist() {
+        // This call detects wall clock jumps and suspensions as a side effect.
         var _ = wallAheadMillis();
         if (isMember) {
             slew();
@@ -363,14 +374,14 @@ public final class NodeClock {
         boolean offsetDue = currentState.shownAheadMillis() != lastPersisted.shownAheadMillis()
                 && (clocks.nanos().getAsLong() - persistedNanos) / 1_000_000 >= PERSIST_INTERVAL_MILLIS;
         if (offsetDue
-                || currentState.differenceMillis(lastPersisted) >= STEP_MILLIS_MIN
+                || currentState.differenceMillis(lastPersisted) >= SIGNIFICANT_DIFFERENCE_MILLIS
                 || !currentState.boot().equals(lastPersisted.boot())) {
             persist(currentState);
         }
     }
 
     private void logClockSkew(long ahead) {
-        boolean differs = Math.abs(ahead) >= STEP_MILLIS_MIN;
+        boolean differs = Math.abs(ahead) >= SIGNIFICANT_DIFFERENCE_MILLIS;
         if (differs && !loggedClockSkew) {
             LOG.warn(
                     "the clock of this server is {} ms {} that of the cluster; synchronize the clocks of all members",
@@ -384,7 +395,8 @@ public final class NodeClock {
 
     private synchronized PersistedClock currentState() {
         // An empty boot ID tells the next start that the time is still an estimate.
-        return new PersistedClock(estimated ? "" : clocks.bootId(), bootedMillis, wallOffsetMillis, clientOffsetMillis);
+        return new PersistedClock(
+                estimated ? "" : clocks.bootId(), engineTimeAtBootMillis, wallOffsetMillis, clientOffsetMillis);
     }
 
     private void persist(PersistedClock currentState) {

@@ -68,7 +68,13 @@ public final class LeaderTracker {
     private volatile String leaderName = "";
 
     private volatile boolean leaderUnreachable;
+
+    /**
+     * The name of the leader that has stopped accepting writes; null once it accepts them again, or if none has
+     * resigned.
+     */
     private volatile @Nullable String resignedLeader;
+
     private volatile LongSupplier stalenessMillis = () -> Long.MAX_VALUE;
 
     /** @param self the name of this node */
@@ -141,7 +147,10 @@ public final class LeaderTracker {
         return stalenessMillis() < STALENESS_MILLIS_MAX;
     }
 
-    /** Sets the name of the leader; null if nobody leads, or if it is not known. */
+    /**
+     * Sets the leader's name, or null if it is unknown, and notifies the listeners. For another member, {@link #leader}
+     * returns null until {@link #add} supplies its current address.
+     */
     public void setLeader(@Nullable String name) {
         if (name != null && !name.equals(self)) {
             // The cached entry may be stale: the member's ports and token can have changed.

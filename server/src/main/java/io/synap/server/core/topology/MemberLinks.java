@@ -29,13 +29,16 @@ public final class MemberLinks {
      * {@link LeaderTracker#LEADER_WAIT_MILLIS_MAX}.
      */
     public interface Client {
-        /** See {@link MemberLinks#isEnabled}. */
+        /** Whether this node uses a member link to serve its own clients. */
         boolean isEnabled();
 
-        /** See {@link MemberLinks#isCutOff}. */
+        /** Whether this node has had no leader or no link for longer than the leader timeout. */
         boolean isCutOff();
 
-        /** See {@link MemberLinks#fence}. */
+        /**
+         * Requests a read fence, which completes with the leader's time once this node has applied all writes visible
+         * before the call.
+         */
         CompletableFuture<Long> fence();
     }
 
@@ -187,7 +190,10 @@ public final class MemberLinks {
         return dependents;
     }
 
-    /** Whether {@code cluster.reads} is {@code member}, and this node's data has not diverged from the leader's. */
+    /**
+     * Whether this node may serve reads as a follower: {@code cluster.reads} is {@code member}, and its data has not
+     * diverged from the leader's.
+     */
     public boolean servesReads() {
         return servesReads && !diverged;
     }

@@ -69,7 +69,10 @@ public final class MemberSessionClient {
         }
     }
 
-    /** The response of a leader whose version has no sessions. */
+    /**
+     * The epoch of a session that is not open yet, and the response of a leader whose version does not support
+     * sessions.
+     */
     public static final long NO_EPOCH = 0;
 
     /** This many revocations fit into the smallest {@code http.header_bytes_max}. */
@@ -101,7 +104,7 @@ public final class MemberSessionClient {
 
     private @Nullable Transport http;
     private @Nullable Transport resp;
-    private long term = SessionHeartbeat.NOT_LEADING;
+    private long leadingTerm = SessionHeartbeat.NOT_LEADING;
 
     /** @param nanoClock a monotonic clock */
     MemberSessionClient(String self, LongSupplier nanoClock, LongSupplier random) {
@@ -121,8 +124,8 @@ public final class MemberSessionClient {
     }
 
     /** Sets the Raft term in which this node leads, or {@link SessionHeartbeat#NOT_LEADING}. */
-    public synchronized void setLeadingTerm(long leadingTerm) {
-        term = leadingTerm;
+    public synchronized void setLeadingTerm(long raftTerm) {
+        leadingTerm = raftTerm;
         sessions.values().forEach(Session::sendIfDue);
     }
 
@@ -176,7 +179,7 @@ public final class MemberSessionClient {
 
     /** Sends the heartbeats that are due, and lets idle sessions expire. It must be called several times a second. */
     public synchronized void tick() {
-        sessions.values().removeIf(Session::checkIdle);
+        sessions.values().removeIf(Session::updateAndCheckIdle);
         sessions.values().forEach(Session::sendIfDue);
     }
 
@@ -189,21 +192,32 @@ public final class MemberSessionClient {
          * The revocations that the leader has not confirmed. The set is bounded by the issued tickets, because a
          * pending revocation delays further tickets.
          */
-        final Set<Long> revoked = new LinkedHashSet<>();
+        final Set<Long> pendingRevocations = new LinkedHashSet<>();
 
         /** The pending ticket requests in arrival order. Each belongs to a client's connection or request. */
         final List<CompletableFuture<Ticket>> waiters = new ArrayList<>();
 
         volatile long epoch = NO_EPOCH;
+
+        /** Set by each use of the session, and cleared by the next idle check. */
         volatile boolean recentlyUsed;
+
         Server leader;
+
+        /** This node's shard group as sent in heartbeats: its number, or OWN if the leader is in the same group. */
         int group;
+
         long lastTicketNumber;
         long lastUsedNanos = nanoClock.getAsLong();
         long sentNanos = lastUsedNanos - HEARTBEAT_NANOS;
+
+        /** The send time of the last heartbeat that the leader confirmed. */
         long confirmedNanos;
+
+        /** This node's leading term in the last confirmed heartbeat. */
         long confirmedTerm;
-        boolean inFlight;
+
+        boolean heartbeatInFlight;
         boolean lastHeartbeatFailed;
 
         /** Whether the leader has responded that its version has no sessions. */
@@ -213,6 +227,10 @@ public final class MemberSessionClient {
             this.leader = leader;
         }
 
+        /**
+         * Whether a ticket can be issued at once: the session is open, the leader knows all revocations and the current
+         * term, and its confirmation is recent.
+         */
         boolean isConfirmed() {
             return epoch != NO_EPOCH
                     && !hasUnconfirmedChanges()
@@ -220,7 +238,7 @@ public final class MemberSessionClient {
         }
 
         private boolean hasUnconfirmedChanges() {
-            return !revoked.isEmpty() || confirmedTerm != term;
+            return !pendingRevocations.isEmpty() || confirmedTerm != leadingTerm;
         }
 
         Ticket issueTicket() {
@@ -229,7 +247,7 @@ public final class MemberSessionClient {
 
         void revoke(long number) {
             synchronized (MemberSessionClient.this) {
-                revoked.add(number);
+                pendingRevocations.add(number);
                 sendIfDue();
             }
         }
@@ -239,36 +257,41 @@ public final class MemberSessionClient {
          * with unconfirmed revocations: opening the next session ends this one on the leader, which invalidates all its
          * tickets.
          */
-        boolean checkIdle() {
+        boolean updateAndCheckIdle() {
             long now = nanoClock.getAsLong();
             if (recentlyUsed || !waiters.isEmpty()) {
                 recentlyUsed = false;
                 lastUsedNanos = now;
             }
-            boolean fencesFormerLeaders =
-                    term != SessionHeartbeat.NOT_LEADING && group != ShardGroupTopology.OWN && !lastHeartbeatFailed;
+            boolean fencesFormerLeaders = leadingTerm != SessionHeartbeat.NOT_LEADING
+                    && group != ShardGroupTopology.OWN
+                    && !lastHeartbeatFailed;
             return now - lastUsedNanos
                     > (fencesFormerLeaders ? LEADING_IDLE_NANOS_MAX : MemberSessionTable.TIMEOUT_NANOS);
         }
 
         void sendIfDue() {
             long now = nanoClock.getAsLong();
+            // Send at once for waiting tickets or unconfirmed changes. After a failure, changes alone wait for the
+            // regular interval.
             boolean isDue = !waiters.isEmpty()
                     || (hasUnconfirmedChanges() && !lastHeartbeatFailed)
                     || now - sentNanos >= HEARTBEAT_NANOS;
-            if (!isDue || inFlight || unsupported) {
+            if (!isDue || heartbeatInFlight || unsupported) {
                 return;
             }
-            List<Long> batch = revoked.stream().limit(REVOCATIONS_PER_HEARTBEAT).toList();
+            List<Long> batch =
+                    pendingRevocations.stream().limit(REVOCATIONS_PER_HEARTBEAT).toList();
             // The response may release only the current waiters, and only if this heartbeat carries all pending
             // revocations. Later waiters can depend on later revocations.
-            int coveredWaiters = batch.size() == revoked.size() ? waiters.size() : 0;
-            SessionHeartbeat heartbeat = new SessionHeartbeat(self, group, incarnation, epoch == NO_EPOCH, term, batch);
-            inFlight = true;
+            int coveredWaiters = batch.size() == pendingRevocations.size() ? waiters.size() : 0;
+            SessionHeartbeat heartbeat =
+                    new SessionHeartbeat(self, group, incarnation, epoch == NO_EPOCH, leadingTerm, batch);
+            heartbeatInFlight = true;
             sentNanos = now;
             var _ = send(heartbeat).whenComplete((response, failure) -> {
                 synchronized (MemberSessionClient.this) {
-                    inFlight = false;
+                    heartbeatInFlight = false;
                     if (failure == null && response != NO_EPOCH) {
                         onHeartbeatConfirmed(heartbeat, response, coveredWaiters);
                     } else {
@@ -294,11 +317,11 @@ public final class MemberSessionClient {
             epoch = assignedEpoch;
             confirmedNanos = sentNanos;
             confirmedTerm = heartbeat.term();
-            heartbeat.revoked().forEach(revoked::remove);
-            List<CompletableFuture<Ticket>> served =
+            heartbeat.revoked().forEach(pendingRevocations::remove);
+            List<CompletableFuture<Ticket>> releasedWaiters =
                     waiters.subList(0, isConfirmed() ? waiters.size() : coveredWaiters);
-            served.forEach(waiter -> waiter.complete(issueTicket()));
-            served.clear();
+            releasedWaiters.forEach(waiter -> waiter.complete(issueTicket()));
+            releasedWaiters.clear();
             sendIfDue();
         }
 

@@ -57,6 +57,8 @@ public final class MemberSessionTable {
         final Map<Long, Connection> connections = new HashMap<>();
         final NavigableSet<Long> revoked = new TreeSet<>();
         SessionHeartbeat heartbeat;
+
+        /** The highest ticket number dropped from {@link #revoked}; all numbers up to it count as revoked. */
         long highestEvicted;
 
         /** The time since the last heartbeat, excluding pauses of this process. */
@@ -76,7 +78,7 @@ public final class MemberSessionTable {
     private long lastTickNanos;
 
     /** Completes when the connections of all invalid tickets are closed. */
-    private CompletableFuture<Void> closed = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> pendingCloses = CompletableFuture.completedFuture(null);
 
     /** @param nanoClock a monotonic clock */
     MemberSessionTable(LongSupplier nanoClock) {
@@ -90,6 +92,7 @@ public final class MemberSessionTable {
      * @throws SynapException NO_LEADER if the sender claims to lead a group that has a later leader
      */
     public synchronized CompletableFuture<Long> heartbeat(SessionHeartbeat heartbeat) {
+        // An incarnation is the random ID that the sender chooses for each session it opens.
         Session existing = sessionsByEpoch.values().stream()
                 .filter(other -> other.heartbeat.incarnation() == heartbeat.incarnation())
                 .findAny()
@@ -106,7 +109,7 @@ public final class MemberSessionTable {
         session.silentNanos = 0;
         endSessions(other -> heartbeat.hasLaterTerm(other.heartbeat), "its shard group has another leader");
         heartbeat.revoked().forEach(number -> revoke(session, number));
-        return closed.thenApply(_ -> session.epoch);
+        return pendingCloses.thenApply(_ -> session.epoch);
     }
 
     private void revoke(Session session, long number) {
@@ -180,6 +183,6 @@ public final class MemberSessionTable {
     }
 
     private void close(Connection connection) {
-        closed = CompletableFuture.allOf(closed, connection.close());
+        pendingCloses = CompletableFuture.allOf(pendingCloses, connection.close());
     }
 }

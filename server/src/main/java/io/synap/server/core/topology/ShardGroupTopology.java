@@ -64,9 +64,18 @@ public final class ShardGroupTopology {
     private final StorageEngine engine;
     private final IntSupplier ownLevel;
     private final Map<Integer, Integer> reportedLevels = new ConcurrentHashMap<>();
+
+    /** The topics whose partitions are spread over several shard groups. */
     private final SharedTopicTable sharedTopics;
+
     private final ShardMoveNotifier moveNotifier = new ShardMoveNotifier();
+
+    /**
+     * Tracks whether other groups accept this group, or regard it as a mere copy, such as a backup restored at other
+     * addresses.
+     */
     private final GroupRecognition recognition = new GroupRecognition();
+
     private final Map<Integer, Server> leaders = new ConcurrentHashMap<>();
     private final List<Consumer<Server>> leaderListeners = new CopyOnWriteArrayList<>();
 
@@ -76,7 +85,7 @@ public final class ShardGroupTopology {
     private final AtomicReferenceArray<@Nullable ShardPlacement> reportedPlacements =
             new AtomicReferenceArray<>(HashSlots.SHARDS);
 
-    /** When the placement of each shard has last changed here. */
+    /** The time at which each shard's placement (its owner and migration state) last changed on this node. */
     private final AtomicLongArray placementChangedNanos = new AtomicLongArray(HashSlots.SHARDS);
 
     /** The shards that are not served here; bit i is shard i. */
@@ -84,7 +93,7 @@ public final class ShardGroupTopology {
 
     private volatile String topologyRecord = "";
     private volatile int ownGroup = FIRST;
-    private volatile List<Integer> others = List.of();
+    private volatile List<Integer> otherGroupNumbers = List.of();
     private volatile boolean isLeaderFenced;
     private volatile int unlistedGroup;
 
@@ -116,7 +125,7 @@ public final class ShardGroupTopology {
 
     /** The numbers of the other groups, ascending. */
     public List<Integer> others() {
-        return others;
+        return otherGroupNumbers;
     }
 
     /**
@@ -131,7 +140,7 @@ public final class ShardGroupTopology {
     public void setGroups(int ownNumber, List<Integer> otherGroups, String record) {
         topologyRecord = record;
         ownGroup = ownNumber;
-        others = List.copyOf(otherGroups);
+        otherGroupNumbers = List.copyOf(otherGroups);
         leaders.keySet().retainAll(otherGroups);
         reportedLevels.keySet().retainAll(otherGroups);
         recognition.retain(otherGroups);
@@ -143,7 +152,10 @@ public final class ShardGroupTopology {
         return unlistedGroup;
     }
 
-    /** Sets {@link #unlistedGroup}. It is separate from {@link #setGroups}, which a spare never calls. */
+    /**
+     * Sets {@link #unlistedGroup}. It is separate from {@link #setGroups}, which a spare (a standby node without a
+     * vote) never calls.
+     */
     public void setUnlistedGroup(int group) {
         unlistedGroup = group;
     }
@@ -167,7 +179,7 @@ public final class ShardGroupTopology {
 
     /** Whether all other groups are known to understand a feature level. */
     public boolean othersAllow(int level) {
-        return others.stream().allMatch(group -> allows(group, level));
+        return otherGroupNumbers.stream().allMatch(group -> allows(group, level));
     }
 
     /** The leader of another group; null if it is not known. */
@@ -176,7 +188,7 @@ public final class ShardGroupTopology {
     }
 
     /** Sets the leader of another group; null if that group does not respond. */
-    public void leader(int group, @Nullable Server leader) {
+    public void setLeader(int group, @Nullable Server leader) {
         if (Objects.equals(leader, leader == null ? leaders.remove(group) : leaders.put(group, leader))) {
             return;
         }
@@ -212,12 +224,14 @@ public final class ShardGroupTopology {
     /**
      * Records another group's report that it serves a shard.
      *
-     * @param moves the shard's migration count, which orders the reports
+     * @param migrationCount how often the shard has migrated, which orders the reports
      */
-    public void recordPlacement(int group, int shard, long moves) {
-        ShardPlacement reported = new ShardPlacement(State.AWAY, group, moves);
+    public void recordPlacement(int group, int shard, long migrationCount) {
+        ShardPlacement reported = new ShardPlacement(State.AWAY, group, migrationCount);
         reportedPlacements.accumulateAndGet(
-                shard, reported, (current, next) -> current != null && current.moves() > moves ? current : next);
+                shard,
+                reported,
+                (current, next) -> current != null && current.moves() > migrationCount ? current : next);
     }
 
     /**
@@ -343,6 +357,7 @@ public final class ShardGroupTopology {
             int shard = Long.numberOfTrailingZeros(remaining);
             ShardPlacement placement = engine.shard(shard).placement();
             State state = placement.state();
+            // A restored copy of a group must not forward requests into the original cluster.
             if (recognition.isCopy() && !engine.shard(shard).isServed() && recognition.isCopyFor(owner(shard))) {
                 return new ShardNotServedException(shard, ErrorCode.CLUSTER_REFUSED, describeCopy());
             }
@@ -378,7 +393,7 @@ public final class ShardGroupTopology {
      * explains that and how an operator can make it serve its data. Otherwise returns an empty string.
      */
     public String describeCopy() {
-        return recognition.isCopy() && !others.isEmpty() && isAnySuspended()
+        return recognition.isCopy() && !otherGroupNumbers.isEmpty() && isAnySuspended()
                 ? recognition.notice() + ". To serve its data, run './synap cluster take-over " + ownGroup
                         + "' on this copy, with --lost GROUP for each other group"
                 : recognition.notice();
@@ -395,6 +410,9 @@ public final class ShardGroupTopology {
                 + " './synap cluster take-over " + ownGroup + " --discard'";
     }
 
+    /**
+     * Returns the Redis Cluster MOVED redirect to the owning group's leader, or NO_LEADER if that leader is unknown.
+     */
     private SynapException movedError(int shard, int owner, int slot) {
         Server leader = leaders.get(owner);
         if (leader == null) {

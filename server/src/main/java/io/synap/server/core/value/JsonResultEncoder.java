@@ -29,12 +29,13 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
 
     private static final int CHUNK_BYTES = 64 * 1024;
     private static final int BYTES_MAX = Integer.MAX_VALUE - 16;
-    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle LONG_VIEW =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     /** Replaces an unpaired surrogate, which UTF-8 cannot encode. */
     private static final int REPLACEMENT = 0xfffd;
 
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
-    private static final long ONES = 0x0101010101010101L;
+    private static final long LOW_BIT_OF_EACH_BYTE = 0x0101010101010101L;
     private static final long HIGH_BITS = 0x8080808080808080L;
 
     /**
@@ -168,8 +169,8 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
         while (i < length) {
             if (i + 8 <= length) {
                 long word = RawMemory.getLong(address + i);
-                if (isPlain(word)) {
-                    LONG.set(bytes, size, word);
+                if (needsNoEscaping(word)) {
+                    LONG_VIEW.set(bytes, size, word);
                     size += 8;
                     i += 8;
                     continue;
@@ -285,12 +286,15 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
     }
 
     /** Whether none of eight bytes needs an escape: all ASCII, no control, no quote, no backslash. */
-    private static boolean isPlain(long word) {
+    private static boolean needsNoEscaping(long word) {
         // SWAR test: the XOR turns a matching byte into 0, and each subtraction sets the high bit of a byte that is
         // below the subtracted value.
-        long quotes = word ^ ONES * '"';
-        long slashes = word ^ ONES * '\\';
-        long special = (word - ONES * 0x20) | (quotes - ONES) | (slashes - ONES) | word;
+        long quotes = word ^ LOW_BIT_OF_EACH_BYTE * '"';
+        long slashes = word ^ LOW_BIT_OF_EACH_BYTE * '\\';
+        long special = (word - LOW_BIT_OF_EACH_BYTE * 0x20)
+                | (quotes - LOW_BIT_OF_EACH_BYTE)
+                | (slashes - LOW_BIT_OF_EACH_BYTE)
+                | word;
         return (special & HIGH_BITS) == 0;
     }
 

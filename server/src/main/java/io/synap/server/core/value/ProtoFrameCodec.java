@@ -37,7 +37,12 @@ public final class ProtoFrameCodec {
                 new ProtoArgumentParser(new ProtobufReader(entries, 0, length, ProtoFrame.POLICY)).parsePayload());
     }
 
-    /** A client's frame with only this request. */
+    /**
+     * Encodes a client frame with a single request.
+     *
+     * @param session the idempotency session, which is written only if the request has a sequence number
+     * @param answeredBelow the client has the responses to all requests below this number
+     */
     public static byte[] frameOf(ProtoRequest request, IdempotencySessionId session, long answeredBelow) {
         ByteBuf frame = Unpooled.buffer();
         if (request.number() != 0 && !session.isNone()) {

@@ -48,10 +48,15 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     /** The encoded name of the next value, as field 1 of its entry; null if it has none. */
     private byte @Nullable [] name;
 
+    /** The protobuf tag of top-level values: a response payload or an event member. */
     private final int rootTag;
+
     private final Map<String, byte[]> encodedNameCache = new HashMap<>();
 
-    /** Whether the content is the payload of a reply, to request {@link #id}. */
+    /**
+     * Whether the buffer holds the payload of a successful response, so that the response header for {@link #id} is
+     * prepended when it is copied out.
+     */
     private boolean isPayload;
 
     private long id;
@@ -237,22 +242,22 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     @Override
     public ProtoResultEncoder text(String text) {
-        return content(ProtobufTags.TEXT, text.getBytes(StandardCharsets.UTF_8));
+        return writeLengthDelimited(ProtobufTags.TEXT, text.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
     public ProtoResultEncoder text(long address, int length) {
-        return content(ProtobufTags.TEXT, address, length);
+        return writeLengthDelimited(ProtobufTags.TEXT, address, length);
     }
 
     @Override
     public ProtoResultEncoder base64(byte[] content) {
-        return content(ProtobufTags.OCTETS, content);
+        return writeLengthDelimited(ProtobufTags.OCTETS, content);
     }
 
     @Override
     public ProtoResultEncoder bytes(long address, int length) {
-        return content(ProtobufTags.OCTETS, address, length);
+        return writeLengthDelimited(ProtobufTags.OCTETS, address, length);
     }
 
     /**
@@ -301,12 +306,12 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     @Override
     public ProtoResultEncoder verbatim(long address, int length) {
-        return content(ProtobufTags.JSON, address, length);
+        return writeLengthDelimited(ProtobufTags.JSON, address, length);
     }
 
     @Override
     public ProtoResultEncoder verbatim(byte[] json) {
-        return content(ProtobufTags.JSON, json);
+        return writeLengthDelimited(ProtobufTags.JSON, json);
     }
 
     @Override
@@ -348,7 +353,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         target.writeBytes(bytes, gapOffset, size - gapOffset);
     }
 
-    private ProtoResultEncoder content(int typeTag, byte[] content) {
+    private ProtoResultEncoder writeLengthDelimited(int typeTag, byte[] content) {
         writeContentHeader(typeTag, content.length);
         ensureCapacity(content.length);
         System.arraycopy(content, 0, bytes, size, content.length);
@@ -356,7 +361,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         return this;
     }
 
-    private ProtoResultEncoder content(int typeTag, long address, int length) {
+    private ProtoResultEncoder writeLengthDelimited(int typeTag, long address, int length) {
         writeContentHeader(typeTag, length);
         raw(address, length);
         return this;
@@ -437,6 +442,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         int entryBytes = nameBytes == NO_NAME ? 0 : Math.addExact(nameBytes + 1 + varintBytes(valueBytes), valueBytes);
         // The content is preceded by its type tag and one reserved length byte.
         int typeTag = bytes[contentStart - 2];
+        // One byte was reserved per length, so each longer varint shifts the following bytes by its size minus 1.
         int nameShift = nameBytes == NO_NAME ? 0 : varintBytes(entryBytes) - 1;
         int contentShift = nameShift + varintBytes(valueBytes) - 1 + varintBytes(contentBytes) - 1;
         if (contentShift > 0) {

@@ -211,6 +211,12 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
         }
     }
 
+    /**
+     * Appends the event locally, or sends it to the shard group that serves the audit room.
+     *
+     * @param count how many occurrences the entry represents
+     * @param lostBefore the number of lost events to report with it
+     */
     private void writeToOwningGroup(AuditEvent event, long count, long lostBefore) throws InterruptedException {
         try {
             appender.write(event, count, lostBefore);

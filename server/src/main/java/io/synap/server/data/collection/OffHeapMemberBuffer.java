@@ -30,7 +30,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     private long dataAddress;
 
     private long capacity;
-    private long end;
+    private long dataBytes;
     private int size;
     /**
      * The hash index, with linear probing. A 64-bit slot holds a member's hash in its upper half and its offset in the
@@ -38,7 +38,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
      */
     private long tableAddress;
 
-    private int slots;
+    private int slotCount;
     private int usedSlots;
 
     /** Raises the process-wide limit to twice the given result size. */
@@ -50,30 +50,30 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         return size;
     }
 
-    /** @throws SynapException LIMIT_REACHED */
+    /** Appends a copy of the bytes at a native address, without indexing it. @throws SynapException LIMIT_REACHED */
     public void add(long address, int length) {
         RawMemory.copy(address, append(length), length);
     }
 
     /** Reserves space for a member, and returns the address at which the caller writes its bytes. */
     public long append(int length) {
-        long needed = end + Integer.BYTES + length;
+        long needed = dataBytes + Integer.BYTES + length;
         if (needed > capacity) {
             long newCapacity = Math.max(needed, capacity + capacity / 2 + BYTES_MIN);
             dataAddress = resize(dataAddress, capacity, newCapacity);
             capacity = newCapacity;
         }
-        RawMemory.putInt(dataAddress + end, length);
-        end = needed;
+        RawMemory.putInt(dataAddress + dataBytes, length);
+        dataBytes = needed;
         size++;
-        return dataAddress + end - length;
+        return dataAddress + dataBytes - length;
     }
 
     /** Adds and indexes a member, unless an equal one is already indexed. Returns whether it was added. */
     public boolean addIfAbsent(long address, int length) {
         // The maximum load factor is 3/4.
-        if (usedSlots >= slots / 4 * 3) {
-            growTable(2L * slots);
+        if (usedSlots >= slotCount / 4 * 3) {
+            growTable(2L * slotCount);
         }
         int hash = (int) KeyHash.hash(address, length, SEED);
         long slot = findSlot(hash, address, length);
@@ -82,7 +82,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         }
         add(address, length);
         usedSlots++;
-        RawMemory.putLong(slot, (long) hash << Integer.SIZE | (end - length));
+        RawMemory.putLong(slot, (long) hash << Integer.SIZE | (dataBytes - length));
         return true;
     }
 
@@ -95,7 +95,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     public void presize(long members) {
         // Choose the next power of two that keeps the load factor below 3/4.
         long needed = Long.highestOneBit(members * 4 / 3) * 2;
-        if (needed > slots) {
+        if (needed > slotCount) {
             growTable(needed);
         }
     }
@@ -107,7 +107,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
 
     /** The address of the equal member that {@link #addIfAbsent} has added; 0 if there is none. */
     public long find(long address, int length) {
-        long slotValue = slots == 0
+        long slotValue = slotCount == 0
                 ? 0
                 : RawMemory.getLong(findSlot((int) KeyHash.hash(address, length, SEED), address, length));
         return slotValue == 0 ? 0 : dataAddress + (int) slotValue;
@@ -118,7 +118,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
      */
     private long findSlot(int hash, long address, int length) {
         for (int index = hash; ; index++) {
-            long slot = tableAddress + (long) Long.BYTES * (index & (slots - 1));
+            long slot = tableAddress + (long) Long.BYTES * (index & (slotCount - 1));
             long slotValue = RawMemory.getLong(slot);
             long member = dataAddress + (int) slotValue;
             if (slotValue == 0
@@ -131,12 +131,12 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         }
     }
 
-    private void growTable(long wantedSlots) {
+    private void growTable(long minSlots) {
         long oldTable = tableAddress;
-        long oldBytes = (long) Long.BYTES * slots;
-        long bytes = Math.max(BYTES_MIN, Long.BYTES * wantedSlots);
+        long oldBytes = (long) Long.BYTES * slotCount;
+        long bytes = Math.max(BYTES_MIN, Long.BYTES * minSlots);
         tableAddress = allocate(bytes);
-        slots = (int) (bytes / Long.BYTES);
+        slotCount = (int) (bytes / Long.BYTES);
         for (long oldSlot = oldTable; oldSlot < oldTable + oldBytes; oldSlot += Long.BYTES) {
             long slotValue = RawMemory.getLong(oldSlot);
             if (slotValue != 0) {
@@ -221,18 +221,20 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     @Override
     public void close() {
         free(dataAddress, capacity);
-        free(tableAddress, (long) Long.BYTES * slots);
+        free(tableAddress, (long) Long.BYTES * slotCount);
         capacity = 0;
-        end = 0;
+        dataBytes = 0;
         size = 0;
-        slots = 0;
+        slotCount = 0;
         usedSlots = 0;
     }
 
-    /** Ends a reply with all members, and closes this. */
+    /**
+     * Writes all members as the last part of a reply, streaming them if they are large, and then closes this buffer.
+     */
     public void replyAndClose(RespCommandContext request, Format format) {
         StreamedMembers streamed = new StreamedMembers(this, format);
-        if (end > RangeReplyWriter.LOCKED_BYTES_MAX) {
+        if (dataBytes > RangeReplyWriter.LOCKED_BYTES_MAX) {
             request.stream(streamed);
         } else {
             streamed.writeAll(request.reply());

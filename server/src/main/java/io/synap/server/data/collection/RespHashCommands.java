@@ -18,12 +18,17 @@ import io.synap.server.transport.resp.RespCommandTable;
 import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
 
-/** The commands on hashes, except those for field TTLs. Confined to one event loop. */
+/**
+ * The Redis hash commands, except those for field TTLs. Confined to one event loop.
+ *
+ * <p>Arguments are addressed by index: 0 is the command name, and 1 the key. {@code locked(1, handler)} runs a handler
+ * with that key's shard locked, and {@code find} moves the cursor to the field that an argument names.
+ */
 final class RespHashCommands {
     private static final ValueType HASH = ValueType.HASH;
 
     private final CollectionAccessor collections;
-    private final NativeByteString number = new NativeByteString();
+    private final NativeByteString numberText = new NativeByteString();
 
     RespHashCommands(CollectionAccessor collections) {
         this.collections = collections;
@@ -66,6 +71,7 @@ final class RespHashCommands {
         return collections.read(request, 1, HASH);
     }
 
+    /** Stores the field-value pairs of the request, and returns the number of added fields. */
     private long set(RespCommandContext request, int options) {
         if (request.count() % 2 != 0) {
             throw request.arityError();
@@ -130,7 +136,7 @@ final class RespHashCommands {
         if (((base ^ sum) & (delta ^ sum)) < 0) {
             throw new SynapException(ErrorCode.OVERFLOW);
         }
-        RespText.putLong(number.reserve(RespText.length(sum)), sum);
+        RespText.putLong(numberText.reserve(RespText.length(sum)), sum);
         putNumber(request, KeyspaceEventType.HINCRBY);
         request.reply().integer(sum);
     }
@@ -153,7 +159,7 @@ final class RespHashCommands {
         if (sum == null) {
             throw new SynapException(ErrorCode.NAN_OR_INFINITY);
         }
-        number.set(sum);
+        numberText.set(sum);
         putNumber(request, KeyspaceEventType.HINCRBYFLOAT);
         request.reply().bulk(sum);
     }
@@ -163,7 +169,7 @@ final class RespHashCommands {
                 .writer()
                 .put(HASH, request.key(1), request.length(1), CollectionOperationWriter.KEEP_DEADLINES)
                 .member(request.address(2), request.length(2))
-                .value(number.address(), number.length());
+                .value(numberText.address(), numberText.length());
         write(request, event, writer.end());
     }
 }

@@ -60,7 +60,7 @@ final class RespHashFieldTtlCommands {
     /** The index of the time argument; 0 if there is none. */
     private int timeIndex;
 
-    private Option unit = Option.EX;
+    private Option timeOption = Option.EX;
 
     RespHashFieldTtlCommands(CollectionAccessor collections) {
         this.collections = collections;
@@ -134,23 +134,27 @@ final class RespHashFieldTtlCommands {
             options.add(option);
             if (TIME_OPTIONS.contains(option)) {
                 timeIndex = i;
-                unit = option;
+                timeOption = option;
             }
         }
         return end;
     }
 
     /** Parses a time argument to a deadline on the state machine's clock. */
-    private static long parseDeadline(RespCommandContext request, int index, Option unit) {
+    private static long parseDeadline(RespCommandContext request, int index, Option timeOption) {
         long number = request.integer(index);
-        long factor = unit == Option.EX || unit == Option.EXAT ? 1000 : 1;
-        long base = unit == Option.EX || unit == Option.PX ? request.access().now() : 0;
+        long factor = timeOption == Option.EX || timeOption == Option.EXAT ? 1000 : 1;
+        long base = timeOption == Option.EX || timeOption == Option.PX
+                ? request.access().now()
+                : 0;
         if (number < 0 || number > (Long.MAX_VALUE - base) / factor) {
             throw request.invalidExpireError();
         }
+        // A base of 0 means an absolute time, which is converted from the wall clock.
         return base == 0 ? request.access().ofWall(number * factor) : base + number * factor;
     }
 
+    /** Parses NX, XX, GT and LT into {@link #options}, and returns the index of FIELDS. */
     private int parseConditions(RespCommandContext request) {
         options.clear();
         int end = indexOfFieldsKeyword(request, 3);
@@ -171,13 +175,13 @@ final class RespHashFieldTtlCommands {
     }
 
     private void expire(RespCommandContext request, Option timeUnit) {
-        int first = parseFieldsClause(request, parseConditions(request), 1);
+        int firstFieldIndex = parseFieldsClause(request, parseConditions(request), 1);
         long deadline = parseDeadline(request, 2, timeUnit);
         boolean removes = deadline <= request.access().now();
         updateDeadlines(
                 request,
                 collections.open(request, 1, HASH),
-                first,
+                firstFieldIndex,
                 deadline,
                 eventFor(request, deadline),
                 (hash, oldDeadline) -> {
@@ -204,11 +208,11 @@ final class RespHashFieldTtlCommands {
     }
 
     private void persist(RespCommandContext request) {
-        int first = parseFieldsClause(request, 2, 1);
+        int firstFieldIndex = parseFieldsClause(request, 2, 1);
         updateDeadlines(
                 request,
                 collections.open(request, 1, HASH),
-                first,
+                firstFieldIndex,
                 0,
                 KeyspaceEventType.HPERSIST,
                 (hash, oldDeadline) -> {
@@ -218,30 +222,32 @@ final class RespHashFieldTtlCommands {
     }
 
     private void getAndRemove(RespCommandContext request) {
-        int first = parseFieldsClause(request, 2, 1);
+        int firstFieldIndex = parseFieldsClause(request, 2, 1);
         // The deadline 1 is in the past, so it removes the fields.
         updateDeadlines(
                 request,
                 collections.open(request, 1, HASH),
-                first,
+                firstFieldIndex,
                 1,
                 KeyspaceEventType.HDEL,
                 (hash, oldDeadline) -> replyValue(request, hash, oldDeadline));
     }
 
     private void getEx(RespCommandContext request) {
-        int first = parseFieldsClause(request, parseOptions(request, HGETEX_OPTION_GROUPS), 1);
-        CollectionCursor opened = collections.read(request, 1, HASH);
-        long deadline = timeIndex == 0 ? 0 : parseDeadline(request, timeIndex, unit);
+        int firstFieldIndex = parseFieldsClause(request, parseOptions(request, HGETEX_OPTION_GROUPS), 1);
+        // Without an option, HGETEX only reads. With PERSIST, the deadline 0 removes the TTLs.
+        CollectionCursor hashCursor = collections.read(request, 1, HASH);
+        long deadline = timeIndex == 0 ? 0 : parseDeadline(request, timeIndex, timeOption);
         updateDeadlines(
                 request,
-                opened,
-                first,
+                hashCursor,
+                firstFieldIndex,
                 deadline,
                 eventFor(request, deadline),
                 (hash, oldDeadline) -> replyValue(request, hash, oldDeadline) && !options.isEmpty());
     }
 
+    /** Writes the field's value or null, and returns whether the field exists. */
     private static boolean replyValue(RespCommandContext request, CollectionCursor hash, long oldDeadline) {
         if (oldDeadline == ABSENT) {
             request.reply().nullBulk();
@@ -264,7 +270,7 @@ final class RespHashFieldTtlCommands {
     private void updateDeadlines(
             RespCommandContext request,
             CollectionCursor hash,
-            int first,
+            int firstFieldIndex,
             long deadline,
             KeyspaceEventType event,
             FieldHandler fieldHandler) {
@@ -273,9 +279,9 @@ final class RespHashFieldTtlCommands {
         CollectionOperationWriter writer = removes
                 ? collections.writer().remove(HASH, key, request.length(1))
                 : collections.writer().expire(key, request.length(1));
-        request.reply().array(request.count() - first);
+        request.reply().array(request.count() - firstFieldIndex);
         try (OffHeapMemberBuffer changed = new OffHeapMemberBuffer()) {
-            for (int i = first; i < request.count(); i++) {
+            for (int i = firstFieldIndex; i < request.count(); i++) {
                 long oldDeadline = find(request, hash, i) ? hash.deadline() : ABSENT;
                 if (changed.contains(request.address(i), request.length(i))) {
                     oldDeadline = removes ? ABSENT : deadline;
@@ -289,6 +295,8 @@ final class RespHashFieldTtlCommands {
                 }
             }
             if (changed.size() > 0) {
+                // Check before the write that the transport can deliver the reply, so that the reply cannot be refused
+                // after the change.
                 request.reserveReply();
                 write(request, event, writer.end());
             }
@@ -296,16 +304,16 @@ final class RespHashFieldTtlCommands {
     }
 
     private void setEx(RespCommandContext request) {
-        int first = parseFieldsClause(request, parseOptions(request, HSETEX_OPTION_GROUPS), 2);
+        int firstFieldIndex = parseFieldsClause(request, parseOptions(request, HSETEX_OPTION_GROUPS), 2);
         CollectionCursor hash = collections.open(request, 1, HASH);
         // XX requires that the key exists, and NX that it does not. FXX and FNX do the same for every field.
         if (options.contains(hash.size() == 0 ? Option.XX : Option.NX)) {
             request.reply().integer(0);
             return;
         }
-        long deadline = timeIndex == 0 ? 0 : parseDeadline(request, timeIndex, unit);
+        long deadline = timeIndex == 0 ? 0 : parseDeadline(request, timeIndex, timeOption);
         boolean conditional = options.contains(Option.FNX) || options.contains(Option.FXX);
-        for (int i = first; conditional && i < request.count(); i += 2) {
+        for (int i = firstFieldIndex; conditional && i < request.count(); i += 2) {
             if (options.contains(find(request, hash, i) ? Option.FNX : Option.FXX)) {
                 request.reply().integer(0);
                 return;
@@ -314,11 +322,11 @@ final class RespHashFieldTtlCommands {
         int putOptions = options.contains(Option.KEEPTTL) ? CollectionOperationWriter.KEEP_DEADLINES : 0;
         CollectionOperationWriter writer =
                 collections.writer().put(HASH, request.key(1), request.length(1), putOptions);
-        long putOperation = RespHashCommands.addPairsAndEnd(request, first, writer);
+        long putOperation = RespHashCommands.addPairsAndEnd(request, firstFieldIndex, writer);
         if (deadline == 0) {
             write(request, KeyspaceEventType.HSET, putOperation);
         } else {
-            setAndExpire(request, putOperation, first, deadline);
+            setAndExpire(request, putOperation, firstFieldIndex, deadline);
         }
         request.reply().integer(1);
     }
@@ -326,13 +334,13 @@ final class RespHashFieldTtlCommands {
     /**
      * Stores the fields and their TTLs in one batch, so that the TTLs cannot be refused after the fields are stored.
      */
-    private void setAndExpire(RespCommandContext request, long putOperation, int first, long deadline) {
+    private void setAndExpire(RespCommandContext request, long putOperation, int firstFieldIndex, long deadline) {
         request.access().ensureServing();
         try {
             batch.add(putOperation);
             batch.event(KeyspaceEventType.HSET);
             CollectionOperationWriter writer = collections.writer().expire(request.address(1), request.length(1));
-            for (int i = first; i < request.count(); i += 2) {
+            for (int i = firstFieldIndex; i < request.count(); i += 2) {
                 writer.member(request.address(i), request.length(i)).deadline(deadline);
             }
             batch.add(writer.end());

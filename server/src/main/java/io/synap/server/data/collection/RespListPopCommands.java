@@ -10,7 +10,12 @@ import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 
-/** The commands that pop elements of lists or move them. Confined to one event loop. */
+/**
+ * The Redis commands that pop or move list elements. Confined to one event loop.
+ *
+ * <p>Keys are addressed by argument index. Each command writes its reply and checks that the transport can deliver it
+ * ({@code reserveReply}) before it removes elements, so that a refused reply loses no data.
+ */
 final class RespListPopCommands {
     private static final ValueType LIST = ValueType.LIST;
 
@@ -29,20 +34,20 @@ final class RespListPopCommands {
         table.add(ListDescriptors.BLMPOP, request -> multiPop(request, /* isBlocking= */ true));
         table.add(
                 ListDescriptors.RPOPLPUSH,
-                request -> move(request, /* fromLeft= */ false, /* toLeft= */ true, MultiKeyPop.NO_WAIT));
+                request -> moveOrBlock(request, /* fromLeft= */ false, /* toLeft= */ true, MultiKeyPop.NO_WAIT));
         table.add(
                 ListDescriptors.BRPOPLPUSH,
-                request -> move(
+                request -> moveOrBlock(
                         request,
                         /* fromLeft= */ false,
                         /* toLeft= */ true,
                         CollectionArgumentParser.timeoutMillis(request, 3)));
         table.add(
                 ListDescriptors.LMOVE,
-                request -> move(request, isLeft(request, 3), isLeft(request, 4), MultiKeyPop.NO_WAIT));
+                request -> moveOrBlock(request, isLeft(request, 3), isLeft(request, 4), MultiKeyPop.NO_WAIT));
         table.add(
                 ListDescriptors.BLMOVE,
-                request -> move(
+                request -> moveOrBlock(
                         request,
                         isLeft(request, 3),
                         isLeft(request, 4),
@@ -114,7 +119,7 @@ final class RespListPopCommands {
                 writer.range(left ? 0 : size - count, count).end());
     }
 
-    private void move(RespCommandContext request, boolean fromLeft, boolean toLeft, long timeoutMillis) {
+    private void moveOrBlock(RespCommandContext request, boolean fromLeft, boolean toLeft, long timeoutMillis) {
         if (!CollectionAccessor.hasLogSpace(request)) {
             return;
         }
@@ -122,12 +127,13 @@ final class RespListPopCommands {
         try {
             long source = MultiKeyPop.findEntry(request, LIST, 1, 1);
             if (source != 0) {
-                move(request, collections.open(request, 1, source), fromLeft, toLeft);
+                moveElement(request, collections.open(request, 1, source), fromLeft, toLeft);
                 return;
             }
         } finally {
             request.access().commit();
         }
+        // The source is empty. Inside MULTI or a script, a blocking command returns null instead of waiting.
         if (timeoutMillis == MultiKeyPop.NO_WAIT || request.isAtomic()) {
             request.reply().nullBulk();
         } else {
@@ -136,7 +142,7 @@ final class RespListPopCommands {
     }
 
     /** Pushes before it pops, because the push can be refused, and a list that is rotated must never become empty. */
-    private void move(RespCommandContext request, CollectionCursor source, boolean fromLeft, boolean toLeft) {
+    private void moveElement(RespCommandContext request, CollectionCursor source, boolean fromLeft, boolean toLeft) {
         // If source and destination are the same list, it is one element longer after the push.
         long size = source.size() + (request.argumentsEqual(1, 2) ? 1 : 0);
         source.seek(fromLeft ? 0 : source.size() - 1);

@@ -24,7 +24,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
     long matchesToSkip;
 
     /** The ranks of the matches, each as an i64. */
-    OffHeapMemberBuffer ranks = new OffHeapMemberBuffer();
+    OffHeapMemberBuffer matchRanks = new OffHeapMemberBuffer();
 
     private CollectionCursor list = new CollectionCursor();
     private boolean hasElement;
@@ -32,6 +32,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
     private long skipped;
 
     RespListSearchCommand(CollectionAccessor collections, int elementIndex, boolean writes) {
+        // Argument 1 is the only source key, and for a write also the destination (0 means none).
         super(collections, ValueType.LIST, 1, 1, writes ? 1 : 0);
         this.elementIndex = elementIndex;
     }
@@ -42,7 +43,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
         hasElement = list.size() > 0 && list.seek(backwards ? list.size() - 1 : 0);
         compared = 0;
         skipped = 0;
-        ranks.close();
+        matchRanks.close();
     }
 
     @Override
@@ -53,9 +54,9 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
             if (list.isMember(address, length) && skipped++ >= matchesToSkip) {
                 long rankAddress = request.access().scratch(Long.BYTES);
                 RawMemory.putLong(rankAddress, list.rank());
-                ranks.add(rankAddress, Long.BYTES);
+                matchRanks.add(rankAddress, Long.BYTES);
             }
-            hasElement = ranks.size() < matchesMax
+            hasElement = matchRanks.size() < matchesMax
                     && ++compared < comparedMax
                     && (backwards ? list.previous() : list.next());
         }
@@ -68,7 +69,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
 
     @Override
     public final void close() {
-        ranks.close();
+        matchRanks.close();
         super.close();
     }
 
@@ -111,13 +112,13 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
         @Override
         protected void finish(RespCommandContext request) {
             if (hasCount) {
-                request.reply().array(ranks.size());
-            } else if (ranks.size() == 0) {
+                request.reply().array(matchRanks.size());
+            } else if (matchRanks.size() == 0) {
                 request.reply().nullBulk();
             }
             // The reply takes ownership of the buffer, so close() must not free it.
-            OffHeapMemberBuffer replied = ranks;
-            ranks = new OffHeapMemberBuffer();
+            OffHeapMemberBuffer replied = matchRanks;
+            matchRanks = new OffHeapMemberBuffer();
             replied.replyAndClose(request, (reply, rank, _) -> reply.integer(RawMemory.getLong(rank)));
         }
     }
@@ -137,25 +138,25 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
             try (var out = new LargeOperationBuilder(
                     request.access(),
                     collections.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
-                long matchAddress = ranks.first();
-                for (int removed = 0; removed < ranks.size(); ) {
+                long matchAddress = matchRanks.first();
+                for (int removed = 0; removed < matchRanks.size(); ) {
                     long first = RawMemory.getLong(matchAddress);
                     int runLength = 0;
                     do {
                         matchAddress = OffHeapMemberBuffer.next(matchAddress);
                         runLength++;
-                    } while (removed + runLength < ranks.size()
+                    } while (removed + runLength < matchRanks.size()
                             && Math.abs(RawMemory.getLong(matchAddress) - first) == runLength);
                     // Ranges are removed one after another, so in a forward search the earlier removals have shifted
                     // this one towards the head.
                     out.nextItem().range(backwards ? first - runLength + 1 : first - removed, runLength);
                     removed += runLength;
                 }
-                if (ranks.size() > 0) {
+                if (matchRanks.size() > 0) {
                     write(request, KeyspaceEventType.LREM, out.end());
                 }
             }
-            request.reply().integer(ranks.size());
+            request.reply().integer(matchRanks.size());
         }
     }
 
@@ -170,13 +171,14 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
 
         @Override
         protected void finish(RespCommandContext request) {
-            if (ranks.size() == 0) {
+            if (matchRanks.size() == 0) {
+                // As in Redis, 0 means that the key is missing, and -1 that the pivot was not found.
                 request.reply().integer(size() == 0 ? 0 : -1);
                 return;
             }
             collections
                     .writer()
-                    .insert(request.key(1), request.length(1), RawMemory.getLong(ranks.first()) + (after ? 1 : 0));
+                    .insert(request.key(1), request.length(1), RawMemory.getLong(matchRanks.first()) + (after ? 1 : 0));
             write(request, KeyspaceEventType.LINSERT, collections.addMembersAndEnd(request, 4));
             request.reply().integer(size() + 1);
         }

@@ -13,7 +13,12 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandHandler;
 import io.synap.server.transport.resp.RespCommandTable;
 
-/** The commands on sets. Confined to one event loop. */
+/**
+ * The Redis set commands. Confined to one event loop.
+ *
+ * <p>Arguments are addressed by index, with the command name at 0. {@code locked(n, handler)} runs a handler with the
+ * shards of the first n keys locked.
+ */
 final class RespSetCommands {
     private static final ValueType SET = ValueType.SET;
 
@@ -60,6 +65,10 @@ final class RespSetCommands {
         table.add(SetDescriptors.SINTERCARD, this::countIntersection);
     }
 
+    /**
+     * Registers a set operation and its STORE variant. The last constructor argument is the index of the destination
+     * key, or 0 for none.
+     */
     private void addAlgebra(
             RespCommandTable table, RespSetAlgebraCommand.Kind kind, CommandSpec read, CommandSpec store) {
         table.add(read, request -> request.run(new RespSetAlgebraCommand(collections, kind, request.count() - 1, 0)));
@@ -92,12 +101,12 @@ final class RespSetCommands {
 
     private void move(RespCommandContext request) {
         CollectionCursor source = collections.open(request, 1, SET);
-        boolean found = find(request, source, 3);
+        boolean isMember = find(request, source, 3);
         if (source.size() > 0) {
             // Fails with WRONG_TYPE if the destination is not a set.
             collections.open(request, 2, SET);
         }
-        if (found && !request.argumentsEqual(1, 2)) {
+        if (isMember && !request.argumentsEqual(1, 2)) {
             request.access().admitEntry(request.length(2) + (long) request.length(3), 0, 0);
             // One batch, so that the addition cannot be refused after the removal.
             try {
@@ -112,7 +121,7 @@ final class RespSetCommands {
                 moveBatch.clear();
             }
         }
-        request.reply().integer(found);
+        request.reply().integer(isMember);
     }
 
     private void pop(RespCommandContext request) {

@@ -40,22 +40,25 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     private final ValueType type;
     private final int firstKey;
     private final int lastKey;
-    private final int destination;
+    private final int destinationIndex;
     private final List<CollectionCursor> sources = new ArrayList<>();
     /** The versions of the source keys when they were retained; null before the first step. */
     private long @Nullable [] versions;
 
     private long destinationVersion;
+
+    /** Encodes the result that replaces the destination; null until {@link #store} is called. */
     private @Nullable CollectionReplacement replacement;
+
     private KeyspaceEventType storeEvent = KeyspaceEventType.NONE;
 
     /**
      * The sources are the keys in the arguments {@code firstKey} to {@code lastKey}, inclusive.
      *
-     * @param destination the argument index of the key to write; 0 for none
+     * @param destinationIndex the argument index of the key to write; 0 for none
      */
     protected SlicedCollectionCommand(
-            CollectionAccessor collections, ValueType type, int firstKey, int lastKey, int destination) {
+            CollectionAccessor collections, ValueType type, int firstKey, int lastKey, int destinationIndex) {
         if (lastKey - firstKey >= SOURCES_MAX) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "a command can combine at most " + SOURCES_MAX + " keys");
         }
@@ -63,16 +66,16 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         this.type = type;
         this.firstKey = firstKey;
         this.lastKey = lastKey;
-        this.destination = destination;
+        this.destinationIndex = destinationIndex;
     }
 
     protected final boolean hasDestination() {
-        return destination > 0;
+        return destinationIndex > 0;
     }
 
     /** Opens a source. */
     protected CollectionCursor open(RespCommandContext request, int keyIndex) {
-        return destination == keyIndex
+        return destinationIndex == keyIndex
                 ? collections.open(request, keyIndex, type)
                 : collections.read(request, keyIndex, type);
     }
@@ -102,7 +105,7 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
             long count,
             CollectionReplacement.Items items) {
         var target = new CollectionReplacement.Target(
-                request.access().database(), request.nameAt(destination), storedType, 0, 0);
+                request.access().database(), request.nameAt(destinationIndex), storedType, 0, 0);
         replacement = new CollectionReplacement(request.access(), collections.writer(), target, count, items);
         storeEvent = count == 0 ? KeyspaceEventType.DEL : event;
     }
@@ -143,7 +146,7 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         if (!computeStep(request)) {
             return false;
         }
-        if (destination == 0) {
+        if (destinationIndex == 0) {
             finish(request);
             return true;
         }
@@ -152,19 +155,21 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
 
     /** Runs the first or the final step under the shard locks, and returns whether the command is done. */
     private boolean stepLocked(RespCommandContext request, boolean isFinalStep) {
-        if (destination > 0 && !isFinalStep && !CollectionAccessor.hasLogSpace(request)) {
+        if (destinationIndex > 0 && !isFinalStep && !CollectionAccessor.hasLogSpace(request)) {
             return false;
         }
-        long destinationShards = destination == 0 ? 0 : request.shardsOf(destination, destination);
+        long destinationShards = destinationIndex == 0 ? 0 : request.shardsOf(destinationIndex, destinationIndex);
         request.access().begin(destinationShards | request.shardsOf(firstKey, lastKey));
         try {
             long[] currentVersions = readVersions(request);
             // The computed result is usable if no source has changed, or if recomputing is too slow and the destination
             // has not changed.
             boolean done = Arrays.equals(versions, currentVersions)
-                    || (isFinalStep && isRecomputeTooSlow() && version(request, destination) == destinationVersion);
+                    || (isFinalStep
+                            && isRecomputeTooSlow()
+                            && version(request, destinationIndex) == destinationVersion);
             if (!done) {
-                destinationVersion = destination == 0 ? 0 : version(request, destination);
+                destinationVersion = destinationIndex == 0 ? 0 : version(request, destinationIndex);
                 versions = currentVersions;
                 retainSources(request);
                 do {

@@ -38,7 +38,7 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     private static final long SWEEP_MILLIS = 60_000;
     private static final long CLOSE_MILLIS_MAX = 5_000;
 
-    /** A task for the thread. */
+    /** A task for the publisher thread: create a room, write an event, poll a redrive until it ends, or stop. */
     sealed interface Task {
         record Open(Bytes room) implements Task {}
 
@@ -83,7 +83,10 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
         forwarder = new CompletionEventForwarder(rpcClient, task -> !stopped && tasks.offer(task));
     }
 
-    /** The operation that was requested. */
+    /**
+     * Identifies a requested operation by its type, and by the type and ID of the object that it acts on (the
+     * aggregate).
+     */
     public record Subject(String type, String aggregateType, String aggregateId) {}
 
     /** Receives the results of operations. Thread-safe. */
@@ -170,12 +173,12 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
                 }
                 boolean isPrimary = node.role() == ReplicationRole.PRIMARY;
                 if (task != null && isPrimary) {
-                    run(task);
+                    executeLoggingFailure(task);
                 } else if (task instanceof Task.Write lost) {
                     LOG.info("only a primary reports the results of operations: {}", lost.event());
                 }
                 for (Task redriveTask : checkRedrives()) {
-                    run(redriveTask);
+                    executeLoggingFailure(redriveTask);
                 }
                 if (System.nanoTime() - lastSweepNanos >= TimeUnit.MILLISECONDS.toNanos(SWEEP_MILLIS)) {
                     if (isPrimary) {
@@ -189,7 +192,7 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
         }
     }
 
-    private void run(Task task) throws InterruptedException {
+    private void executeLoggingFailure(Task task) throws InterruptedException {
         try {
             executeOrForward(task);
         } catch (RuntimeException e) {
@@ -226,6 +229,7 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
         return next;
     }
 
+    /** Starts to poll a redrive. Throws {@link ShardNotServedException} if another shard group serves its source. */
     private void watch(RedriveCompletionPoller.Watched redrive) {
         roomWriter
                 .accessor()
@@ -237,6 +241,7 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
         }
     }
 
+    /** Removes expired completion events and deletes idle completion rooms. */
     private void sweep() throws InterruptedException {
         try {
             int removed = roomWriter.sweep();

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * given a retention policy.
  */
 final class CompletionRoomWriter {
-    private static final String VERSION = "1";
+    private static final String EVENT_SCHEMA_VERSION = "1";
     /** The number of rooms that are scanned per acquisition of the shard's lock. */
     private static final int SLICE_ROOMS = 128;
     /** The maximum number of events that one sweep removes from a room. */
@@ -80,11 +80,7 @@ final class CompletionRoomWriter {
         return accessor;
     }
 
-    /**
-     * Creates a room of a requester if it is missing.
-     *
-     * @throws SynapException see {@link #write}
-     */
+    /** Creates a completion room if it is missing. @throws SynapException for the same reasons as {@link #write} */
     void open(Bytes room) throws InterruptedException {
         roomWriter.execute(() -> createIfMissing(room.toArray()));
     }
@@ -126,7 +122,7 @@ final class CompletionRoomWriter {
                 .field(StreamEventFieldFormat.REQUEST_ID, requester.requestId())
                 .field(StreamEventFieldFormat.CORRELATION_ID, requester.requestId())
                 .field(StreamEventFieldFormat.CAUSATION_ID, requester.requestId())
-                .field(StreamEventFieldFormat.VERSION, VERSION)
+                .field(StreamEventFieldFormat.VERSION, EVENT_SCHEMA_VERSION)
                 .append();
     }
 
@@ -161,6 +157,7 @@ final class CompletionRoomWriter {
         return count == 0 ? null : trim(room, count);
     }
 
+    /** Returns the operation that removes the oldest {@code count} events. */
     private static StreamOperation trim(StreamRoom room, int count) {
         return new StreamOperation.TrimRoom(
                 Bytes.of(room.name()),
@@ -176,6 +173,10 @@ final class CompletionRoomWriter {
         return OperationRequester.isResultRoom(room.name()) && settings.matches(room);
     }
 
+    /**
+     * Whether events may be removed: this is a non-empty completion room, and none of its events is sealed (moved to
+     * disk) or protected from trimming.
+     */
     private boolean isTrimmable(StreamRoom room) {
         return isCompletionRoom(room) && room.length() > 0 && room.sealedLength() == 0 && !room.hasProtectedEvents();
     }
@@ -229,6 +230,7 @@ final class CompletionRoomWriter {
         return removed;
     }
 
+    /** Returns the rooms of a shard that are idle or start with an expired completion event. */
     private List<Bytes> sweepCandidates(int shard) {
         List<Bytes> candidates = new ArrayList<>();
         byte @Nullable [] after = null;
@@ -258,6 +260,7 @@ final class CompletionRoomWriter {
      * to within the idle time.
      */
     private boolean isIdle(StreamRoom room) {
+        // ofWall converts the Unix time in the last event ID to the node's clock.
         return room.length() == 0
                 && isCompletionRoom(room)
                 && room.groups() == null

@@ -28,8 +28,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts a DUMP payload to the operations that create its key, and applies them as one log record. Confined to the
- * thread of its accessor, which reuses it: call {@link #prepare}, {@link #apply} and, in any case, {@link #clear}.
+ * Implements RESTORE: converts a DUMP payload to the operations that create its key or room (stream), and applies them
+ * as one log record. Confined to the thread of its accessor, which reuses it: call {@link #prepare}, {@link #apply}
+ * and, in any case, {@link #clear}.
  */
 public final class KeyDumpRestorer {
 
@@ -63,14 +64,21 @@ public final class KeyDumpRestorer {
     private final StreamService streamService;
     private final NativeByteString key = new NativeByteString();
     private final NativeByteString scratch = new NativeByteString();
+
+    /** The key's expiry time on the node's clock; 0 for none. */
     private long deadline;
+
     private long contentBytes;
 
     /** Why the payload cannot be restored; empty if it can. */
     private String unsupportedReason = "";
 
+    /** Whether {@link #collectionWriter} holds items that {@link #endChunk} has not yet added to the batch. */
     private boolean hasOpenChunk;
+
+    /** Null unless the payload is a stream. */
     private @Nullable StreamDumpRestorer streamRestorer;
+
     private final HeapReservation heap = new HeapReservation();
 
     public KeyDumpRestorer(ShardAccessor accessor, StorageEngine engine, StreamLimits limits, int valueBytesMax) {
@@ -93,10 +101,10 @@ public final class KeyDumpRestorer {
         deadline = expiresAt;
         int partBytesMax = Math.min(SMALL_BYTES, valueBytesMax);
         // Try with the small limit first. If that fails, reserve heap and decode again with the full limit.
-        if (payload.length() > partBytesMax || !encode(payload, partBytesMax)) {
+        if (payload.length() > partBytesMax || !decodeIntoBatch(payload, partBytesMax)) {
             clear();
             heap.resize(Math.min(2L * valueBytesMax, RequestHeapBudget.GLOBAL.bytesMax()));
-            if (!encode(payload, valueBytesMax)) {
+            if (!decodeIntoBatch(payload, valueBytesMax)) {
                 throw new SynapException(ErrorCode.NOT_SUPPORTED, "the key cannot be restored: " + unsupportedReason);
             }
         }
@@ -142,7 +150,7 @@ public final class KeyDumpRestorer {
      * Decodes the payload into the batch of operations. Returns false if it contains something unsupported, such as a
      * value above the limit.
      */
-    private boolean encode(NativeRange payload, int partBytesMax) {
+    private boolean decodeIntoBatch(NativeRange payload, int partBytesMax) {
         read(payload, partBytesMax, this::add);
         if (!unsupportedReason.isEmpty()) {
             return false;
@@ -221,6 +229,7 @@ public final class KeyDumpRestorer {
         }
         if (!hasOpenChunk) {
             int options = type == ValueType.HASH ? CollectionOperationWriter.WITH_DEADLINES : 0;
+            // The first chunk replaces any existing value, and later chunks add to it.
             var _ = batch.count() == 0
                     ? collectionWriter.replace(type, key.address(), key.length(), options, deadline)
                     : collectionWriter.put(type, key.address(), key.length(), options);

@@ -48,9 +48,13 @@ public final class KeyDumpSerializer implements ResumableCommand {
     private static final byte[] NO_CONSUMER = {};
 
     private DumpPayloadWriter writer = new DumpPayloadWriter(false);
+
+    /** The cursor on the collection's snapshot; null before the first step, and for a string or a room. */
     private @Nullable CollectionCursor items;
+
     private final HeapReservation heap = new HeapReservation();
 
+    /** Runs one time slice, and returns true once the reply is written. */
     @Override
     public boolean step(RespCommandContext request) {
         ShardAccessor accessor = request.access();
@@ -102,6 +106,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
         }
     }
 
+    /** Returns the bytes that {@code copier} writes to the native address that it receives. */
     private static byte[] copy(ShardAccessor accessor, int length, LongConsumer copier) {
         long target = accessor.scratch(length);
         copier.accept(target);
@@ -183,8 +188,8 @@ public final class KeyDumpSerializer implements ResumableCommand {
             byConsumer.put(Bytes.of(consumer.name()), new ArrayList<>(List.of(reader)));
         }
         var _ = group.visitPending(null, 0, Integer.MAX_VALUE, pending -> {
-            GroupConsumer holder = group.holder(pending);
-            byte[] reader = holder == null ? NO_CONSUMER : holder.name();
+            GroupConsumer owner = group.holder(pending);
+            byte[] reader = owner == null ? NO_CONSUMER : owner.name();
             return byConsumer
                     .computeIfAbsent(
                             Bytes.of(reader),

@@ -62,9 +62,11 @@ final class StreamDumpRestorer {
     private final NativeByteString field = new NativeByteString();
     private final NativeByteString value = new NativeByteString();
     private final Set<Bytes> groups = new HashSet<>();
+
+    /** The stream's last ID, its number of entries ever added, and its highest deleted ID. */
     private RdbValueElement.Counters counters = new RdbValueElement.Counters(StreamId.ZERO, 0, StreamId.ZERO);
 
-    /** The counts of the current group. */
+    /** The numbers of consumers and pending entries of the group that is being validated. */
     private int consumersInGroup;
 
     private int pendingInGroup;
@@ -84,7 +86,10 @@ final class StreamDumpRestorer {
     /** The approximate memory of the events and pending entries. A stored event is about as large as an encoded one. */
     private long nativeBytes;
 
+    /** The number of events appended so far, without placeholders. */
     private long eventCount;
+
+    /** Whether an append operation is open, which {@link #endAppend} has yet to add to the batch. */
     private boolean isAppending;
 
     StreamDumpRestorer(StreamService streamService, StreamLimits limits, NativeRange key, OperationBatch batch) {
@@ -150,6 +155,7 @@ final class StreamDumpRestorer {
         }
     }
 
+    /** Encodes one item in the second pass. A {@code Reader} item is a consumer of a group. */
     void add(RdbValueElement item) {
         switch (item) {
             case RdbValueElement.Event event -> {
@@ -269,7 +275,12 @@ final class StreamDumpRestorer {
         return heapBytes + nativeBytes + ROOM_BYTES + key.length();
     }
 
-    /** @throws SynapException LIMIT_REACHED if the node cannot have the room or its groups */
+    /**
+     * Checks the heap, room and consumer group limits.
+     *
+     * @param replaced the existing room of this name, or null
+     * @throws SynapException LIMIT_REACHED if the restore would exceed a limit
+     */
     void ensureWithinLimits(StorageEngine engine, @Nullable StreamRoom replaced) {
         RetainedHeapLimit.check();
         StreamLimits.checkHeapCapacity(heapBytes);

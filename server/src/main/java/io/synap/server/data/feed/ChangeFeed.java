@@ -84,8 +84,8 @@ public final class ChangeFeed implements AutoCloseable {
     }
 
     /**
-     * Returns the position after a version of a key, for subscribers to this key only. The position is not
-     * {@link #isRetained retained} if an unclean stop has lost the version.
+     * Returns the position after a version of a key, for subscribers to this key only. A version is the shard sequence
+     * of the write. The position is not {@link #isRetained retained} if an unclean stop has lost the version.
      *
      * @throws SynapException INVALID_ARGUMENT if the key's shard has not reached that version
      */
@@ -106,6 +106,7 @@ public final class ChangeFeed implements AutoCloseable {
      */
     public ChangeFeedPosition parse(String cursor) {
         ChangeFeedPosition position = ChangeFeedPosition.parse(cursor);
+        // a.isWithin(b) means that no shard's sequence in a exceeds the one in b.
         if (position.history().equals(history()) && !position.sequences().isWithin(node.sequences())) {
             throw new SynapException(ErrorCode.INVALID_CURSOR, "the cursor is ahead of the latest change");
         }
@@ -207,7 +208,7 @@ public final class ChangeFeed implements AutoCloseable {
         execute(ChangeFeedLoop::sweep);
     }
 
-    /** Removes a subscriber from the statistics. */
+    /** Removes a subscriber, and divides its share of the in-flight budget among the others. */
     void unregister(ChangeFeedReader subscriber) {
         subscribers.remove(subscriber);
         updatePendingLimit();
@@ -249,6 +250,10 @@ public final class ChangeFeed implements AutoCloseable {
         void run(ChangeFeedLoop loop);
     }
 
+    /**
+     * Queues a command, and starts the feed's thread if needed. If no thread runs and the feed is closed or has no
+     * subscribers, the command is dropped.
+     */
     private synchronized void execute(Command command) {
         ChangeFeedLoop running = loop;
         if (running == null) {

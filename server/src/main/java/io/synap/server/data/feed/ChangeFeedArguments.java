@@ -41,7 +41,7 @@ final class ChangeFeedArguments {
         }
         return new ChangeFeedFilter(
                 families,
-                patterns(texts(call.arguments(), ChangeFeedDescriptors.MATCH.name())),
+                validatePatterns(texts(call.arguments(), ChangeFeedDescriptors.MATCH.name())),
                 call.accessFilter().permissions());
     }
 
@@ -49,14 +49,14 @@ final class ChangeFeedArguments {
      * Builds the filter of a key watch from at least one key or pattern, and checks the permission for each literal
      * key.
      */
-    static ChangeFeedFilter keys(CommandCall call, List<String> keys) {
+    static ChangeFeedFilter keyFilter(CommandCall call, List<String> keys) {
         if (keys.isEmpty()) {
             throw JsonObjectReader.invalid("'keys' is missing: patterns of the keys to watch");
         }
         ResourceAccessFilter allowed = call.accessFilter();
         NativeByteString name = new NativeByteString();
         keys.stream().filter(key -> !isPattern(key)).forEach(key -> allowed.require(name.set(key)));
-        return ChangeFeedFilter.ofKeys(patterns(keys), allowed.permissions());
+        return ChangeFeedFilter.ofKeys(validatePatterns(keys), allowed.permissions());
     }
 
     private static ChangedObjectType family(String name) {
@@ -71,7 +71,7 @@ final class ChangeFeedArguments {
                         .toList());
     }
 
-    private static List<String> patterns(List<String> patterns) {
+    private static List<String> validatePatterns(List<String> patterns) {
         for (String pattern : patterns) {
             if (pattern.length() > PATTERN_CHARS_MAX) {
                 throw JsonObjectReader.invalid("a pattern has more than " + PATTERN_CHARS_MAX + " characters");
@@ -80,7 +80,10 @@ final class ChangeFeedArguments {
         return patterns;
     }
 
-    /** Reads an array or a string in JSON, or a list with commas in a query. */
+    /**
+     * Reads the first of the named parameters that is present: a JSON array or string, or a comma-separated list in a
+     * query string.
+     */
     static List<String> texts(RequestParameters arguments, String... names) {
         for (String name : names) {
             if (!arguments.has(name)) {

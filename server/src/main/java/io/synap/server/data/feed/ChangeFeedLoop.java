@@ -35,8 +35,13 @@ import org.slf4j.LoggerFactory;
  */
 final class ChangeFeedLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeFeedLoop.class);
+
+    /** The maximum number of operations that the shared tailer reads per iteration. */
     private static final int TAIL_OPERATIONS = 4_096;
+
+    /** The maximum number of operations per iteration for one reader that is catching up. */
     private static final int SLICE_OPERATIONS = 1_024;
+
     private static final long SLICE_BYTES = 4 << 20;
     /** The thread's linger time without readers, since a paging client returns soon. */
     private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -152,6 +157,7 @@ final class ChangeFeedLoop implements Runnable {
         }
     }
 
+    /** Runs the queued commands and serves every reader once. Returns false if the thread should exit. */
     private boolean runIteration() {
         for (Runnable next = feed.nextCommand(); next != null; next = feed.nextCommand()) {
             next.run();
@@ -237,6 +243,10 @@ final class ChangeFeedLoop implements Runnable {
         return atEnd || live.isEmpty();
     }
 
+    /**
+     * Offers one operation's changes to the live readers, and pauses readers that are full (cannot accept more
+     * changes).
+     */
     private void deliver(OperationChangeDecoder changeDecoder, WalTailer tailer) {
         boolean anyFull = false;
         while (changeDecoder.next()) {
@@ -284,6 +294,7 @@ final class ChangeFeedLoop implements Runnable {
         }
     }
 
+    /** Pauses a full reader, or requeues it if it has regained capacity meanwhile. */
     private void pause(ChangeFeedReader reader) {
         if (!reader.isDone() && !reader.pause()) {
             queued.add(reader);
@@ -389,6 +400,7 @@ final class ChangeFeedLoop implements Runnable {
         reader.onCaughtUp();
     }
 
+    /** Moves a reader past the trimmed part of the log, notifies it of the gap and requeues it. */
     private void handleTrimmedLog(ChangeFeedReader reader, ShardSequenceVector oldest) {
         gaps.increment();
         reader.moveTo(reader.position().max(oldest));
@@ -403,6 +415,7 @@ final class ChangeFeedLoop implements Runnable {
         feed.unregister(reader);
     }
 
+    /** Refreshes the accessor's clock and returns the shared decoder, which is created on first use. */
     private OperationChangeDecoder decoder(WalTailer tailer) {
         ShardAccessor currentAccessor = accessor;
         if (currentAccessor == null) {

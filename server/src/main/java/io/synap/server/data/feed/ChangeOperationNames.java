@@ -3,7 +3,10 @@ package io.synap.server.data.feed;
 import io.synap.protocol.operation.OperationType;
 import org.jspecify.annotations.Nullable;
 
-/** The names of operations in changes. Stateless. */
+/**
+ * Maps write-ahead log operation types to the operation names and object types that change feed clients see. A room is
+ * a stream, and the SHARED types act on its consumer groups. Stateless.
+ */
 final class ChangeOperationNames {
     static final String EXPIRED = "expired";
     static final String EVICTED = "evicted";
@@ -15,7 +18,7 @@ final class ChangeOperationNames {
 
     private ChangeOperationNames() {}
 
-    /** The name of a type; a number for an unknown type. */
+    /** Returns the name of an operation type; {@code operation_<number>} if it has none. */
     static String of(byte type) {
         String name = type < 0 ? null : NAMES[type];
         return name == null ? "operation_" + (type & 0xff) : name;

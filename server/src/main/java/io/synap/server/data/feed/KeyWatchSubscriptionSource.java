@@ -34,7 +34,7 @@ final class KeyWatchSubscriptionSource implements SubscriptionSource {
     public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         RequestParameters arguments = call.arguments();
         List<String> keys = ChangeFeedArguments.texts(arguments, ChangeFeedDescriptors.KEYS.name());
-        ChangeFeedFilter filter = ChangeFeedArguments.keys(call, keys);
+        ChangeFeedFilter filter = ChangeFeedArguments.keyFilter(call, keys);
         long shards = ChangeFeedArguments.shards(keys);
         accessor.ensureServed(shards);
         @Nullable String cursor = arguments.textOrNull(ChangeFeedDescriptors.FEED_CURSOR);

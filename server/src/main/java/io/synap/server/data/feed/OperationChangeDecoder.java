@@ -38,16 +38,23 @@ final class OperationChangeDecoder {
     private final OperationBodyReader body = new OperationBodyReader();
     private final RoomAppendCursor appendCursor = new RoomAppendCursor();
 
-    // The current operation.
+    // The tailer that is positioned at the current operation.
     private WalTailer tailer;
+
+    /** Whether the last change of the operation carries a cursor from which a client can resume. */
     private boolean withCursors;
+
     private long operation;
     private byte type;
     private @Nullable KeyspaceEventType event;
+
+    /** Whether the operation is an ADVANCE whose body lists expired keys. */
     private boolean isExpiry;
+
+    /** Whether the current operation has no further changes. */
     private boolean isExhausted;
 
-    // The current change.
+    // The type of the object that the current change affects.
     private ChangedObjectType objectType = ChangedObjectType.SYSTEM;
     private long name;
     private int nameLength;
@@ -127,7 +134,7 @@ final class OperationChangeDecoder {
         return objectType;
     }
 
-    /** Whether the change has a name. */
+    /** Whether the change affects one named object, rather than a whole database or the system. */
     boolean hasName() {
         return isExpiry || (!affectsWholeDatabase() && objectType != ChangedObjectType.SYSTEM);
     }
@@ -226,7 +233,7 @@ final class OperationChangeDecoder {
 
     private Detail content() {
         return switch (type) {
-            case OperationType.SET -> setDetail();
+            case OperationType.SET -> detailOfSet();
             case OperationType.COLLECTION -> new Detail.Collection(CollectionOperationWriter.type(operation));
             case OperationType.EXPIRE -> deletesImmediately() ? new Detail.None() : currentValue();
             case OperationType.INCREMENT,
@@ -247,7 +254,8 @@ final class OperationChangeDecoder {
         };
     }
 
-    private Detail setDetail() {
+    /** Returns the value of a SET. A {@code LongValue} stands for a value that is too large to include. */
+    private Detail detailOfSet() {
         // With KEEPTTL the operation does not contain the expiry time, so prefer the stored key.
         Detail value =
                 EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE) ? currentValue() : new Detail.None();

@@ -24,7 +24,14 @@ import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.server.core.value.DatabaseParameter;
 
-/** The commands on keys, their expiry and the keyspace. Immutable. */
+/**
+ * Declares the commands on keys, their expiry and the keyspace. Immutable.
+ *
+ * <p>{@code redis} gives the Redis name, arity (negative for a minimum), key positions and flags. {@code at} adds an
+ * HTTP route, and {@code compatible} marks a route of the hivellm/synap-compatible API. {@code countedAs} sets the
+ * operation label in metrics. {@code variantOf} reuses the arguments and result of another command. ON_ALL_NAMES
+ * requires the permission on all keys.
+ */
 public final class KeyDescriptors {
     // These routes have handlers of their own.
     static final CommandRoute DELETE_ROUTE = CommandRoute.delete("/api/v1/kv/{key}")
@@ -82,12 +89,20 @@ public final class KeyDescriptors {
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.KV);
     private static final CommandGroup ON_KEY = ALL.of(ResourceKind.KEY, KEY);
-    private static final CommandGroup RETRIED = ON_KEY.withDefaults(command -> command.retried(RetrySafety.IN_SESSION));
-    private static final CommandGroup GENERIC = ALL.in(CommandFamily.KEY);
-    private static final CommandGroup TWO_KEYS = GENERIC.of(ResourceKind.KEY, SOURCE, DESTINATION)
-            .withDefaults(command -> command.returns(KvFields.MOVED).pathVariables(KEY));
 
-    static final CommandSpec DEL = RETRIED.write("kv.del", "Removes keys.")
+    /** Single-key commands whose retries are deduplicated within a client session. */
+    private static final CommandGroup DEDUPLICATED =
+            ON_KEY.withDefaults(command -> command.retried(RetrySafety.IN_SESSION));
+
+    /** Commands that apply to keys of any value type. */
+    private static final CommandGroup GENERIC = ALL.in(CommandFamily.KEY);
+
+    private static final CommandGroup TWO_KEYS = GENERIC.of(ResourceKind.KEY, SOURCE, DESTINATION)
+            .withDefaults(
+                    command -> command.returns(KvFields.RENAME_OR_COPY_RESULT).pathVariables(KEY));
+
+    static final CommandSpec DEL = DEDUPLICATED
+            .write("kv.del", "Removes keys.")
             .takes(optional(KvFields.DEL_IF_VERSION))
             .returns(CommonCommandFields.DELETED, KEY)
             .redis("DEL", -2, KeySpec.ALL)
@@ -95,7 +110,7 @@ public final class KeyDescriptors {
             .at(DELETE_ROUTE)
             .at(CommandRoute.delete("/kv/del/{key}").compatible().about("Delete a key."));
     static final CommandSpec UNLINK =
-            RETRIED.write("kv.unlink", "Removes keys.").variantOf(DEL).redis("UNLINK", -2, KeySpec.ALL, FAST);
+            DEDUPLICATED.write("kv.unlink", "Removes keys.").variantOf(DEL).redis("UNLINK", -2, KeySpec.ALL, FAST);
     static final CommandSpec MDEL = ALL.write("kv.mdel", "Removes several keys.")
             .takes(KvFields.KEYS)
             .returns(integer("deleted", "The number of deleted keys."))
@@ -159,23 +174,25 @@ public final class KeyDescriptors {
             .at(CommandRoute.get("/memory/{key}/usage").compatible());
     public static final CommandSpec DUMP =
             GENERIC.read("key.dump", "Returns a value in the RDB format.").redisOnly("DUMP", 2, KeySpec.ONE);
-    public static final CommandSpec RESTORE = GENERIC.write("key.restore", "Creates a key from what DUMP has returned.")
+    public static final CommandSpec RESTORE = GENERIC.write("key.restore", "Creates a key from a DUMP payload.")
             .redisOnly("RESTORE", -4, KeySpec.ONE, DENYOOM)
             .with(CommandTrait.DANGEROUS);
-    static final CommandSpec EXPIRE = RETRIED.write("kv.expire", "Sets the TTL of a key in seconds.")
-            .takes(KvFields.DEADLINE)
-            .returns(KvFields.RESULT)
+    static final CommandSpec EXPIRE = DEDUPLICATED
+            .write("kv.expire", "Sets the TTL of a key in seconds.")
+            .takes(KvFields.EXPIRY_ARGUMENTS)
+            .returns(KvFields.EXPIRY_CHANGED)
             .redis("EXPIRE", -3, KeySpec.ONE, FAST);
-    static final CommandSpec PEXPIRE = RETRIED.write("kv.pexpire", "Sets the TTL of a key in milliseconds.")
+    static final CommandSpec PEXPIRE = DEDUPLICATED
+            .write("kv.pexpire", "Sets the TTL of a key in milliseconds.")
             .variantOf(EXPIRE)
             .redis("PEXPIRE", -3, KeySpec.ONE, FAST)
             .at(EXPIRE_ROUTE);
-    static final CommandSpec EXPIREAT = RETRIED.write(
-                    "kv.expireat", "Sets the expiry of a key as a Unix time in seconds.")
+    static final CommandSpec EXPIREAT = DEDUPLICATED
+            .write("kv.expireat", "Sets the expiry of a key as a Unix time in seconds.")
             .variantOf(EXPIRE)
             .redis("EXPIREAT", -3, KeySpec.ONE, FAST);
-    static final CommandSpec PEXPIREAT = RETRIED.write(
-                    "kv.pexpireat", "Sets the expiry of a key as a Unix time in milliseconds.")
+    static final CommandSpec PEXPIREAT = DEDUPLICATED
+            .write("kv.pexpireat", "Sets the expiry of a key as a Unix time in milliseconds.")
             .variantOf(EXPIRE)
             .redis("PEXPIREAT", -3, KeySpec.ONE, FAST);
     static final CommandSpec EXPIRETIME = ON_KEY.read("kv.expiretime", "Returns when a key expires, in seconds.")
@@ -192,8 +209,9 @@ public final class KeyDescriptors {
             .variantOf(EXPIRETIME)
             .redis("PTTL", 2, KeySpec.ONE, FAST)
             .at(TTL_ROUTE);
-    static final CommandSpec PERSIST = RETRIED.write("kv.persist", "Removes the time at which a key expires.")
-            .returns(KvFields.RESULT)
+    static final CommandSpec PERSIST = DEDUPLICATED
+            .write("kv.persist", "Removes the time at which a key expires.")
+            .returns(KvFields.EXPIRY_CHANGED)
             .redis("PERSIST", 2, KeySpec.ONE, FAST)
             .at(PERSIST_ROUTE);
     static final CommandSpec SCAN = ALL.read("kv.scan", "Returns keys page by page.")
@@ -222,7 +240,7 @@ public final class KeyDescriptors {
             .redisOnly("SWAPDB", 3, KeySpec.NONE, FAST)
             .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS);
     static final CommandSpec FLUSHALL = ALL.write("kv.flushall", "Removes all keys.")
-            .returns(KvFields.FLUSHED)
+            .returns(KvFields.FLUSHED_COUNT)
             .redis("FLUSHALL", -1, KeySpec.NONE)
             .countedAs("flush")
             .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS)

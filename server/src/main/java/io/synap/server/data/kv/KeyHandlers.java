@@ -15,7 +15,12 @@ import java.util.List;
  * hivellm/synap-compatible routes. Confined to one event loop.
  */
 final class KeyHandlers {
+    /**
+     * Holds the current key: {@code readKey} loads it, and later calls to the adapter and to {@link #replies} act on
+     * it.
+     */
     private final KvServiceAdapter adapter;
+
     private final MultiKeyOperations multiKey;
     private final KvReplyWriter replies;
 
@@ -40,10 +45,10 @@ final class KeyHandlers {
                         KeyDescriptors.PEXPIREAT,
                         call -> expire(call, TtlArgumentParser.requireDeadlineInMillis(call.payload())))
                 .add(KeyDescriptors.PERSIST, this::persist)
-                .add(KeyDescriptors.TTL, this::deadline)
-                .add(KeyDescriptors.PTTL, this::deadline)
-                .add(KeyDescriptors.EXPIRETIME, this::deadline)
-                .add(KeyDescriptors.PEXPIRETIME, this::deadline)
+                .add(KeyDescriptors.TTL, this::replyWithExpiry)
+                .add(KeyDescriptors.PTTL, this::replyWithExpiry)
+                .add(KeyDescriptors.EXPIRETIME, this::replyWithExpiry)
+                .add(KeyDescriptors.PEXPIRETIME, this::replyWithExpiry)
                 .add(KeyDescriptors.KEY_TYPE, this::type)
                 .add(KeyDescriptors.KEY_EXISTS, this::exists)
                 .add(KeyDescriptors.KEY_RENAME, call -> rename(call, /* onlyIfAbsent= */ false))
@@ -56,6 +61,7 @@ final class KeyHandlers {
     /** Deletes a key; with {@code if_version} only if the key has that version. */
     private void delete(CommandCall call) {
         adapter.readKey(call);
+        // A version of -1 deletes unconditionally.
         long version =
                 call.payload().has(KvFields.DEL_IF_VERSION) ? call.payload().integer(KvFields.DEL_IF_VERSION) : -1;
         ResultEncoder out = call.out().beginObject();
@@ -74,16 +80,17 @@ final class KeyHandlers {
     /** Counts the keys that exist and marks them as used. */
     private void touch(CommandCall call) {
         if (!call.payload().has(KvFields.KEYS)) {
-            touch(call, List.of(call.payload().any(KvFields.KEY)));
+            touchAndReply(call, List.of(call.payload().any(KvFields.KEY)));
             return;
         }
         JsonNode keys = multiKey.keys(call);
-        if (!multiKey.tryAtomically(keys, /* writes= */ false, () -> touch(call, keys))) {
-            touch(call, keys);
+        // If there are too many keys to lock at once, touch them one by one.
+        if (!multiKey.tryAtomically(keys, /* writes= */ false, () -> touchAndReply(call, keys))) {
+            touchAndReply(call, keys);
         }
     }
 
-    private void touch(CommandCall call, Iterable<JsonNode> keys) {
+    private void touchAndReply(CommandCall call, Iterable<JsonNode> keys) {
         ResourceAccessFilter allowed = call.accessFilter();
         int count = 0;
         for (JsonNode key : keys) {
@@ -108,7 +115,7 @@ final class KeyHandlers {
         call.out().beginObject().name("result").flag(outcome.done()).endObject();
     }
 
-    private void deadline(CommandCall call) {
+    private void replyWithExpiry(CommandCall call) {
         adapter.readKey(call);
         ResultEncoder out = call.out().beginObject();
         boolean found = replies.writeDeadline(out);

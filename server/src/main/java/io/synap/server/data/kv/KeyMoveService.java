@@ -127,7 +127,11 @@ public final class KeyMoveService {
         }
     }
 
-    /** @throws SynapException OUT_OF_MEMORY if a copy does not fit; LIMIT_REACHED if it is too large; NO_PERMISSION */
+    /**
+     * Executes the request atomically, without staging.
+     *
+     * @throws SynapException OUT_OF_MEMORY if a copy does not fit; LIMIT_REACHED if it is too large; NO_PERMISSION
+     */
     public MoveResult execute(MoveRequest request) {
         return execute(request, null);
     }
@@ -244,6 +248,12 @@ public final class KeyMoveService {
         }
     }
 
+    /**
+     * Builds and applies the operations while both shards are locked.
+     *
+     * @param database the source's database
+     * @param staged the prepared target, or null
+     */
     private MoveResult executeLocked(MoveRequest request, int database, @Nullable StagedMove staged) {
         NativeRange source = request.source();
         NativeRange target = request.target();
@@ -273,13 +283,14 @@ public final class KeyMoveService {
             staged.target.write(operation -> {
                 batch.addBorrowed(operation);
                 tagLastOperation(request.database(), request.kind().targetEvent);
-                addRemoval(request, OperationType.DELETE);
+                addSourceRemoval(request, OperationType.DELETE);
                 apply();
             });
             return MoveResult.DONE;
         } else {
             addKeyOperations(request, entry);
         }
+        // Let the transaction log the operations from the batch's memory without copying them.
         accessor.transaction().borrow(batch.operation(0), batch.bytes());
         apply();
         return MoveResult.DONE;
@@ -317,7 +328,7 @@ public final class KeyMoveService {
                 }
             }
         }
-        addRemoval(request, OperationType.DELETE);
+        addSourceRemoval(request, OperationType.DELETE);
     }
 
     private void addRoomOperations(MoveRequest request, StreamRoom room) {
@@ -358,7 +369,8 @@ public final class KeyMoveService {
         } else {
             RoomCopier.write(room, name, writer, part -> addToTarget(request, part, batch.count() == first));
         }
-        addRemoval(request, isInPlace ? OperationType.ROOM_LEFT : OperationType.ROOM_DELETE);
+        // ROOM_LEFT records that ROOM_MOVE has taken the room away from the source name.
+        addSourceRemoval(request, isInPlace ? OperationType.ROOM_LEFT : OperationType.ROOM_DELETE);
     }
 
     private void ensureAllowed(MoveRequest request, StreamRoom room) {
@@ -369,6 +381,7 @@ public final class KeyMoveService {
         StreamLimits.checkName(request.target().length());
         if (request.kind() != Kind.COPY) {
             rooms.require(Permission.CONFIGURE, room.database(), room.name());
+            // Exclusive groups are Kafka-style consumer groups, which refer to the room by name.
             if (room.database() == 0
                     && !rooms.exclusiveGroups(Set.of(Bytes.of(room.name()))).isEmpty()) {
                 throw new SynapException(
@@ -377,17 +390,20 @@ public final class KeyMoveService {
         }
     }
 
+    /** Refuses content whose size exceeds half the transaction size limit. */
     private void checkCopySize(long bytes) {
         accessor.transactionLimit()
                 .check(2 * bytes, "without a common hash tag the value is copied, and twice its size");
     }
 
+    /** Adds an operation on the target. Only the first one emits the keyspace notification. */
     private void addToTarget(MoveRequest request, long operation, boolean isFirst) {
         batch.add(operation);
         tagLastOperation(request.database(), isFirst ? request.kind().targetEvent : KeyspaceEventType.NONE);
     }
 
-    private void addRemoval(MoveRequest request, byte type) {
+    /** Adds the operation that removes the source, unless the request is a copy. */
+    private void addSourceRemoval(MoveRequest request, byte type) {
         if (request.kind() != Kind.COPY) {
             batch.add(
                     type,

@@ -36,13 +36,15 @@ import org.jspecify.annotations.Nullable;
  * shards is a bit mask, so -1 means all shards. Stateless.
  */
 public final class KeyspaceScatterGather {
-    private static final String COUNT = "count keys";
-    private static final String FLUSH = "flush keys";
-    private static final String SCAN = "scan keys";
-    private static final String RANDOM = "random key";
+    private static final String COUNT_RPC = "count keys";
+    private static final String FLUSH_RPC = "flush keys";
+    private static final String SCAN_RPC = "scan keys";
+    private static final String RANDOM_KEY_RPC = "random key";
 
     private static final byte[] EMPTY = {};
-    private static final int FLUSH_BYTES = HashSlots.SHARDS * 512;
+    private static final int FLUSH_LOG_BYTES = HashSlots.SHARDS * 512;
+
+    /** The number of keys that one scan call on a shard asks for, at most. */
     private static final int STEP_KEYS = 64;
 
     /**
@@ -55,7 +57,7 @@ public final class KeyspaceScatterGather {
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
     private static final int RESPONSE_VISITS_MAX = 500_000;
 
-    /** @param cursor null after the last key */
+    /** One page of scanned keys. @param cursor null after the last key */
     record Page(List<Bytes> keys, @Nullable String cursor) {}
 
     /**
@@ -70,24 +72,25 @@ public final class KeyspaceScatterGather {
 
     /** Registers the handlers with which this group serves the keyspace RPCs. */
     public static void registerRpcHandlers(ShardGroupRpcClient rpcClient) {
-        rpcClient.onShards(COUNT, (accessor, shards, request, out) -> {
-            out.writeLong(count(accessor, shards));
+        rpcClient.onShards(COUNT_RPC, (accessor, shards, request, out) -> {
+            out.writeLong(countLocalKeys(accessor, shards));
             // A flush starts with this RPC, so also return the time, on this group's clock, after which this group
             // refuses that flush.
             out.writeInt(accessor.groups().ownGroup());
             out.writeLong(rpcClient.node().time().now() + LeaderTracker.LEADER_WAIT_MILLIS_MAX);
         });
         RpcAttempts flushes = new RpcAttempts(rpcClient.node(), "flush");
-        rpcClient.onShards(FLUSH, (accessor, shards, request, out) -> {
+        rpcClient.onShards(FLUSH_RPC, (accessor, shards, request, out) -> {
+            // Ignore a delayed attempt if a later retry of the same flush has already arrived.
             if (flushes.isSuperseded(request)) {
                 out.writeLong(0);
                 return;
             }
-            accessor.awaitLogSpace(FLUSH_BYTES);
+            accessor.awaitLogSpace(FLUSH_LOG_BYTES);
             ensureBeforeDeadline(rpcClient.node(), request);
             out.writeLong(new KvService(accessor).flushAll());
         });
-        rpcClient.onShards(RANDOM, (accessor, shards, request, out) -> {
+        rpcClient.onShards(RANDOM_KEY_RPC, (accessor, shards, request, out) -> {
             byte[][] key = {EMPTY};
             long[] count = {0};
             accessor.keys().randomEntry(request.readLong(), entry -> {
@@ -95,10 +98,10 @@ public final class KeyspaceScatterGather {
                 count[0] = 1;
             });
             // Send this group's weight in the random choice: its key count, or 0 if it found no key.
-            out.writeLong(count[0] * Math.max(1, count(accessor, shards)));
+            out.writeLong(count[0] * Math.max(1, countLocalKeys(accessor, shards)));
             ShardGroupRpcCodec.write(out, key[0]);
         });
-        rpcClient.onShards(SCAN, KeyspaceScatterGather::handleScan);
+        rpcClient.onShards(SCAN_RPC, KeyspaceScatterGather::handleScan);
     }
 
     /**
@@ -127,7 +130,7 @@ public final class KeyspaceScatterGather {
         return RawMemory.toArray(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
     }
 
-    private static long count(ShardAccessor accessor, long shards) {
+    private static long countLocalKeys(ShardAccessor accessor, long shards) {
         long sum = 0;
         for (long remainingShards = shards; remainingShards != 0; remainingShards &= remainingShards - 1) {
             sum += accessor.openAt(Long.numberOfTrailingZeros(remainingShards))
@@ -139,7 +142,7 @@ public final class KeyspaceScatterGather {
     }
 
     static CompletionStage<Long> count(ShardAccessor accessor) {
-        return accessor.groups().scatterGather().start(shards -> sum(shards.query(COUNT, -1L, EMPTY)));
+        return accessor.groups().scatterGather().start(shards -> sum(shards.query(COUNT_RPC, -1L, EMPTY)));
     }
 
     /**
@@ -150,7 +153,7 @@ public final class KeyspaceScatterGather {
     static CompletionStage<Long> flush(ShardAccessor accessor) {
         return accessor.groups().scatterGather().start(shards -> {
             ByteArrayOutputStream deadlines = new ByteArrayOutputStream();
-            for (DataInputStream response : shards.query(COUNT, -1L, EMPTY)) {
+            for (DataInputStream response : shards.query(COUNT_RPC, -1L, EMPTY)) {
                 // Skip the count. The rest is the group's deadline, which older server versions omit.
                 response.skipNBytes(Long.BYTES);
                 deadlines.writeBytes(response.readAllBytes());
@@ -159,7 +162,7 @@ public final class KeyspaceScatterGather {
             try {
                 // Use a separate timeout. The job's timeout expires before the flush deadlines, so a flush could still
                 // be applied after the client has received the error.
-                return sum(accessor.groups().scatterGather().gather(FLUSH, -1L, () -> {
+                return sum(accessor.groups().scatterGather().gather(FLUSH_RPC, -1L, () -> {
                     ByteArrayOutputStream request = new ByteArrayOutputStream();
                     request.writeBytes(attempt.get());
                     request.writeBytes(deadlines.toByteArray());
@@ -191,7 +194,7 @@ public final class KeyspaceScatterGather {
             Optional<Bytes> key = Optional.empty();
             long sum = 0;
             for (DataInputStream response :
-                    shards.query(RANDOM, -1L, ShardGroupRpcCodec.encode(out -> out.writeLong(seed)))) {
+                    shards.query(RANDOM_KEY_RPC, -1L, ShardGroupRpcCodec.encode(out -> out.writeLong(seed)))) {
                 long count = response.readLong();
                 sum += count;
                 // Weighted reservoir sampling.
@@ -255,7 +258,7 @@ public final class KeyspaceScatterGather {
         });
         List<Step> steps = new ArrayList<>();
         Step end = new Step(HashSlots.SHARDS, "", List.of());
-        for (DataInputStream in : shards.query(SCAN, -1L << from.shard(), request)) {
+        for (DataInputStream in : shards.query(SCAN_RPC, -1L << from.shard(), request)) {
             Step step = read(in);
             for (; !step.keys().isEmpty(); step = read(in)) {
                 steps.add(step);
@@ -279,6 +282,7 @@ public final class KeyspaceScatterGather {
         int[] visited = {0};
         for (long remainingShards = shards; remainingShards != 0; remainingShards &= remainingShards - 1) {
             int shard = Long.numberOfTrailingZeros(remainingShards);
+            // A bare shard number is the scan position at the start of that shard.
             position = ScanCursorCodec.shardOf(position) == shard ? position : shard;
             while (ScanCursorCodec.shardOf(position) == shard) {
                 String cursor = ScanCursorCodec.format(accessor, position);

@@ -25,11 +25,15 @@ import io.synap.protocol.command.JsonType;
 import io.synap.protocol.operation.ValueType;
 import java.util.stream.Stream;
 
-/** The fields of the commands on keys. Immutable. */
+/**
+ * The argument and result fields of the key-value commands, with their API descriptions. A {@code superseded} field is
+ * still supported, but another field is preferred. Immutable.
+ */
 final class KvFields {
     // Arguments.
     static final Field KEY = string("key", "The key.");
-    static final Field TYPE = string("type", "With bytes the value is an array of numbers.");
+    static final Field VALUE_FORMAT =
+            string("type", "Set to 'bytes' to return the value as an array of byte values instead of a string.");
     static final Field WITH_VERSION = flag("version", "Return an object with the value and its version.");
     static final Field RAW = flag("raw", "The body is the value itself, whatever its media type.");
     static final Field VALUE_BASE64 = string("value_base64", "The value as base64, instead of value.");
@@ -49,9 +53,12 @@ final class KvFields {
     static final Field NX = flag("nx", "Only if the key is absent.");
     static final Field XX = flag("xx", "Only if the key exists.");
     static final Field KEEP_TTL = flag("keep_ttl", "Keep the TTL that the key has.");
+
+    /** An alternative spelling of {@link #KEEP_TTL}. */
     static final Field KEEPTTL =
             flag("keepttl", "Keep the TTL that the key has.").superseded();
-    static final Field GET = flag("get", "Return the previous value.");
+
+    static final Field RETURN_OLD = flag("get", "Return the previous value.");
     static final Field IF_VERSION = integer(
                     "if_version", "Only if the key has this version; 0 means that it is absent.")
             .atLeast(0);
@@ -61,13 +68,14 @@ final class KvFields {
     static final Field END = integer("end", "The last byte; a negative number counts from the end.");
     static final Field OFFSET =
             integer("offset", "The first byte to overwrite.").atLeast(0);
-    static final Field AMOUNT = integer("amount", "The size of the step, which can be negative; 1 by default.");
+    static final Field AMOUNT = integer("amount", "The increment, which can be negative; 1 by default.");
     static final Field DELTA = integer("delta", "The same as amount.");
-    static final Field DECIMAL_AMOUNT = field("amount", anyOf(NUMBER, STRING), "What to add. As a string it is exact.");
+    static final Field DECIMAL_AMOUNT =
+            field("amount", anyOf(NUMBER, STRING), "The decimal increment. Send it as a string to avoid rounding.");
     static final Field RATE =
             integer("rate", "The number of tokens per period.").atLeast(1);
-    static final Field PERIOD_MS =
-            integer("period_ms", "The period; 1000 by default.").atLeast(1);
+    static final Field PERIOD_MS = integer("period_ms", "The refill period in milliseconds; 1000 by default.")
+            .atLeast(1);
     static final Field BURST =
             integer("burst", "The burst size; equal to rate by default.").atLeast(1);
     static final Field QUANTITY = integer(
@@ -100,24 +108,34 @@ final class KvFields {
             "source",
             anyOf(STRING, mapOf(STRING)),
             "The key that was read; an object with value_base64 if it is not UTF-8.");
-    static final Field VALUE_TYPE = TYPE.about("The type of the value, or none if the key is absent.");
-    static final Field RESULT = flag("result", "Whether the expiry has changed.");
+    static final Field VALUE_TYPE = VALUE_FORMAT.about("The type of the value, or none if the key is absent.");
+    static final Field EXPIRY_CHANGED = flag("result", "Whether the expiry has changed.");
+
+    /** The REST API's name for {@link #EXPIRY_CHANGED}. */
     static final Field APPLIED = flag("applied", "Whether the expiry has changed.");
+
     static final Field SCAN_KEYS = KEYS.about("The keys of this page.");
-    static final Field FLUSHED = integer("flushed", "The number of deleted keys.");
+    static final Field FLUSHED_COUNT = integer("flushed", "The number of deleted keys.");
 
     // Objects, and groups of fields.
     static final FieldSchema NEW_VALUE = optional(VALUE, VALUE_BASE64);
-    static final FieldSchema DEADLINE = optional(TTL, TTL_MS, EXPIRE_AT, EXPIRE_AT_MS, AT, AT_MS);
-    static final FieldSchema SET_ARGUMENTS =
-            FieldSchema.of(NEW_VALUE, DEADLINE, optional(EXPIRY, NX, XX, KEEP_TTL, KEEPTTL, GET, IF_VERSION));
+    static final FieldSchema EXPIRY_ARGUMENTS = optional(TTL, TTL_MS, EXPIRE_AT, EXPIRE_AT_MS, AT, AT_MS);
+    static final FieldSchema SET_ARGUMENTS = FieldSchema.of(
+            NEW_VALUE, EXPIRY_ARGUMENTS, optional(EXPIRY, NX, XX, KEEP_TTL, KEEPTTL, RETURN_OLD, IF_VERSION));
+
+    /** One element of {@link #PAIRS}. */
     private static final FieldSchema KEY_PAIR = type("KeyPair", KEY, NEW_VALUE, optional(TTL, TTL_MS));
+
     static final Field PAIRS = field(
             "pairs",
             anyOf(mapOf(JsonType.ANY), arrayOf(KEY_PAIR), arrayOf(arrayOf(JsonType.ANY))),
             "The values by their keys, or a list of pairs.");
-    static final FieldSchema PAIR = FieldSchema.of(KEY, NEW_VALUE, DEADLINE);
-    private static final FieldSchema SHORT_VALUE = type(
+
+    /** A single key with its value and all forms of expiry. */
+    static final FieldSchema PAIR = FieldSchema.of(KEY, NEW_VALUE, EXPIRY_ARGUMENTS);
+
+    /** The object form of a value in the hivellm/synap-compatible API. */
+    private static final FieldSchema COMPATIBLE_API_VALUE = type(
             "ShortValue",
             optional(
                     KEY.about("As in GET /api/v1/kv/{key}."),
@@ -127,9 +145,11 @@ final class KvFields {
                     VERSION.about("As in GET /api/v1/kv/{key}."),
                     TTL_MS.about("As in GET /api/v1/kv/{key}."),
                     CommonCommandFields.ERROR));
-    static final FieldSchema BARE_RESULT = ofValue(
-            anyOf(STRING, arrayOf(JsonType.INTEGER), SHORT_VALUE, JsonType.NULL),
-            "The value; with version=true an object. For an absent key, null or an object with error.");
+
+    static final FieldSchema UNWRAPPED_VALUE_RESULT = ofValue(
+            anyOf(STRING, arrayOf(JsonType.INTEGER), COMPATIBLE_API_VALUE, JsonType.NULL),
+            "The value, or an object with the value and its metadata if version=true. For an absent key, null or an"
+                    + " object with error.");
     static final FieldSchema ENCODED_VALUE = optional(TEXT_VALUE, VALUE_BASE64, ENCODING);
     static final FieldSchema SET_RESULT = FieldSchema.of(
             CommonCommandFields.SUCCESS,
@@ -143,11 +163,12 @@ final class KvFields {
             flag("found", "Whether the key exists."),
             ENCODED_VALUE,
             optional(VERSION, TTL_MS));
-    static final FieldSchema INCREMENTED = FieldSchema.of(
-            integer("value", "The sum."),
-            optional(string("value_text", "The sum as text, if a double cannot hold it.")),
+    static final FieldSchema INCREMENT_RESULT = FieldSchema.of(
+            integer("value", "The value after the increment."),
+            optional(string("value_text", "The incremented value as text, if a double cannot represent it exactly.")),
             VERSION);
-    static final FieldSchema MOVED = FieldSchema.of(CommonCommandFields.SUCCESS, SOURCE_KEY, DESTINATION);
+    static final FieldSchema RENAME_OR_COPY_RESULT =
+            FieldSchema.of(CommonCommandFields.SUCCESS, SOURCE_KEY, DESTINATION);
     static final FieldSchema EXPIRY_TIMES = FieldSchema.of(
             integer("ttl", "The remaining seconds.").orNull().superseded(),
             integer("ttl_ms", "The remaining milliseconds.").orNull(),
@@ -174,7 +195,7 @@ final class KvFields {
             integer("total_keys", "The number of keys."),
             integer("expiring_keys", "The number of keys with a TTL."),
             integer("total_memory_bytes", "The memory of all keys and values."),
-            field("operations", KEY_OPERATIONS, "The commands since the start."),
+            field("operations", KEY_OPERATIONS, "The command counts since the server started."),
             number("hit_rate", "The share of hits among the reads, from 0 to 1."));
 
     private KvFields() {}

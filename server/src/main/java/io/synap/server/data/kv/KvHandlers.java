@@ -26,7 +26,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class KvHandlers {
 
+    /**
+     * Holds the current key and value: {@code readKey} loads the key, and later calls to the adapter and to
+     * {@link #replies} act on it.
+     */
     private final KvServiceAdapter adapter;
+
     private final MultiKeyOperations multiKey;
     private final KvReplyWriter replies;
     private final NativeByteString rangeBuffer = new NativeByteString();
@@ -69,6 +74,7 @@ final class KvHandlers {
                 .add(KeyDescriptors.STATS, call -> replies.writeStatistics(call.out()));
     }
 
+    /** Handles SET and its variants. @param condition {@link OperationFlags#IF_ABSENT}, or 0 for none */
     private void set(CommandCall call, JsonObjectReader fields, int condition) {
         adapter.readKey(call);
         ValueJsonCodec.read(fields, adapter.value);
@@ -86,7 +92,7 @@ final class KvHandlers {
         ValueJsonCodec.writeKey(out, adapter.key);
         out.name("written").flag(outcome.done()).name("version").number(outcome.version());
         NativeByteString old = adapter.oldValue();
-        if (fields.flag(KvFields.GET) && old != null) {
+        if (fields.flag(KvFields.RETURN_OLD) && old != null) {
             out.name("old_value");
             ValueJsonCodec.writeAsJson(out, old.address(), old.length());
         }
@@ -96,7 +102,7 @@ final class KvHandlers {
     /** Returns the value as a string; with {@code version} an object with the value and its version. */
     private void get(CommandCall call) {
         adapter.readKey(call);
-        LargeValueBody.Form form = "bytes".equals(call.arguments().textOrNull(KvFields.TYPE))
+        LargeValueBody.Form form = "bytes".equals(call.arguments().textOrNull(KvFields.VALUE_FORMAT))
                 ? LargeValueBody.Form.OCTETS
                 : LargeValueBody.Form.TEXT;
         boolean versioned = call.arguments().flag(KvFields.WITH_VERSION);
@@ -105,7 +111,7 @@ final class KvHandlers {
                 call.stream(
                         versioned
                                 ? replies.retainWithMetadata(entry)
-                                : replies.retain(entry, form, KvReplyWriter.BARE));
+                                : replies.retain(entry, form, KvReplyWriter.VALUE_ONLY_FRAME));
             } else if (versioned) {
                 replies.writeWithMetadata(call.out(), entry);
             } else {
@@ -176,6 +182,7 @@ final class KvHandlers {
 
     private void getDelete(CommandCall call) {
         adapter.readKey(call);
+        // A version of -1 deletes unconditionally.
         adapter.delete(-1, /* returnOld= */ true);
         ValueJsonCodec.writeValueOrNull(call.out(), adapter.oldValue());
     }
@@ -200,6 +207,7 @@ final class KvHandlers {
     }
 
     private void setAll(CommandCall call, boolean onlyIfAllAbsent) {
+        // The result is the number of keys set, or -1 if one of them already existed.
         boolean done = multiKey.set(call, call.payload(), onlyIfAllAbsent) >= 0;
         call.out().beginObject().name("success").flag(done).endObject();
     }
@@ -226,6 +234,7 @@ final class KvHandlers {
         list(call, null, Integer.MAX_VALUE);
     }
 
+    /** Responds with one page of key names. If other shard groups hold some of the keys, it queries all groups. */
     private void list(CommandCall call, @Nullable String cursor, int limit) {
         KeyScanFilter filter = KeyScanFilter.of(call.payload());
         ShardAccessor accessor = adapter.access();
@@ -241,6 +250,7 @@ final class KvHandlers {
                     KvHandlers::endNames);
             call.out().beginObject().name("keys").beginArray();
             boolean listsAll = limit == Integer.MAX_VALUE;
+            // KEYS lists a small keyspace atomically. All other listings run in time slices.
             if (!listsAll || !accessor.keys().atomicallyIfFew(() -> MultiKeyOperations.readAtOnce(scan, call.out()))) {
                 call.defer(scan);
             }
@@ -248,7 +258,7 @@ final class KvHandlers {
         }
         call.await(KeyspaceScatterGather.scan(accessor, call.accessFilter(), filter, cursor, limit), page -> {
             ResultEncoder out = call.out().beginObject().name("keys").beginArray();
-            page.keys().forEach(key -> replies.key(out, key));
+            page.keys().forEach(key -> replies.writeKeyName(out, key));
             endNames(out, page.keys().size(), page.cursor());
         });
     }

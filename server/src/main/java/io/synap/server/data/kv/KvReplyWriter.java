@@ -78,8 +78,11 @@ public final class KvReplyWriter {
                 new LargeValueJsonEnvelope(adapter.key.toArray(), KeyValueEntry.version(entry), ttlMillis(entry)));
     }
 
-    /** The JSON around a large value that is sent as a string. */
-    static final LargeValueBody.Frame BARE = new LargeValueBody.Frame() {
+    /**
+     * Frames a large value without metadata. In JSON, a value that is not UTF-8 is wrapped in an object with its base64
+     * form.
+     */
+    static final LargeValueBody.Frame VALUE_ONLY_FRAME = new LargeValueBody.Frame() {
         @Override
         public void before(ResultEncoder out, boolean text) {
             if (!text && !out.isBinary()) {
@@ -95,7 +98,10 @@ public final class KvReplyWriter {
         }
     };
 
-    /** Writes a sum and its version; also as text if JavaScript would round the number. */
+    /**
+     * Writes the value after an increment, and its version. The value is also written as text if JavaScript would round
+     * it.
+     */
     static void writeSum(CommandCall call, OperationOutcome outcome) {
         call.version(outcome.version());
         long sum = outcome.number();
@@ -133,7 +139,10 @@ public final class KvReplyWriter {
         out.beginObject().name("length").number(adapter.valueLength()).endObject();
     }
 
-    /** Writes the deadline in all units, null if there is none. Returns whether the key exists. */
+    /**
+     * Writes the key's TTL and expiry time in seconds and milliseconds, as nulls if it has no expiry. Returns whether
+     * the key exists.
+     */
     boolean writeDeadline(ResultEncoder out) {
         long[] deadline = new long[1];
         boolean found = adapter.peek(entry -> deadline[0] = adapter.deadline(entry));
@@ -207,7 +216,7 @@ public final class KvReplyWriter {
         return type[0];
     }
 
-    void key(ResultEncoder out, Bytes key) {
+    void writeKeyName(ResultEncoder out, Bytes key) {
         ValueJsonCodec.writeValue(out, keyBuffer.set(key.toArray()).address(), keyBuffer.length());
     }
 
@@ -226,19 +235,19 @@ public final class KvReplyWriter {
     /** Responds with a random key of any shard group. */
     void randomKey(CommandCall call) {
         if (adapter.servesAll()) {
-            randomKey(call.out().beginObject().name("key"));
+            writeLocalRandomKey(call.out().beginObject().name("key"));
             call.out().endObject();
             return;
         }
         call.await(KeyspaceScatterGather.random(adapter.access(), random.nextLong()), found -> {
             ResultEncoder out = call.out().beginObject().name("key");
-            found.ifPresentOrElse(key -> key(out, key), out::nullValue);
+            found.ifPresentOrElse(key -> writeKeyName(out, key), out::nullValue);
             out.endObject();
         });
     }
 
     /** Writes a random key; null if there is none. */
-    private void randomKey(ResultEncoder out) {
+    private void writeLocalRandomKey(ResultEncoder out) {
         int sizeBefore = out.size();
         adapter.access()
                 .keys()

@@ -57,7 +57,7 @@ public final class KvService {
             long deadline,
             long version,
             OperationResultSink oldValueSink) {
-        int allFlags = withVersion(flags) | withDeadline(deadline);
+        int allFlags = withVersion(flags) | deadlineFlag(deadline);
         return write(
                 OperationType.SET, allFlags, key, value.address(), value.length(), deadline, version, oldValueSink);
     }
@@ -67,11 +67,12 @@ public final class KvService {
         return write(OperationType.DELETE, withVersion(flags), key, 0, 0, 0, version, oldValueSink);
     }
 
+    /** Adds HAS_ARGUMENT to IF_VERSION, because the expected version is encoded as the operation's argument. */
     private static int withVersion(int flags) {
         return (flags & OperationFlags.IF_VERSION) != 0 ? flags | OperationFlags.HAS_ARGUMENT : flags;
     }
 
-    private static int withDeadline(long deadline) {
+    private static int deadlineFlag(long deadline) {
         return deadline != 0 ? OperationFlags.HAS_DEADLINE : 0;
     }
 
@@ -101,7 +102,7 @@ public final class KvService {
             batch.clear();
             batch.add(
                     OperationType.EXPIRE,
-                    withDeadline(deadline),
+                    deadlineFlag(deadline),
                     address,
                     length,
                     0,
@@ -163,6 +164,8 @@ public final class KvService {
         int length = key.length();
         int flags = OperationFlags.HAS_ARGUMENT;
         long operation = accessor.scratch(EncodedOperation.prefixLength(flags) + length + (long) Long.BYTES);
+        // Tokens are measured in refill time: the argument is the request's cost, and the value is the burst capacity,
+        // both in nanoseconds.
         long at = EncodedOperation.putPrefix(
                 operation, OperationType.TAKE, flags, length, Long.BYTES, 0, limit.costNanos(quantity));
         RawMemory.copy(key.address(), at, length);
@@ -177,11 +180,16 @@ public final class KvService {
         batch.clear();
     }
 
-    /** @param flags KEEP_DEADLINE, or 0 */
+    /**
+     * Adds a key to the batch of {@link #setAll}.
+     *
+     * @param flags KEEP_DEADLINE, or 0
+     * @param deadline the expiry time on the node's clock; 0 for none
+     */
     public void addToSetAll(NativeRange key, NativeRange value, int flags, long deadline) {
         batch.add(
                 OperationType.SET,
-                flags | withDeadline(deadline),
+                flags | deadlineFlag(deadline),
                 key.address(),
                 key.length(),
                 value.address(),
@@ -222,6 +230,13 @@ public final class KvService {
         return accessor.batches().flushAll(operation);
     }
 
+    /**
+     * Encodes and applies one operation. Parameters that its type does not use are 0.
+     *
+     * @param value the native address of the value
+     * @param argument the expected version, increment or offset
+     * @param sink receives the old value, or the result of INCRBYFLOAT
+     */
     private OperationOutcome write(
             byte type,
             int flags,

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #value}, and turns rejections into exceptions. Confined to one event loop.
  */
 public final class KvServiceAdapter {
-    private static final int OVERHEAD_BYTES = EncodedOperation.PREFIX_BYTES_MAX + 64;
+    private static final int LOG_OVERHEAD_BYTES = EncodedOperation.PREFIX_BYTES_MAX + 64;
 
     public final NativeByteString key = new NativeByteString();
     final NativeByteString destination = new NativeByteString();
@@ -33,9 +33,15 @@ public final class KvServiceAdapter {
     private final KvService kvService;
     private final ShardAccessor accessor;
     private final NativeByteString oldValue = new NativeByteString();
+
+    /** Whether the key existed. Writes that can return the old value clear it, and their result sink sets it. */
     private boolean oldPresent;
+
     private final OperationResultSink oldValueCopier = this::copyOldValue;
+
+    /** Set by {@link #typeRecorder}: whether the inspected key holds a string. */
     private boolean isString;
+
     private final KeyScanVisitor typeRecorder = entry -> isString = KeyValueEntry.isString(entry);
     private final OperationResultSink presenceRecorder = entry -> oldPresent = true;
 
@@ -118,7 +124,7 @@ public final class KvServiceAdapter {
         return oldPresent;
     }
 
-    /** Sets the key. The outcome is not done if the condition does not hold. */
+    /** Sets the key. {@link OperationOutcome#done} is false if a condition such as NX does not hold. */
     OperationOutcome set(KvSetOptions options) {
         if (options.returnsOld()) {
             accessor.markReadsOldValue();
@@ -147,9 +153,10 @@ public final class KvServiceAdapter {
     }
 
     /**
-     * Deletes the key.
+     * Deletes the key, and returns whether it was deleted.
      *
-     * @param version -1 for any
+     * @param version the required version; -1 for any
+     * @param returnOld whether to copy the value to {@link #oldValue}
      */
     public boolean delete(long version, boolean returnOld) {
         ensureLogCapacity(0);
@@ -223,7 +230,7 @@ public final class KvServiceAdapter {
 
     long flush() {
         // The log record has a part for each shard.
-        ensureLogCapacity(64L * OVERHEAD_BYTES);
+        ensureLogCapacity(64L * LOG_OVERHEAD_BYTES);
         return kvService.flushAll();
     }
 
@@ -266,7 +273,7 @@ public final class KvServiceAdapter {
      * and this many more bytes.
      */
     void ensureLogCapacity(long bytes) {
-        if (!accessor.hasLogSpace(bytes + key.length() + OVERHEAD_BYTES)) {
+        if (!accessor.hasLogSpace(bytes + key.length() + LOG_OVERHEAD_BYTES)) {
             throw new WalFullException();
         }
     }

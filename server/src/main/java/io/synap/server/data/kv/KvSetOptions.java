@@ -31,7 +31,7 @@ public record KvSetOptions(int flags, long deadline, long version) {
         if (arguments.flag(KvFields.KEEP_TTL) || arguments.flag(KvFields.KEEPTTL)) {
             flags |= OperationFlags.KEEP_DEADLINE;
         }
-        if (arguments.flag(KvFields.GET)) {
+        if (arguments.flag(KvFields.RETURN_OLD)) {
             flags |= OperationFlags.RETURN_OLD;
         }
         KvSetOptions options = new KvSetOptions(flags, deadline, 0);

@@ -13,7 +13,6 @@ import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.RedisCommandFlag.DENYOOM;
 import static io.synap.protocol.command.RedisCommandFlag.FAST;
 import static io.synap.server.data.kv.KvFields.AMOUNT;
-import static io.synap.server.data.kv.KvFields.BARE_RESULT;
 import static io.synap.server.data.kv.KvFields.ENCODED_VALUE;
 import static io.synap.server.data.kv.KvFields.IF_VERSION;
 import static io.synap.server.data.kv.KvFields.KEEP_TTL;
@@ -24,6 +23,7 @@ import static io.synap.server.data.kv.KvFields.NX;
 import static io.synap.server.data.kv.KvFields.PAIRS;
 import static io.synap.server.data.kv.KvFields.TTL;
 import static io.synap.server.data.kv.KvFields.TTL_MS;
+import static io.synap.server.data.kv.KvFields.UNWRAPPED_VALUE_RESULT;
 import static io.synap.server.data.kv.KvFields.VERSION;
 import static io.synap.server.data.kv.KvFields.XX;
 
@@ -36,7 +36,14 @@ import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 
-/** The commands on the values of keys. Immutable. */
+/**
+ * Declares the commands on string values. Immutable.
+ *
+ * <p>{@code modify} declares a write that also needs read permission, and {@code take} a write that returns stored
+ * values. {@code redis} gives the Redis name, arity (negative for a minimum), key positions and flags. {@code at} adds
+ * an HTTP route, and {@code compatible} marks a route of the hivellm/synap-compatible API. {@code countedAs} sets the
+ * metric label.
+ */
 public final class KvValueDescriptors {
     // These routes have handlers of their own.
     static final CommandRoute GET_ROUTE = get("/api/v1/kv/{key}")
@@ -49,10 +56,11 @@ public final class KvValueDescriptors {
     static final CommandRoute PUT_ROUTE = put("/api/v1/kv/{key}")
             .body(CommandRoute.Body.RAW)
             .withPreconditions()
-            .about("Set a value: the body as it is, or a JSON object.")
-            .query(optional(KvFields.RAW, TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET))
+            .about("Set a value from the raw request body or from a JSON object.")
+            .query(optional(KvFields.RAW, TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.RETURN_OLD))
             .requestBody(
-                    NEW_VALUE, optional(TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET, IF_VERSION))
+                    NEW_VALUE,
+                    optional(TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.RETURN_OLD, IF_VERSION))
             .returns(
                     optional(KEY, KvFields.KEY_BASE64),
                     VERSION,
@@ -92,41 +100,50 @@ public final class KvValueDescriptors {
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.KV);
     private static final CommandGroup ON_KEY = ALL.of(ResourceKind.KEY, KEY);
-    private static final CommandGroup RETRIED = ON_KEY.withDefaults(command -> command.retried(RetrySafety.IN_SESSION));
+
+    /** Single-key commands whose retries are deduplicated within a client session. */
+    private static final CommandGroup DEDUPLICATED =
+            ON_KEY.withDefaults(command -> command.retried(RetrySafety.IN_SESSION));
 
     static final CommandSpec GET = ON_KEY.read("kv.get", "Returns the value of a key.")
-            .takes(optional(KvFields.TYPE, KvFields.WITH_VERSION))
+            .takes(optional(KvFields.VALUE_FORMAT, KvFields.WITH_VERSION))
             .redis("GET", 2, KeySpec.ONE, FAST)
-            .returns(BARE_RESULT)
+            .returns(UNWRAPPED_VALUE_RESULT)
             .at(GET_ROUTE)
             .at(get("/kv/get/{key}").compatible().about("Return a value as a string, or as numbers with type=bytes."));
-    static final CommandSpec SET = RETRIED.write("kv.set", "Sets a key, if its condition holds.")
+    static final CommandSpec SET = DEDUPLICATED
+            .write("kv.set", "Sets a key, if its condition holds.")
             .takes(KvFields.SET_ARGUMENTS)
             .returns(KvFields.SET_RESULT)
             .redis("SET", -3, KeySpec.ONE, DENYOOM)
             .at(PUT_ROUTE)
             .at(post("/kv/set").compatible());
-    static final CommandSpec SETNX = RETRIED.write("kv.setnx", "Sets a key that does not exist.")
+    static final CommandSpec SETNX = DEDUPLICATED
+            .write("kv.setnx", "Sets a key that does not exist.")
             .variantOf(SET)
             .redis("SETNX", 3, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec SETEX = RETRIED.write("kv.setex", "Sets a key with a TTL in seconds.")
+    static final CommandSpec SETEX = DEDUPLICATED
+            .write("kv.setex", "Sets a key with a TTL in seconds.")
             .variantOf(SET)
             .redis("SETEX", 4, KeySpec.ONE, DENYOOM);
-    static final CommandSpec PSETEX = RETRIED.write("kv.psetex", "Sets a key with a TTL in milliseconds.")
+    static final CommandSpec PSETEX = DEDUPLICATED
+            .write("kv.psetex", "Sets a key with a TTL in milliseconds.")
             .variantOf(SET)
             .redis("PSETEX", 4, KeySpec.ONE, DENYOOM);
-    static final CommandSpec GETSET = RETRIED.take("kv.getset", "Sets a key and returns its old value.")
+    static final CommandSpec GETSET = DEDUPLICATED
+            .take("kv.getset", "Sets a key and returns its old value.")
             .takes(NEW_VALUE)
             .redis("GETSET", 3, KeySpec.ONE, DENYOOM, FAST)
-            .returns(BARE_RESULT)
+            .returns(UNWRAPPED_VALUE_RESULT)
             .at(GETSET_ROUTE)
             .at(post("/kv/{key}/getset").compatible());
-    static final CommandSpec GETDEL = RETRIED.take("kv.getdel", "Returns a value and removes the key.")
+    static final CommandSpec GETDEL = DEDUPLICATED
+            .take("kv.getdel", "Returns a value and removes the key.")
             .redis("GETDEL", 2, KeySpec.ONE, FAST)
             .countedAs("getset")
             .at(GETDEL_ROUTE);
     static final CommandSpec GETEX = ON_KEY.take("kv.getex", "Returns a value and changes when the key expires.")
-            .takes(KvFields.DEADLINE, optional(KvFields.PERSIST, KvFields.TYPE, KvFields.WITH_VERSION))
+            .takes(KvFields.EXPIRY_ARGUMENTS, optional(KvFields.PERSIST, KvFields.VALUE_FORMAT, KvFields.WITH_VERSION))
             .redis("GETEX", -2, KeySpec.ONE, FAST)
             .retried(RetrySafety.FREELY)
             .countedAs("getset");
@@ -155,7 +172,8 @@ public final class KvValueDescriptors {
             .redisOnly("MSETEX", -4, KeySpec.COUNTED_PAIRS, DENYOOM);
     static final CommandSpec DELIFEQ =
             ALL.take("kv.delifeq", "Removes a key if it has this value.").redisOnly("DELIFEQ", 3, KeySpec.ONE, FAST);
-    static final CommandSpec APPEND = RETRIED.write("kv.append", "Appends to a value.")
+    static final CommandSpec APPEND = DEDUPLICATED
+            .write("kv.append", "Appends to a value.")
             .takes(NEW_VALUE)
             .returns(LENGTH, VERSION)
             .redis("APPEND", 3, KeySpec.ONE, DENYOOM, FAST)
@@ -169,44 +187,50 @@ public final class KvValueDescriptors {
     static final CommandSpec GETRANGE = ON_KEY.read("kv.getrange", "Returns a part of a value.")
             .takes(KvFields.START, KvFields.END)
             .redis("GETRANGE", 4, KeySpec.ONE)
-            .returns(BARE_RESULT)
+            .returns(UNWRAPPED_VALUE_RESULT)
             .at(GETRANGE_ROUTE)
             .at(get("/kv/{key}/getrange").compatible());
     static final CommandSpec SUBSTR = ON_KEY.read("kv.substr", "Returns a part of a value; the older name of GETRANGE.")
             .takes(KvFields.START, KvFields.END)
             .redis("SUBSTR", 4, KeySpec.ONE)
             .countedAs("getrange");
-    static final CommandSpec SETRANGE = RETRIED.write("kv.setrange", "Overwrites a part of a value.")
+    static final CommandSpec SETRANGE = DEDUPLICATED
+            .write("kv.setrange", "Overwrites a part of a value.")
             .takes(KvFields.OFFSET, NEW_VALUE)
             .returns(LENGTH, VERSION)
             .redis("SETRANGE", 4, KeySpec.ONE, DENYOOM)
             .at(post("/api/v1/kv/{key}/setrange"))
             .at(post("/kv/{key}/setrange").compatible());
-    static final CommandSpec INCR = RETRIED.modify("kv.incr", "Adds one to an integer.")
+    static final CommandSpec INCR = DEDUPLICATED
+            .modify("kv.incr", "Adds one to an integer.")
             .takes(optional(AMOUNT, KvFields.DELTA))
-            .returns(KvFields.INCREMENTED)
+            .returns(KvFields.INCREMENT_RESULT)
             .redis("INCR", 2, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec DECR = RETRIED.modify("kv.decr", "Subtracts one from an integer.")
+    static final CommandSpec DECR = DEDUPLICATED
+            .modify("kv.decr", "Subtracts one from an integer.")
             .variantOf(INCR)
             .redis("DECR", 2, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec INCRBY = RETRIED.modify("kv.incrby", "Adds to an integer.")
+    static final CommandSpec INCRBY = DEDUPLICATED
+            .modify("kv.incrby", "Adds to an integer.")
             .takes(AMOUNT)
-            .returns(KvFields.INCREMENTED)
+            .returns(KvFields.INCREMENT_RESULT)
             .redis("INCRBY", 3, KeySpec.ONE, DENYOOM, FAST)
             .countedAs("incr")
             .at(post("/api/v1/kv/{key}/incr").about("Add to an integer.").requestBody(optional(AMOUNT)));
-    static final CommandSpec DECRBY = RETRIED.modify("kv.decrby", "Subtracts from an integer.")
+    static final CommandSpec DECRBY = DEDUPLICATED
+            .modify("kv.decrby", "Subtracts from an integer.")
             .variantOf(INCRBY)
             .redis("DECRBY", 3, KeySpec.ONE, DENYOOM, FAST);
-    static final CommandSpec INCRBYFLOAT = RETRIED.modify("kv.incrbyfloat", "Adds to a decimal number.")
+    static final CommandSpec INCRBYFLOAT = DEDUPLICATED
+            .modify("kv.incrbyfloat", "Adds to a decimal number.")
             .takes(KvFields.DECIMAL_AMOUNT)
             .returns(KvFields.TEXT_VALUE, VERSION)
             .redis("INCRBYFLOAT", 3, KeySpec.ONE, DENYOOM, FAST)
             .countedAs("incrfloat")
             .at(post("/api/v1/kv/{key}/incrbyfloat")
                     .about("Add to a decimal number; the exact sum is returned as text."));
-    static final CommandSpec LIMIT_TAKE = RETRIED.modify(
-                    "limit.take", "Takes tokens from a rate limiter, if enough are available.")
+    static final CommandSpec LIMIT_TAKE = DEDUPLICATED
+            .modify("limit.take", "Takes tokens from a rate limiter, if enough are available.")
             .takes(KvFields.RATE, optional(KvFields.PERIOD_MS, KvFields.BURST, KvFields.QUANTITY))
             .returns(
                     flag("allowed", "Whether the request is allowed. If not, no tokens were taken."),
@@ -215,7 +239,7 @@ public final class KvValueDescriptors {
                     integer(
                             "retry_after_ms",
                             "The time until this quantity is allowed; 0 if it was, -1 if it is more than" + " limit."),
-                    integer("reset_after_ms", "The time until remaining is limit again."))
+                    integer("reset_after_ms", "The time until the limiter is fully refilled."))
             .redis("CL.THROTTLE", -5, KeySpec.ONE, DENYOOM, FAST)
             .at(post("/api/v1/limit/{key}/take")
                     .about("Take tokens from a rate limiter; the response says whether the request is allowed."));

@@ -57,16 +57,22 @@ final class KvValueHttpHandlers {
         return accept != null && accept.length() > 3 && ContentTypes.prefersBytes(accept);
     }
 
+    /**
+     * Evaluates the GET preconditions, and responds with the value.
+     *
+     * @param entry the native address of the stored key
+     * @param raw whether to send the bytes instead of JSON
+     */
     private void write(HttpServerExchange exchange, long entry, boolean raw) {
         long version = KeyValueEntry.version(entry);
-        String form = raw ? EntityTags.RAW : "";
-        exchange.version(version, form);
+        String entityTagVariant = raw ? EntityTags.RAW : "";
+        exchange.version(version, entityTagVariant);
         String ifMatch = exchange.header(HeaderNames.IF_MATCH);
         if (ifMatch != null && !EntityTags.matchesStrongly(ifMatch, version)) {
             throw new SynapException(ErrorCode.VERSION_MISMATCH);
         }
         String ifNoneMatch = exchange.header(HeaderNames.IF_NONE_MATCH);
-        if (ifNoneMatch != null && EntityTags.matchesRepresentation(ifNoneMatch, version, form)) {
+        if (ifNoneMatch != null && EntityTags.matchesRepresentation(ifNoneMatch, version, entityTagVariant)) {
             exchange.status(304);
             return;
         }
@@ -153,6 +159,7 @@ final class KvValueHttpHandlers {
             throw new SynapException(ErrorCode.CONDITION_FAILED);
         }
         String match = exchange.header(HeaderNames.IF_MATCH);
+        // A version of -1 deletes unconditionally.
         long version =
                 match == null || EntityTags.isAny(match) ? -1 : EntityTags.expectedVersion(match, replies::version);
         if (!adapter.delete(version, /* returnOld= */ false)) {

@@ -87,6 +87,7 @@ final class MultiKeyOperations {
         adapter.access().begin(shards);
         try {
             if (writes) {
+                // Run admission control for the client's idempotency session before any key is changed.
                 adapter.access().batches().admitSession(shards);
             }
             work.run();
@@ -167,6 +168,7 @@ final class MultiKeyOperations {
                 () -> slicedDeletion(keys, keys.size()).write(call.out()))) {
             // Validate all key lengths first, so that an invalid request deletes nothing.
             keys.forEach(adapter::readKey);
+            // Later commands of this connection must not overtake the deletion.
             call.holdLaterCommands();
             call.defer(slicedDeletion(keys, DELETIONS_PER_SLICE));
         }
@@ -209,13 +211,13 @@ final class MultiKeyOperations {
         long bytes = 0;
         JsonNode pairs = fields.find(KvFields.PAIRS);
         if (pairs == null || pairs.isNull()) {
-            bytes += add(fields);
+            bytes += addObjectPair(fields);
             count = 1;
         } else if (pairs.isObject()) {
             checkCount(pairs.size());
             for (Map.Entry<String, JsonNode> pair : pairs.properties()) {
                 adapter.readKey(pair.getKey());
-                bytes += add(pair.getValue());
+                bytes += addCurrentKey(pair.getValue());
                 count++;
             }
         } else {
@@ -237,24 +239,25 @@ final class MultiKeyOperations {
         }
     }
 
+    /** Adds one element of {@code pairs} to the batch, and returns its estimated log bytes. */
     private long addPair(JsonObjectReader fields, JsonNode pair) {
         if (!pair.isArray()) {
-            return add(fields.element(KvFields.PAIRS, pair));
+            return addObjectPair(fields.element(KvFields.PAIRS, pair));
         }
         if (pair.size() != 2) {
             throw JsonObjectReader.invalid("a pair that is an array must be [key, value]");
         }
         adapter.readKey(pair.get(0));
-        return add(pair.get(1));
+        return addCurrentKey(pair.get(1));
     }
 
     /** Adds {@link KvServiceAdapter#key} with this value to the batch, and returns its estimated log bytes. */
-    private long add(JsonNode value) {
+    private long addCurrentKey(JsonNode value) {
         ValueJsonCodec.read(value, adapter.value);
         return addToBatch(0);
     }
 
-    private long add(JsonObjectReader fields) {
+    private long addObjectPair(JsonObjectReader fields) {
         adapter.readKey(fields);
         ValueJsonCodec.read(fields, adapter.value);
         return addToBatch(TtlArgumentParser.read(fields, adapter.now()));

@@ -46,7 +46,7 @@ final class RespKeyCommands {
         table.add(KeyDescriptors.KEY_COPY, this::copy);
         table.add(
                 KeyDescriptors.MOVE,
-                call -> transfer(call, Kind.MOVE, 1, RespKeyArguments.database(call.int32(2)), /* replace= */ false));
+                call -> copyOrMove(call, Kind.MOVE, 1, RespKeyArguments.database(call.int32(2)), /* replace= */ false));
         table.add(KeyDescriptors.EXPIRE, call -> expire(call, ExpiryOption.EX));
         table.add(KeyDescriptors.PEXPIRE, call -> expire(call, ExpiryOption.PX));
         table.add(KeyDescriptors.EXPIREAT, call -> expire(call, ExpiryOption.EXAT));
@@ -66,7 +66,7 @@ final class RespKeyCommands {
         // The single-key fast path checks room permissions only after the deletion attempt. A transaction's dry run
         // ends at that attempt, so it must take the general path, which checks first.
         if (keyCount == 1 && call.access().transaction().dryRun() == null) {
-            boolean removed = delete(call, 1);
+            boolean removed = deleteKeyAt(call, 1);
             if (!removed) {
                 checkPermissionIfRoom(call, 1);
             }
@@ -78,7 +78,7 @@ final class RespKeyCommands {
         }
     }
 
-    private boolean delete(RespCommandContext call, int key) {
+    private boolean deleteKeyAt(RespCommandContext call, int key) {
         return kv.delete(call.nameAt(key), 0, 0, ShardAccessor.noSink()).applied();
     }
 
@@ -95,7 +95,7 @@ final class RespKeyCommands {
             }
             int removed = 0;
             for (int key = 1; key <= keyCount; key++) {
-                removed += delete(call, key) ? 1 : 0;
+                removed += deleteKeyAt(call, key) ? 1 : 0;
             }
             call.reply().integer(removed);
         } finally {
@@ -103,6 +103,10 @@ final class RespKeyCommands {
         }
     }
 
+    /**
+     * Deletes keys until the time slice ends or the log is full. Returning without a reply makes the command run again
+     * from the saved progress.
+     */
     private void deleteInSlices(RespCommandContext call) {
         SlicedCommandProgress progress = call.progress();
         if (progress.nextArgument() == 1) {
@@ -113,7 +117,7 @@ final class RespKeyCommands {
             if (call.isSliceOver(1) || !call.hasLogSpace(call.length(key))) {
                 return;
             }
-            progress.addResults(delete(call, key) ? 1 : 0);
+            progress.addResults(deleteKeyAt(call, key) ? 1 : 0);
         }
         call.reply().integer(progress.total());
     }
@@ -141,6 +145,8 @@ final class RespKeyCommands {
                         .streams()
                         .roomIndex()
                         .of(call.access().database());
+                // A client that may delete any room still needs a check for marked rooms: internal rooms and topic
+                // partitions.
                 shardsWithRooms |=
                         (mayRemoveRooms ? rooms.marked().iterator().hasNext() : rooms.count() > 0) ? 1L << shard : 0;
             }
@@ -227,17 +233,17 @@ final class RespKeyCommands {
                 throw RespCommandContext.syntaxError();
             }
         }
-        transfer(call, Kind.COPY, 2, database, replace);
+        copyOrMove(call, Kind.COPY, 2, database, replace);
     }
 
-    private void transfer(RespCommandContext call, Kind kind, int target, int database, boolean replace) {
-        if (call.argumentsEqual(1, target) && database == call.access().database()) {
+    private void copyOrMove(RespCommandContext call, Kind kind, int targetArgument, int database, boolean replace) {
+        if (call.argumentsEqual(1, targetArgument) && database == call.access().database()) {
             throw RespCommandContext.error("source and destination objects are the same");
         }
         if (kind == Kind.COPY) {
             ensureRoomCanBeCopied(call);
         }
-        MoveRequest moveRequest = new MoveRequest(kind, call.nameAt(1), call.nameAt(target), database, replace);
+        MoveRequest moveRequest = new MoveRequest(kind, call.nameAt(1), call.nameAt(targetArgument), database, replace);
         execute(call, moveRequest, result -> call.reply().integer(result == MoveResult.DONE));
     }
 
@@ -252,6 +258,10 @@ final class RespKeyCommands {
         }
     }
 
+    /**
+     * Runs a rename, copy or move. A large collection is first copied in time slices (staged). If the log is full, the
+     * command is retried later.
+     */
     private void execute(RespCommandContext call, MoveRequest moveRequest, Consumer<MoveResult> reply) {
         KeyMoveService moves = kv.moves();
         KeyMoveService.StagedMove staged = moves.stage(moveRequest);
@@ -316,8 +326,10 @@ final class RespKeyCommands {
     }
 
     /**
-     * Replies with a deadline or the time until it, in a unit and rounded as in Redis; -1 without a deadline, -2 without a
-     * key.
+     * Replies with the TTL if {@code remaining} is set, otherwise with the Unix expiry time; -1 if the key has no
+     * expiry, -2 if it is absent.
+     *
+     * @param unitMillis 1 for milliseconds, 1000 for rounded seconds
      */
     private static void replyDeadline(RespCommandContext call, boolean remaining, int unitMillis) {
         long deadline = RespKeyReader.deadline(call, 1);

@@ -14,7 +14,10 @@ import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.SlicedCommandProgress;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 
-/** Commands that read and change values, except SET. Confined to one event loop. */
+/**
+ * The Redis string commands, except SET and its variants. Arguments are addressed by index, where 0 is the command
+ * name. An {@code entry} is the native address of a stored key, or 0 if it is absent. Confined to one event loop.
+ */
 final class RespStringCommands {
 
     private final KvService kv;
@@ -75,6 +78,9 @@ final class RespStringCommands {
         }
     }
 
+    /**
+     * Runs a large MGET non-atomically. Returning without a reply makes the command continue in the next time slice.
+     */
     private static void getAllInSlices(RespCommandContext call) {
         SlicedCommandProgress progress = call.progress();
         RespReplyEncoder values = progress.partialReply(call);
@@ -162,6 +168,7 @@ final class RespStringCommands {
             throw new SynapException(ErrorCode.OFFSET_OUT_OF_RANGE);
         }
         long growthBytes = call.length(3) == 0 ? 0 : Math.min(offset, Integer.MAX_VALUE);
+        // If the write-ahead log is full, the command is retried later.
         if (!call.hasLogSpace(call.length(1) + growthBytes + call.length(3))) {
             return;
         }
@@ -188,6 +195,7 @@ final class RespStringCommands {
 
     private void incrementFloat(RespCommandContext call) {
         int shard = HashSlots.shardOf(call.key(1), call.length(1));
+        // For INCRBYFLOAT, the sink receives the value after the increment.
         OldValueReplyWriter sink =
                 resultWriter.prepare(call.loop().node().engine().shard(shard));
         OperationOutcome outcome = kv.incrementFloat(call.nameAt(1), call.argument(2), sink);

@@ -33,7 +33,11 @@ final class RespStringWriteCommands {
 
     // The options of the current command.
     private int flags;
+
+    /** The expiry time on the node's clock; 0 for none. */
     private long deadline;
+
+    /** The key version that IFVERSION requires. */
     private long version;
     /** The argument index of the value of IFEQ; 0 for none. */
     private int expectedValueIndex;
@@ -108,6 +112,7 @@ final class RespStringWriteCommands {
         return entry != 0 && KeyValueEntry.hasValue(entry, call.address(argument), call.length(argument));
     }
 
+    /** MSETEX numkeys key value [key value ...] [options]. */
     private void setAll(RespCommandContext call) {
         long keyCount = call.integerOr(1, 0);
         if (keyCount < 1 || keyCount > Integer.MAX_VALUE) {
@@ -144,6 +149,10 @@ final class RespStringWriteCommands {
         store(call, 2, RETURN_OLD);
     }
 
+    /**
+     * Sets the key to the argument at {@code valueIndex}, using the parsed {@link #deadline} and {@link #version}, and
+     * replies.
+     */
     private void store(RespCommandContext call, int valueIndex, int storeFlags) {
         boolean returnOld = (storeFlags & RETURN_OLD) != 0;
         NativeRange key = call.nameAt(1);
@@ -159,7 +168,7 @@ final class RespStringWriteCommands {
                     storeFlags,
                     deadline,
                     version,
-                    returnOld ? sink(call) : ShardAccessor.noSink());
+                    returnOld ? prepareOldValueWriter(call) : ShardAccessor.noSink());
         } catch (SynapException e) {
             oldValueWriter.discard();
             throw e;
@@ -179,7 +188,7 @@ final class RespStringWriteCommands {
         }
     }
 
-    private OldValueReplyWriter sink(RespCommandContext call) {
+    private OldValueReplyWriter prepareOldValueWriter(RespCommandContext call) {
         checkOldValueFitsReply(call);
         return oldValueWriter.prepare(shard(call));
     }
@@ -202,7 +211,7 @@ final class RespStringWriteCommands {
         NativeRange key = call.nameAt(1);
         call.access().markReadsOldValue();
         try {
-            OperationOutcome outcome = kv.delete(key, RETURN_OLD, 0, sink(call));
+            OperationOutcome outcome = kv.delete(key, RETURN_OLD, 0, prepareOldValueWriter(call));
             if (call.replyIfRejected(outcome)) {
                 oldValueWriter.discard();
                 return;
@@ -273,7 +282,10 @@ final class RespStringWriteCommands {
                 version = call.integer(++i);
             } else if (!isSet && call.is(i, "PERSIST") && expiry == null) {
                 persist = true;
-            } else if (hasNextArgument && expiry == null && mayExpire() && parseExpiryOption(call, i) != null) {
+            } else if (hasNextArgument
+                    && expiry == null
+                    && allowsExpiryOption()
+                    && parseExpiryOption(call, i) != null) {
                 expiry = parseExpiryOption(call, i);
                 expiryArgument = ++i;
             } else {
@@ -293,7 +305,7 @@ final class RespStringWriteCommands {
         flags |= flag;
     }
 
-    private boolean mayExpire() {
+    private boolean allowsExpiryOption() {
         return !persist && (flags & OperationFlags.KEEP_DEADLINE) == 0;
     }
 

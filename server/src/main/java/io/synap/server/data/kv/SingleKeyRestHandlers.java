@@ -16,7 +16,12 @@ import org.jspecify.annotations.Nullable;
  * one event loop.
  */
 final class SingleKeyRestHandlers {
+    /**
+     * Holds the current key: {@code readKey} loads it, and later calls to the adapter and to {@link #replies} act on
+     * it.
+     */
     private final KvServiceAdapter adapter;
+
     private final KvReplyWriter replies;
     private final NativeByteString rangeBuffer = new NativeByteString();
 
@@ -32,7 +37,7 @@ final class SingleKeyRestHandlers {
                 .add(KeyDescriptors.EXPIRE_ROUTE, this::expire)
                 .add(KeyDescriptors.PERSIST_ROUTE, this::persist)
                 .add(KeyDescriptors.RENAME_ROUTE, this::rename)
-                .add(KeyDescriptors.TTL_ROUTE, this::deadline)
+                .add(KeyDescriptors.TTL_ROUTE, this::replyWithExpiry)
                 .add(KeyDescriptors.EXISTS_ROUTE, this::exists)
                 .add(KeyDescriptors.TYPE_ROUTE, this::type);
     }
@@ -53,6 +58,7 @@ final class SingleKeyRestHandlers {
         out.name("version").number(outcome.version()).endObject();
     }
 
+    /** Deletes the key whatever its version, and returns its value. The request body is parsed only to validate it. */
     private void getDelete(CommandCall call) {
         call.payload();
         adapter.readKey(call);
@@ -99,6 +105,7 @@ final class SingleKeyRestHandlers {
         return conditions;
     }
 
+    /** Removes the key's TTL. The request body is parsed only to validate it. */
     private void persist(CommandCall call) {
         call.payload();
         adapter.readKey(call);
@@ -125,7 +132,7 @@ final class SingleKeyRestHandlers {
                 .start(call);
     }
 
-    private void deadline(CommandCall call) {
+    private void replyWithExpiry(CommandCall call) {
         adapter.readKey(call);
         ResultEncoder out = call.out().beginObject();
         if (!replies.writeDeadline(out)) {

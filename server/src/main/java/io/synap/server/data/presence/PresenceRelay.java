@@ -58,7 +58,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         private final @Nullable PresentMember member;
 
         /** The join in the local service; null unless this node has the authoritative state. */
-        private PresenceService.@Nullable Registration applied;
+        private PresenceService.@Nullable Registration authoritativeJoin;
 
         private @Nullable Consumer<SynapException> listener;
 
@@ -126,6 +126,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
      */
     private final Set<Bytes> resumedRooms = new HashSet<>();
 
+    /** Whether the leader has acknowledged all interests since the current link came up. */
     private volatile boolean initialSyncDone;
 
     private PresenceRelay(PresenceService presence, DataNode node) {
@@ -150,6 +151,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     /** Mirrors a room for as long as a local watch lasts. */
     PresenceService.Registration watch(Bytes room, PresenceService.Registration local) {
         Interest interest = new Interest(room, WATCH);
+        // The superclass counts the references to each interest, and reports changes to the leader.
         add(interest, 1);
         return PresenceService.closingOnce(() -> {
             local.close();
@@ -162,23 +164,25 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         return addRegistration(room, null);
     }
 
+    /** Registers a join. The leader applies it at once; a follower sends it to the leader as an interest. */
     synchronized PresenceService.Registration join(Bytes room, PresentMember member) {
-        PresenceService.Registration applied = null;
+        PresenceService.Registration authoritativeJoin = null;
         if (isFollowing()) {
             presence.checkRoomLimit(room);
             checkMirror(room);
         } else {
-            applied = presence.apply(room, member, /* isRejoin= */ false);
+            authoritativeJoin = presence.apply(room, member, /* isRejoin= */ false);
         }
         LocalRegistration join = addRegistration(room, member);
-        join.applied = applied;
-        join.accepted = applied != null;
+        join.authoritativeJoin = authoritativeJoin;
+        join.accepted = authoritativeJoin != null;
         joins.put(join.id, join);
         add(new Interest(room, WATCH), 1);
         add(new Interest(room, join.id), 1);
         return join;
     }
 
+    /** Throws the stored error if the room's mirror was refused. */
     private void checkMirror(Bytes room) {
         SynapException refusal = refusedRooms.get(room);
         if (refusal != null) {
@@ -205,9 +209,9 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     }
 
     private static void release(LocalRegistration join) {
-        if (join.applied != null) {
-            join.applied.close();
-            join.applied = null;
+        if (join.authoritativeJoin != null) {
+            join.authoritativeJoin.close();
+            join.authoritativeJoin = null;
         }
     }
 
@@ -259,6 +263,12 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         return in.available() > 0 ? in.readInt() : 0;
     }
 
+    /**
+     * Adds a member to the local mirror, or refuses the mirror if the heap is exhausted.
+     *
+     * @param announce whether to notify watchers
+     * @param leaderCount the room's member count on the leader; 0 if unknown
+     */
     private void mirror(Bytes room, PresentMember member, boolean announce, int leaderCount) {
         if (refusedRooms.containsKey(room)) {
             return;
@@ -297,13 +307,15 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         initialSyncDone = true;
     }
 
+    /** Applies the joins of this node's clients to its own state, which has become authoritative. */
     @Override
     protected synchronized void onElected() {
         presence.restartGrace();
         refusedRooms.clear();
         for (LocalRegistration join : joins.values()) {
-            if (join.applied == null && join.refusal == null) {
-                join.applied = presence.apply(join.room, Objects.requireNonNull(join.member), /* isRejoin= */ true);
+            if (join.authoritativeJoin == null && join.refusal == null) {
+                join.authoritativeJoin =
+                        presence.apply(join.room, Objects.requireNonNull(join.member), /* isRejoin= */ true);
             }
         }
     }

@@ -163,19 +163,20 @@ public final class PresenceService {
         update(room, roomState -> {
             MemberState existing = roomState.members.get(member.id());
             if (existing == null && !isRejoin && roomState.members.size() >= limits.membersMax()) {
-                throw limit("members of the room", roomState.members.size(), LimitHitCounter.PRESENCE_MEMBERS);
+                throw limitReachedError(
+                        "members of the room", roomState.members.size(), LimitHitCounter.PRESENCE_MEMBERS);
             }
-            MemberState state = existing == null ? add(roomState, member) : existing;
+            MemberState state = existing == null ? addMember(roomState, member) : existing;
             state.connections++;
             if (existing == null || (!isRejoin && !state.info.equals(member.info()))) {
                 state.info = member.info();
                 notifyWatchers(roomState, state, /* joined= */ true, 0);
             }
         });
-        return closingOnce(() -> leave(room, member.id()));
+        return closingOnce(() -> onConnectionClosed(room, member.id()));
     }
 
-    private MemberState add(RoomState roomState, PresentMember member) {
+    private MemberState addMember(RoomState roomState, PresentMember member) {
         MemberState state = new MemberState(member.id(), member.sinceMillis());
         roomState.members.put(member.id(), state);
         var _ = totalMembers.incrementAndGet();
@@ -207,16 +208,16 @@ public final class PresenceService {
     void checkRoomLimit(Bytes room) {
         long count = rooms.mappingCount();
         if (count >= limits.roomsMax() && !rooms.containsKey(room)) {
-            throw limit("rooms with members", count, LimitHitCounter.PRESENCE_ROOMS);
+            throw limitReachedError("rooms with members", count, LimitHitCounter.PRESENCE_ROOMS);
         }
     }
 
-    private static SynapException limit(String description, long count, LimitHitCounter limit) {
+    private static SynapException limitReachedError(String description, long count, LimitHitCounter limit) {
         return limit.recordRefusal(new SynapException(
                 ErrorCode.LIMIT_REACHED, "there are " + count + " " + description + " (" + limit.label() + ")"));
     }
 
-    private void leave(Bytes room, String member) {
+    private void onConnectionClosed(Bytes room, String member) {
         rooms.computeIfPresent(room, (name, roomState) -> {
             MemberState state = roomState.members.get(member);
             if (state != null && --state.connections == 0) {
@@ -289,6 +290,8 @@ public final class PresenceService {
     }
 
     /**
+     * Reports a join or leave to the room's watchers.
+     *
      * @param leaderCount the room's member count on the leader, which is higher while the local mirror is
      *     incomplete; 0 if unknown
      */
@@ -337,7 +340,10 @@ public final class PresenceService {
         relay = clusterRelay;
     }
 
-    /** See {@link PresenceRelay#registered}. */
+    /**
+     * Returns a stage that completes when the leader has processed this node's joins and watches; null if there is
+     * nothing to wait for.
+     */
     @Nullable
     CompletionStage<Void> registered() {
         PresenceRelay currentRelay = relay;
@@ -357,7 +363,7 @@ public final class PresenceService {
     void mirror(Bytes room, PresentMember member, boolean announce, int leaderCount) {
         update(room, roomState -> {
             MemberState existing = roomState.members.get(member.id());
-            MemberState state = existing == null ? add(roomState, member) : existing;
+            MemberState state = existing == null ? addMember(roomState, member) : existing;
             boolean changed = existing == null || !state.info.equals(member.info());
             state.info = member.info();
             state.mirrored = true;

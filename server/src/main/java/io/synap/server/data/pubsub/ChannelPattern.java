@@ -88,7 +88,7 @@ public final class ChannelPattern {
         return new ChannelPattern(hasWildcard ? Kind.LEVELS : Kind.CHANNEL, text);
     }
 
-    /** Like {@link #levels(byte[])}, for text. */
+    /** Parses a channel or wildcard pattern from the UTF-8 bytes of a string; see {@link #levels(byte[])}. */
     public static ChannelPattern levels(String pattern) {
         return levels(pattern.getBytes(StandardCharsets.UTF_8));
     }

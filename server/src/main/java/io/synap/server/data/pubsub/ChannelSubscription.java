@@ -156,7 +156,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
         }
         lastMessageId = message.id();
         if (resumed && buffer.isEmpty() && sink.capacity() > 0) {
-            sendGap();
+            sendGapIfDue();
             sink.send(source.event(message, options.compatibleApi));
         } else {
             enqueue(message);
@@ -165,7 +165,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
 
     private void enqueue(PubSubMessage message) {
         buffer.add(message);
-        setFull(true);
+        updateBacklogState(true);
         addBufferedBytes(message.size());
         // Enforce the message limit, the byte limit and the event loop's total limit. A single oversized message does
         // not end the subscription.
@@ -189,7 +189,8 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
         }
     }
 
-    private void setFull(boolean hasBacklog) {
+    /** Updates {@link #full}. In a queue group it also reports a change, which affects the choice of receivers. */
+    private void updateBacklogState(boolean hasBacklog) {
         if (full != hasBacklog && !options.group.isEmpty()) {
             topics.values().forEach(subscription -> source.pubSub().reportFull(subscription, hasBacklog));
         }
@@ -230,7 +231,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
         // The real number of dropped messages is unknown, so count one.
         dropped++;
         if (resumed && buffer.isEmpty()) {
-            sendGap();
+            sendGapIfDue();
             flush();
         }
     }
@@ -240,7 +241,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
         if (resumed && !closed) {
             interruptionSequence = headSequence + buffer.size();
             if (buffer.isEmpty()) {
-                sendGap();
+                sendGapIfDue();
                 flush();
             }
         }
@@ -263,7 +264,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     }
 
     /** Sends a gap event if dropped messages or an interruption precede the next message. */
-    private void sendGap() {
+    private void sendGapIfDue() {
         if (dropped > 0 && gapSequence <= headSequence) {
             sink.send(new DroppedMessagesEvent(dropped, /* unknown= */ false));
             dropped = 0;
@@ -281,6 +282,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
         }
     }
 
+    /** Starts delivery after the subscribe confirmation, or continues it when the client has capacity again. */
     @Override
     public void resume() {
         resumed = true;
@@ -288,18 +290,18 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
             sink.end(RetainedHeapLimit.refusal());
             return;
         }
-        setFull(!buffer.isEmpty());
+        updateBacklogState(!buffer.isEmpty());
         if (closed || (buffer.isEmpty() && dropped == 0)) {
             return;
         }
         while (!closed && !buffer.isEmpty() && sink.capacity() > 0) {
-            sendGap();
+            sendGapIfDue();
             sink.send(source.event(dequeue(), options.compatibleApi));
         }
         if (!closed && buffer.isEmpty()) {
-            sendGap();
+            sendGapIfDue();
         }
-        setFull(!buffer.isEmpty());
+        updateBacklogState(!buffer.isEmpty());
         flush();
     }
 

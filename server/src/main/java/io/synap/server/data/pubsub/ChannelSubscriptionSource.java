@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Opens and ends subscriptions to channels. Confined to one event loop. */
+/**
+ * Opens and ends pub/sub subscriptions for the JSON and protobuf APIs. A topic is a channel name or a wildcard pattern.
+ * Confined to one event loop.
+ */
 final class ChannelSubscriptionSource {
 
     private static final int NAME_CHARS_MAX = 256;
@@ -114,6 +117,7 @@ final class ChannelSubscriptionSource {
             throw JsonObjectReader.invalid(
                     "'buffer' must be from 1 to " + limits.messagesMax() + " (pubsub.buffer_messages_max)");
         }
+        // ApiDialect.SHORT is the hivellm/synap-compatible API.
         return new ChannelSubscription.Options(
                 Long.toHexString(random.nextLong()),
                 topics,

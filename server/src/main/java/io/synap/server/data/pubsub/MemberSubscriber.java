@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft leader's proxy for all pub/sub subscribers of one follower ("member"). The member reports its
- * <em>interests</em>, each a channel or pattern with a subscriber count, and gets one copy of each matching message. In
- * a queue group only one subscriber receives each message, preferably one that is not <em>full</em>, that is, has no
- * backlog. Confined to the event loop of the member's connection.
+ * <em>interests</em>, each a channel or pattern with a subscriber count, and gets one copy of each matching message. A
+ * subscriber with a backlog is called <em>full</em>. In a queue group only one subscriber receives each message,
+ * preferably one that is not full. Confined to the event loop of the member's connection.
  */
 final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Interests {
     private final PubSubService pubSub;
@@ -37,6 +37,7 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
     /** The message to send at the next flush. It is held back because further subscriptions may match it. */
     private @Nullable PubSubMessage pending;
 
+    /** Whether the pending message was published with SPUBLISH. */
     private boolean sharded;
 
     /** The queue groups that have selected a subscriber of this member for the pending message. */
@@ -49,6 +50,12 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
         this.loop = loop;
     }
 
+    /**
+     * Applies a count that the member has reported. If the interest has the full flag, only its full subscribers are
+     * counted.
+     *
+     * @param key the encoded {@link ChannelInterest}
+     */
     @Override
     public void set(DataInputStream key, int subscribers) throws IOException {
         ChannelInterest reported = ChannelInterest.read(key);

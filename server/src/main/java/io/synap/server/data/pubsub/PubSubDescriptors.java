@@ -28,7 +28,13 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import java.util.Locale;
 
-/** The descriptors of the pub/sub commands and their fields. Immutable. */
+/**
+ * Declares the pub/sub commands and their fields. Immutable.
+ *
+ * <p>{@code redis} gives the Redis name, arity (negative for a minimum), key positions and flags. {@code at} adds an
+ * HTTP route, and {@code compatible} marks a route of the hivellm/synap-compatible API. ON_MEMBER means that a follower
+ * executes the command itself.
+ */
 public final class PubSubDescriptors {
     // Arguments.
     static final Field PAYLOAD = any("payload", "The message: any JSON.");
@@ -59,10 +65,10 @@ public final class PubSubDescriptors {
             "Subscriber",
             optional(
                     SUBSCRIBER_ID,
-                    TOPICS.about("Its channels and patterns."),
+                    TOPICS.about("The subscriber's channels and patterns."),
                     integer("subscription_count", "The number of subscriptions."),
                     integer("unsubscribed", "The number of subscriptions.")));
-    private static final FieldSchema BARE_RESULT =
+    private static final FieldSchema SUBSCRIBER_RESULT =
             ofValue(SUBSCRIBER, "The subscriber, or the number of subscriptions that have ended.");
     private static final FieldSchema CHANNEL_INFO = type(
             "Channel",
@@ -71,7 +77,7 @@ public final class PubSubDescriptors {
 
     // These routes have handlers of their own.
     static final CommandRoute CHANNELS_ROUTE = CommandRoute.get("/api/v1/channels")
-            .about("List channels that have subscriptions by name, with their number.")
+            .about("List channels with their subscription counts, excluding pattern subscriptions.")
             .query(optional(MATCH), CommonCommandFields.PAGING)
             .returns(pageOf(CHANNEL_INFO, "The channels."));
 
@@ -83,7 +89,7 @@ public final class PubSubDescriptors {
             .returns(
                     string("message_id", "The id of the message."),
                     optional(TOPIC),
-                    integer("subscribers_matched", "The number of subscriptions that receive it."))
+                    integer("subscribers_matched", "The number of subscriptions that receive the message."))
             .of(ResourceKind.CHANNEL, TOPIC)
             .redis("PUBLISH", 3, KeySpec.NONE, RedisCommandFlag.PUBSUB, LOADING, STALE, RedisCommandFlag.FAST)
             .pathVariables(CHANNEL)
@@ -94,7 +100,7 @@ public final class PubSubDescriptors {
     static final CommandSpec SUBSCRIBE = ALL.other(Permission.READ, "pubsub.subscribe", "Subscribes to channels.")
             .with(CommandTrait.ON_MEMBER)
             .redis("SUBSCRIBE", -2, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
-            .returns(BARE_RESULT)
+            .returns(SUBSCRIBER_RESULT)
             .at(CommandRoute.post("/pubsub/subscribe")
                     .compatible()
                     .about("Register a subscriber, which receives nothing without a connection.")
@@ -103,7 +109,7 @@ public final class PubSubDescriptors {
                     Permission.READ, "pubsub.unsubscribe", "Ends subscriptions to channels.")
             .with(CommandTrait.ON_MEMBER)
             .redis("UNSUBSCRIBE", -1, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
-            .returns(BARE_RESULT)
+            .returns(SUBSCRIBER_RESULT)
             .at(CommandRoute.post("/pubsub/unsubscribe")
                     .compatible()
                     .about("End a registered subscriber's topics, or all of them.")
@@ -141,7 +147,7 @@ public final class PubSubDescriptors {
             .at(CommandRoute.get("/pubsub/{topic}/info").compatible());
     static final CommandSpec STATS = ALL.other(Permission.READ, "pubsub.stats", "Returns statistics for all channels.")
             .returns(
-                    integer("total_topics", "The number of channels with subscriptions by name."),
+                    integer("total_topics", "The number of subscribed channels, excluding patterns."),
                     integer("total_subscribers", "The number of subscriptions."),
                     integer("total_wildcard_subscriptions", "The number of subscriptions with a pattern."),
                     integer("messages_published", "Messages published since the server started."),

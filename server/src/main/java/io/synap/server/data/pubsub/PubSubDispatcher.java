@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * subscribers are notified of the gap.
  */
 public final class PubSubDispatcher {
-    /** Leaves the top 10 bits of a hash. */
+    /** The shift that reduces a 32-bit channel hash to a 10-bit route cache slot. */
     private static final int ROUTE_SLOT_SHIFT = 22;
 
     /** Maximum size of an event loop's backlog; above it, messages are dropped. */
@@ -93,7 +93,7 @@ public final class PubSubDispatcher {
     private final ConcurrentLinkedQueue<RoutedPubSubMessage> backlog = new ConcurrentLinkedQueue<>();
 
     private final AtomicLong backlogBytes = new AtomicLong();
-    private final AtomicBoolean woken = new AtomicBoolean();
+    private final AtomicBoolean drainScheduled = new AtomicBoolean();
     private final Runnable drainTask = this::drainBacklog;
 
     /** The {@link PatternSubscribers} and selected {@link PubSubSubscription}s that have missed a dropped message. */
@@ -145,6 +145,7 @@ public final class PubSubDispatcher {
         return deliveries.getOpaque();
     }
 
+    /** Adds to a counter that has a single writer, and so needs no atomic update. */
     private static void increment(AtomicLong counter, long delta) {
         counter.setOpaque(counter.getPlain() + delta);
     }
@@ -191,10 +192,14 @@ public final class PubSubDispatcher {
     /** Publishes a message and returns the number of receivers; a queue group counts as one. */
     public int publish(PubSubMessage message) {
         int slot = resolveRoute(message.channel(), /* sharded= */ false);
-        return publish(message, slot);
+        return publishToRoute(message, slot);
     }
 
-    /** As {@link #publish(PubSubMessage)}, for a channel and a payload in native memory. */
+    /**
+     * Publishes a message whose channel and payload are at native addresses, and returns the number of receivers.
+     *
+     * @param sharded true for SPUBLISH
+     */
     public int publish(long channel, int channelLength, long payload, int payloadLength, boolean sharded) {
         pubSub.checkChannel(channelLength);
         pubSub.checkPayload(payloadLength);
@@ -206,7 +211,7 @@ public final class PubSubDispatcher {
         }
         PubSubMessage message = pubSub.message(
                 channelSubscribers.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
-        return publish(message, slot);
+        return publishToRoute(message, slot);
     }
 
     private void countPublished(int slot) {
@@ -252,7 +257,7 @@ public final class PubSubDispatcher {
         counterIndexes[slot] = counters.counterIndex(channelSubscribers.channel(), channelSubscribers.hasSubscribers());
     }
 
-    private int publish(PubSubMessage message, int slot) {
+    private int publishToRoute(PubSubMessage message, int slot) {
         countPublished(slot);
         CachedChannelSubscribers channelSubscribers = routeAt(slot);
         if (!channelSubscribers.hasSubscribers() && !pubSub.hasOtherGroups()) {
@@ -285,6 +290,10 @@ public final class PubSubDispatcher {
         return new Prepared(delivery.receivers(), () -> send(delivery));
     }
 
+    /**
+     * Forwards a message to the other shard groups, and passes it to each event loop with a receiver. Returns the
+     * number of receivers.
+     */
     private int send(RoutedPubSubMessage delivery) {
         pubSub.forward(delivery);
         for (PubSubDispatcher dispatcher : pubSub.dispatchers()) {
@@ -328,27 +337,28 @@ public final class PubSubDispatcher {
         for (PatternSubscribers subscribers : delivery.channelSubscribers().patterns()) {
             LoopPatternSubscriptions local = subscribers.onLoop(this);
             if (local != null && !local.isEmpty()) {
-                deliver(delivery.message(), local);
+                deliverToPattern(delivery.message(), local);
             }
         }
         for (PubSubSubscription subscription : delivery.chosen()) {
             if (subscription.subscriberState().dispatcher() == this) {
-                deliver(delivery.message(), subscription);
+                deliverToQueueGroupMember(delivery.message(), subscription);
             }
         }
     }
 
-    private void deliver(PubSubMessage message, LoopPatternSubscriptions local) {
+    private void deliverToPattern(PubSubMessage message, LoopPatternSubscriptions local) {
         deliveryDepth++;
         int receivers = local.deliver(message);
         finishDelivery(message, receivers);
     }
 
-    private void deliver(PubSubMessage message, PubSubSubscription chosen) {
+    private void deliverToQueueGroupMember(PubSubMessage message, PubSubSubscription chosen) {
         deliveryDepth++;
         if (!chosen.isClosed()) {
             chosen.subscriberState().receive(message, chosen);
         }
+        // A remote subscription is a proxy for a follower, which counts the delivery itself.
         finishDelivery(message, chosen.isRemote() ? 0 : 1);
     }
 
@@ -426,7 +436,7 @@ public final class PubSubDispatcher {
 
     /** Schedules the delivery of the backlog. Thread-safe. */
     void wake() {
-        if (!backlog.isEmpty() && woken.compareAndSet(false, true)) {
+        if (!backlog.isEmpty() && drainScheduled.compareAndSet(false, true)) {
             executor.execute(drainTask);
         }
     }
@@ -442,7 +452,7 @@ public final class PubSubDispatcher {
 
     /** Delivers the backlog, with a byte limit for each event loop iteration. */
     private void drainBacklog() {
-        woken.set(false);
+        drainScheduled.set(false);
         while (unflushedBytes <= UNFLUSHED_BYTES_MAX) {
             RoutedPubSubMessage next = pollBacklog();
             if (next == null) {
@@ -453,7 +463,7 @@ public final class PubSubDispatcher {
             deliver(next);
         }
         flushSubscribers();
-        if (!backlog.isEmpty() && woken.compareAndSet(false, true)) {
+        if (!backlog.isEmpty() && drainScheduled.compareAndSet(false, true)) {
             EventLoopTimeSlices.scheduleNext(executor, drainTask);
         }
     }
@@ -464,6 +474,7 @@ public final class PubSubDispatcher {
         executor.execute(drainTask);
     }
 
+    /** Notifies all subscribers of the interruptions that precede the message with this ID. */
     private void reportInterruptions(long nextId) {
         while (!interruptions.isEmpty() && interruptions.element().lastId < nextId) {
             boolean byFailover = interruptions.remove().byFailover;

@@ -52,6 +52,7 @@ final class PubSubHandlers {
         return requireChannelName(call);
     }
 
+    /** Returns the name in {@link #channel}, which must not be empty, and sets it as the call's metric subject. */
     private byte[] requireChannelName(CommandCall call) {
         if (channel.length() == 0) {
             throw JsonObjectReader.invalid("a channel name must not be empty");
@@ -62,7 +63,9 @@ final class PubSubHandlers {
 
     /** Publishes to the current subscribers; {@code subscribers_matched} can be 0. */
     void publish(CommandCall call) {
+        // After a leader election, publishing waits until the followers have registered their subscriptions.
         pubSub.ensureSubscribersKnown();
+        // Read the channel name from the first path variable, or from either field.
         call.name(0, channel, PubSubDescriptors.TOPIC.name(), PubSubDescriptors.CHANNEL.name());
         JsonObjectReader fields = call.authorizer().authorizePublish(call, channel, _ -> false);
         byte[] name = requireChannelName(call);

@@ -32,7 +32,9 @@ import org.jspecify.annotations.Nullable;
  * election, the {@link PublishGate} holds publishers back until the members have registered again. Thread-safe.
  */
 public final class PubSubRelay extends InterestSender<ChannelInterest> {
+    /** The first of the message types that the leader sends to a member. */
     private static final byte MESSAGE = 0;
+
     private static final byte MEMBERS = 1;
     private static final byte HEAP_FULL = 2;
     private static final byte REFUSED = 3;
@@ -48,7 +50,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     /** Whether there was an election or a transfer since the last complete registration. */
     private final AtomicBoolean failover = new AtomicBoolean(true);
 
-    /** When the leader has last reported a full heap. */
+    /** The time at which the leader last reported a full heap; null if it never has. */
     private volatile @Nullable Long heapFullMillis;
 
     private PubSubRelay(PubSubService pubSub, DataNode node, Executor timeoutExecutor) {
@@ -143,8 +145,8 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     }
 
     /**
-     * Like {@link #registered}, for use after adding subscriptions. The stage also fails if {@link #checkLeaderHeap}
-     * does.
+     * Returns a stage that completes when the leader has processed this node's subscriptions, and fails if the leader's
+     * heap is full. Null if they are already accepted.
      */
     @Nullable
     CompletionStage<Void> accepted() {
@@ -160,7 +162,12 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         }
     }
 
-    /** @param groups the queue groups in which a subscriber of this member gets the message */
+    /**
+     * Sends a published message from the leader to a member.
+     *
+     * @param sharded true for SPUBLISH
+     * @param groups the queue groups in which a subscriber of this member gets the message
+     */
     static void send(MemberLink link, PubSubMessage message, boolean sharded, List<ChannelInterest> groups) {
         InterestReceiver.send(link, MemberLink.Kind.PUBSUB, out -> {
             out.writeByte(MESSAGE);
@@ -238,6 +245,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         }
     }
 
+    /** Tells local subscribers, once their interests are registered again, that they may have missed messages. */
     @Override
     protected void onInitialSyncDone() {
         pubSub.notifyInterrupted(failover.getAndSet(false));
@@ -249,6 +257,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
             pubSub.notifyInterrupted(true);
             gate.becomeLeader();
         } else {
+            // Without member links no follower can register, so publishers need not wait.
             gate.opened().complete(null);
         }
     }

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PubSubService {
     /** Caches the dispatcher that the current thread used last. */
-    private static final ThreadLocal<@Nullable PubSubDispatcher> CURRENT = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable PubSubDispatcher> CURRENT_DISPATCHER = new ThreadLocal<>();
 
     private final PubSubLimits limits;
     private final Clock clock;
@@ -80,7 +80,7 @@ public final class PubSubService {
      */
     volatile @Nullable SwitchMasterPublisher switchMaster;
 
-    /** @param labelsMax how many channels get their own label value in the metrics */
+    /** Creates the service. @param labelsMax how many channels get their own label value in the metrics */
     public PubSubService(PubSubLimits limits, Clock clock, int labelsMax) {
         this.limits = limits;
         this.clock = clock;
@@ -112,13 +112,13 @@ public final class PubSubService {
 
     /** Returns the dispatcher of the current thread, or null if the thread is not an event loop. */
     private @Nullable PubSubDispatcher currentDispatcher() {
-        PubSubDispatcher last = CURRENT.get();
+        PubSubDispatcher last = CURRENT_DISPATCHER.get();
         if (last != null && last.belongsTo(this) && last.executor().inEventLoop()) {
             return last;
         }
         for (PubSubDispatcher dispatcher : dispatchers) {
             if (dispatcher.executor().inEventLoop()) {
-                CURRENT.set(dispatcher);
+                CURRENT_DISPATCHER.set(dispatcher);
                 return dispatcher;
             }
         }
@@ -245,7 +245,10 @@ public final class PubSubService {
         }
     }
 
-    /** Lets the leader prefer other subscribers of a queue group while this one is full. Called on its event loop. */
+    /**
+     * Reports to the leader whether a queue group subscriber is full (has a backlog), so that the leader prefers the
+     * others. Called on the subscriber's event loop.
+     */
     void reportFull(PubSubSubscription subscription, boolean full) {
         PubSubRelay currentRelay = relay;
         if (currentRelay != null && subscription.group() != null && subscription.reportedFull != full) {
@@ -283,7 +286,11 @@ public final class PubSubService {
         return currentRelay == null ? null : currentRelay.publishBarrier();
     }
 
-    /** @throws ShardBusyException while a new leader waits for the subscribers of the other members */
+    /**
+     * Checks that publishing is possible after an election.
+     *
+     * @throws ShardBusyException while the leader waits for the other members to register their subscriptions
+     */
     void ensureSubscribersKnown() {
         CompletableFuture<Void> barrier = publishBarrier();
         if (barrier != null) {
@@ -308,7 +315,7 @@ public final class PubSubService {
     /**
      * Creates a message, which takes ownership of the arrays and the map. The caller must publish it at once.
      *
-     * @param jsonString see {@link PubSubMessage#isString}
+     * @param jsonString whether the payload was published as a JSON string; see {@link PubSubMessage#isString}
      * @throws SynapException CHANNEL_TOO_LONG, MESSAGE_TOO_LARGE
      */
     public PubSubMessage message(byte[] channel, byte[] payload, boolean jsonString, Map<String, String> headers) {
@@ -358,6 +365,7 @@ public final class PubSubService {
         return delivery.receivers();
     }
 
+    /** Looks up a channel's subscribers without a cache. @param sharded true for a shard channel (SPUBLISH) */
     CachedChannelSubscribers route(byte[] channel, boolean sharded) {
         return subscriptionIndex.find(channel, ChannelHash.of(channel), sharded);
     }
@@ -474,10 +482,10 @@ public final class PubSubService {
 
     /** Counts messages that did not reach a subscriber. */
     public void countDropped(MessageDropReason reason, long messages) {
-        adder(reason).add(messages);
+        dropCounter(reason).add(messages);
     }
 
-    private LongAdder adder(MessageDropReason reason) {
+    private LongAdder dropCounter(MessageDropReason reason) {
         LongAdder adder = dropped.get(reason);
         if (adder == null) {
             throw new IllegalStateException("no counter for " + reason);
@@ -513,7 +521,7 @@ public final class PubSubService {
 
     /** Messages that were dropped since the start. */
     public long dropped(MessageDropReason reason) {
-        return adder(reason).sum();
+        return dropCounter(reason).sum();
     }
 
     /** Slow subscribers since the start. */

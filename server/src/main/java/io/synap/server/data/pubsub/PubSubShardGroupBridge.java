@@ -33,11 +33,11 @@ import org.slf4j.LoggerFactory;
  * <em>grants</em> each message at most once for each queue group, and resends the batch with the grants.
  */
 public final class PubSubShardGroupBridge {
-    static final String MESSAGES = "messages";
-    static final String INTEREST = "interest";
+    static final String MESSAGES_RPC = "messages";
+    static final String INTEREST_RPC = "interest";
 
     private static final Logger LOG = LoggerFactory.getLogger(PubSubShardGroupBridge.class);
-    private static final String INTEREST_CHANGED = "interest changed";
+    private static final String INTEREST_CHANGED_RPC = "interest changed";
     private static final int SENDERS_MAX = 1_024;
 
     private final PubSubService pubSub;
@@ -62,15 +62,16 @@ public final class PubSubShardGroupBridge {
 
     public static void connect(PubSubService pubSub, ShardGroupRpcClient rpcClient) {
         PubSubShardGroupBridge bridge = new PubSubShardGroupBridge(pubSub, rpcClient);
-        rpcClient.on(MESSAGES, bridge::receive);
+        rpcClient.on(MESSAGES_RPC, bridge::receive);
         ShardGroupInterestLog interest = new ShardGroupInterestLog(pubSub.index(), bridge::invalidate);
         pubSub.index().setListener(interest);
+        // A role change starts another epoch of the interest log, so that the other groups fetch a full snapshot.
         rpcClient.node().onRoleChange(interest::startEpoch);
-        rpcClient.on(INTEREST, request -> {
+        rpcClient.on(INTEREST_RPC, request -> {
             bridge.awaitSubscribers();
             return interest.respond(request);
         });
-        rpcClient.on(INTEREST_CHANGED, request -> {
+        rpcClient.on(INTEREST_CHANGED_RPC, request -> {
             PubSubShardGroupOutbox outbox = bridge.outboxes.get(request.readInt());
             if (outbox != null) {
                 outbox.invalidateInterest();
@@ -95,7 +96,7 @@ public final class PubSubShardGroupBridge {
         // One RPC covers all invalidations so far. Repeat if more have arrived meanwhile.
         for (int count = unsent.get(); count > 0; count = unsent.addAndGet(-count)) {
             try {
-                var _ = rpcClient.call(group, INTEREST_CHANGED, out -> out.writeInt(topology.ownGroup()));
+                var _ = rpcClient.call(group, INTEREST_CHANGED_RPC, out -> out.writeInt(topology.ownGroup()));
             } catch (IOException | SynapException e) {
                 LOG.debug("could not notify group {} of changed subscriptions", group, e);
             }
@@ -157,6 +158,8 @@ public final class PubSubShardGroupBridge {
             ForwardedPubSubMessage forwarded = ForwardedPubSubMessage.read(in, pubSub.nextId());
             CachedChannelSubscribers channelSubscribers =
                     pubSub.route(forwarded.message().channel(), forwarded.isSharded());
+            // The predicate selects the queue groups that were granted this message. On the first attempt it only
+            // collects the grant requests.
             deliveries.add(RoutedPubSubMessage.of(forwarded.message(), channelSubscribers, queueGroup -> {
                 if (!hasGrants) {
                     requested

@@ -77,7 +77,7 @@ final class PubSubShardGroupOutbox {
         this.interest = new RemoteGroupInterest(
                 rpcClient.node().groups().ownGroup(),
                 request -> rpcClient.callWithRetry(
-                        () -> group, WAIT_MILLIS_MAX, PubSubShardGroupBridge.INTEREST, request));
+                        () -> group, WAIT_MILLIS_MAX, PubSubShardGroupBridge.INTEREST_RPC, request));
     }
 
     /** Marks the copy of the group's interest as stale, and wakes the sender thread. */
@@ -105,7 +105,7 @@ final class PubSubShardGroupOutbox {
             List<ForwardedPubSubMessage> batch = nextBatch();
             try {
                 if (!batch.isEmpty()) {
-                    batch = interest.select(batch, interestOutdated.getAndSet(false));
+                    batch = interest.filterSubscribed(batch, interestOutdated.getAndSet(false));
                     send(batch);
                     reachable = true;
                 }
@@ -119,6 +119,7 @@ final class PubSubShardGroupOutbox {
         }
     }
 
+    /** Collects the next batch, and drops messages older than {@link #WAIT_MILLIS_MAX}. The batch can be empty. */
     private List<ForwardedPubSubMessage> nextBatch() throws InterruptedException {
         List<ForwardedPubSubMessage> batch = new ArrayList<>();
         long batchBytes = 0;
@@ -137,6 +138,7 @@ final class PubSubShardGroupOutbox {
                     hasSubscriber = hasSubscriber || interest.hasSubscriber(next);
                 }
             }
+            // Wait for more messages only while none in the batch has a known subscriber and no refresh is due.
             long lingerNanos = hasSubscriber || batch.isEmpty() || interestOutdated.get()
                     ? 0
                     : batch.getFirst().createdNanos() + LINGER_NANOS_MAX - System.nanoTime();
@@ -167,12 +169,16 @@ final class PubSubShardGroupOutbox {
         }
     }
 
-    /** Sends a batch, and returns the messages for which each queue group requests a grant. */
+    /**
+     * Sends a batch, and returns the message indexes for which each queue group requests a grant.
+     *
+     * @param granted the granted indexes by queue group; null on the first attempt
+     */
     private Map<String, BitSet> callWithBatch(
             List<ForwardedPubSubMessage> batch, long batchSequence, @Nullable Map<String, BitSet> granted)
             throws IOException, InterruptedException {
         return PubSubShardGroupBridge.readBatchIndexes(rpcClient.callWithRetry(
-                () -> group, WAIT_MILLIS_MAX, PubSubShardGroupBridge.MESSAGES, out -> {
+                () -> group, WAIT_MILLIS_MAX, PubSubShardGroupBridge.MESSAGES_RPC, out -> {
                     out.writeLong(senderId);
                     out.writeLong(batchSequence);
                     out.writeBoolean(granted != null);

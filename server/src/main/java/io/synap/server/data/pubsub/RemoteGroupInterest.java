@@ -56,7 +56,7 @@ final class RemoteGroupInterest {
     private long version;
     private long refreshedNanos = System.nanoTime();
 
-    /** @param localGroup the number of this node's shard group */
+    /** Creates an empty copy. @param localGroup the number of this node's shard group */
     RemoteGroupInterest(int localGroup, Rpc rpc) {
         this.localGroup = localGroup;
         this.rpc = rpc;
@@ -69,7 +69,7 @@ final class RemoteGroupInterest {
      * @param outdated whether the group has reported a change
      * @throws SynapException NO_LEADER
      */
-    List<ForwardedPubSubMessage> select(List<ForwardedPubSubMessage> batch, boolean outdated)
+    List<ForwardedPubSubMessage> filterSubscribed(List<ForwardedPubSubMessage> batch, boolean outdated)
             throws IOException, InterruptedException {
         if (!outdated
                 && System.nanoTime() - refreshedNanos < AGE_NANOS_MAX
@@ -122,6 +122,7 @@ final class RemoteGroupInterest {
         }
     }
 
+    /** Applies a response: the changes since {@link #version}, a full snapshot, or a request to send every message. */
     private void apply(DataInputStream response) throws IOException {
         byte responseType = response.readByte();
         if (responseType != ShardGroupInterestLog.CHANGES) {

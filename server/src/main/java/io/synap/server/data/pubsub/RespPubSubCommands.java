@@ -20,7 +20,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 
-/** Commands that publish, subscribe and describe channels. Confined to one event loop. */
+/**
+ * The Redis pub/sub commands. A {@code sharded} parameter selects shard channels (SPUBLISH, SSUBSCRIBE). Confined to
+ * one event loop.
+ */
 public final class RespPubSubCommands implements RespPushBuffer.Factory {
 
     private static final int MESSAGE_OVERHEAD_BYTES = 256;
@@ -33,7 +36,11 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     /** The number of messages that are deferred until the operation log is synced. */
     private int deferredMessages;
 
-    /** @param publishEvent executes {@code SPUBLISH room event data} */
+    /**
+     * Creates the commands.
+     *
+     * @param publishEvent executes the compatible API's {@code SPUBLISH room event data}, which appends to a stream
+     */
     public RespPubSubCommands(RespEventLoop loop, PubSubService pubSub, RespCommandHandler publishEvent) {
         this.pubSub = pubSub;
         this.loop = loop;
@@ -82,20 +89,20 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         table.addOverload(PubSubDescriptors.SPUBLISH_EVENT, publishEvent);
         SubcommandDispatcher subcommands = new SubcommandDispatcher("PUBSUB");
         subcommands.add("CHANNELS", -2, "Return the channels with subscribers that match a glob.", call -> {
-            channels(call, /* sharded= */ false);
+            replyWithChannels(call, /* sharded= */ false);
         });
         subcommands.add("NUMPAT", 2, "Return the number of subscribed patterns.", call -> {
             call.accessFilter().permissions().requireAll(PermissionDomain.PUBSUB, Permission.READ);
             call.reply().integer(pubSub.patternCount());
         });
         subcommands.add("NUMSUB", -2, "Return the numbers of subscribers of channels, without patterns.", call -> {
-            subscribers(call, /* sharded= */ false);
+            replyWithSubscriberCounts(call, /* sharded= */ false);
         });
         subcommands.add("SHARDCHANNELS", -2, "Return the shard channels with subscribers that match a glob.", call -> {
-            channels(call, /* sharded= */ true);
+            replyWithChannels(call, /* sharded= */ true);
         });
         subcommands.add("SHARDNUMSUB", -2, "Return the numbers of subscribers of shard channels.", call -> {
-            subscribers(call, /* sharded= */ true);
+            replyWithSubscriberCounts(call, /* sharded= */ true);
         });
         table.add(PubSubDescriptors.PUBSUB, subcommands);
     }
@@ -116,6 +123,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
                 call.accessFilter().requirePattern(name);
             }
         }
+        // Ensure that a permission change is detected for this subscription, even if it is later reverted.
         call.connection().client().authState().noteSubscriptionOrWait();
         int countBefore = subscriber.size();
         try {
@@ -145,6 +153,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         RespPubSubSubscriber subscriber =
                 (RespPubSubSubscriber) call.connection().pushBuffer();
         for (int i = 1; i < call.count(); i++) {
+            // Check the limit on heap copies of arguments before any subscription is removed.
             call.arguments().countCopy(i);
         }
         for (int i = 1; i < call.count(); i++) {
@@ -162,6 +171,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             confirm(call, subscriber, pattern);
         }
         awaitLeader(call, /* hasAdded= */ false);
+        // As in Redis, a client without subscriptions gets one confirmation with a null channel.
         if (patterns.isEmpty()) {
             call.reply().push(3);
             call.reply().bulk(call.name());
@@ -183,6 +193,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
 
     private void publish(RespCommandContext call, boolean sharded) {
         call.requirePublish(false);
+        // A transaction's dry run only validates its commands.
         if (call.access().transaction().dryRun() != null) {
             pubSub.checkChannel(call.length(1));
             pubSub.checkPayload(call.length(2));
@@ -228,7 +239,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         call.reply().integer(message.receivers());
     }
 
-    private void channels(RespCommandContext call, boolean sharded) {
+    private void replyWithChannels(RespCommandContext call, boolean sharded) {
         if (call.count() > 3) {
             throw SubcommandDispatcher.wrongArguments(call, "PUBSUB");
         }
@@ -240,7 +251,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         channelNames.forEach(call.reply()::bulk);
     }
 
-    private void subscribers(RespCommandContext call, boolean sharded) {
+    private void replyWithSubscriberCounts(RespCommandContext call, boolean sharded) {
         RespReplyEncoder reply = call.reply();
         reply.array(2 * (call.count() - 2));
         for (int i = 2; i < call.count(); i++) {

@@ -26,10 +26,12 @@ final class SubscriptionIndex {
     }
 
     private static final int STRIPES = 4096;
+
     /** A name counts as one more subscription for each block of this many bytes. */
-    private static final int LONG_NAME_BYTES = 256;
+    private static final int NAME_BYTES_PER_WEIGHT = 256;
+
     /** A pattern counts as one more subscription for each block of this many levels. */
-    private static final int MANY_LEVELS = 4;
+    private static final int LEVELS_PER_WEIGHT = 4;
 
     private static final PatternSubscribers[] NO_SUBSCRIBERS = {};
 
@@ -43,7 +45,10 @@ final class SubscriptionIndex {
     private final AtomicLongArray channelChanges = new AtomicLongArray(STRIPES);
 
     private final int subscriptionsMax;
+
+    /** Counts added and removed wildcard patterns. A change invalidates all cached routes. */
     private volatile long patternChanges;
+
     private volatile long patternBytes;
     private volatile Listener listener = (_, _) -> {};
     private volatile int subscriptions;
@@ -57,8 +62,10 @@ final class SubscriptionIndex {
     }
 
     /**
-     * Adds a subscription, or returns null if the limit is reached. A remote subscription counts only toward the limit
-     * of its own member.
+     * Adds a subscription, or returns null if the limit is reached.
+     *
+     * @param remote whether it is a proxy for a follower's subscribers, which count only toward that follower's
+     *     limit
      */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
     @Nullable
@@ -114,7 +121,7 @@ final class SubscriptionIndex {
 
     /** The weight of this pattern in the subscription limit, which protects the heap. */
     private static int weight(ChannelPattern pattern) {
-        return 1 + pattern.length() / LONG_NAME_BYTES + pattern.wildcardPatternLevels() / MANY_LEVELS;
+        return 1 + pattern.length() / NAME_BYTES_PER_WEIGHT + pattern.wildcardPatternLevels() / LEVELS_PER_WEIGHT;
     }
 
     private @Nullable PatternSubscribers get(ChannelPattern pattern) {
@@ -145,6 +152,11 @@ final class SubscriptionIndex {
         }
     }
 
+    /**
+     * Invalidates the affected routes and notifies the listener.
+     *
+     * @param delta 1 if the pattern was added, -1 if it was removed
+     */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
     private void recordChange(ChannelPattern pattern, int delta) {
         if (pattern.isExact()) {

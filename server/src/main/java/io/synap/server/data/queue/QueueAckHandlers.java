@@ -33,7 +33,7 @@ final class QueueAckHandlers {
     private final QueueServiceAdapter adapter;
     private final CommandLimits limits;
     private final NativeByteString error = new NativeByteString();
-    private final NativeByteString name = new NativeByteString();
+    private final NativeByteString receiptText = new NativeByteString();
     private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
 
     QueueAckHandlers(QueueServiceAdapter adapter, CommandLimits limits) {
@@ -74,11 +74,14 @@ final class QueueAckHandlers {
         }
         long delay = delay(call);
         adapter.queueService()
-                .beginNack(adapter.queue, delay, delay == QueueOperationCodec.RELEASE ? null : error(fields));
+                .beginNack(adapter.queue, delay, delay == QueueOperationCodec.RELEASE ? null : readErrorText(fields));
         settle(call);
     }
 
-    /** Returns the redelivery delay in milliseconds, or one of the special values of {@link QueueOperationCodec}. */
+    /**
+     * Returns the redelivery delay in milliseconds, or a sentinel of {@link QueueOperationCodec}: BACKOFF for the
+     * queue's backoff, RELEASE to requeue without counting the attempt, or REQUEUE_AT_TAIL.
+     */
     private static long delay(CommandCall call) {
         // Clients of the hivellm/synap-compatible API expect the message at the tail of the queue.
         boolean compatibleApi = call.treatsMissingAsEmpty() || call.dialect() == ApiDialect.SHORT;
@@ -103,17 +106,18 @@ final class QueueAckHandlers {
     }
 
     private void reject(CommandCall call) {
-        adapter.queueService().beginReject(adapter.queue, error(call.payload()));
+        adapter.queueService().beginReject(adapter.queue, readErrorText(call.payload()));
         settle(call);
     }
 
-    private @Nullable NativeByteString error(JsonObjectReader fields) {
+    private @Nullable NativeByteString readErrorText(JsonObjectReader fields) {
         String text = fields.textOrNull(DeliveryFields.DELIVERY_ERROR);
         return text == null ? null : error.set(text);
     }
 
     private void extend(CommandCall call) {
         long leaseMillis = QueueReceiveHandlers.leaseMillis(call.payload());
+        // An absent lease is parsed as 0. Other invalid values have already been refused.
         if (!QueueSetting.LEASE_MILLIS.allows(leaseMillis)) {
             throw JsonObjectReader.invalid("field 'lease_ms' is missing");
         }
@@ -133,8 +137,8 @@ final class QueueAckHandlers {
         if (call.payload().has(DeliveryFields.RECEIPTS) || call.payload().has(QueueFields.IDS)) {
             throw JsonObjectReader.invalid("'keep_longer' needs a single receipt");
         }
-        call.name(1, name, "receipt", "message_id", "id");
-        long id = receipt.parse(name).id();
+        call.name(1, receiptText, "receipt", "message_id", "id");
+        long id = receipt.parse(receiptText).id();
         ShardAccessor access = adapter.queueService().access();
         access.begin(1L << HashSlots.shardOf(adapter.queue.address(), adapter.queue.length()));
         try {
@@ -167,8 +171,9 @@ final class QueueAckHandlers {
      * command.
      */
     void settleOne(CommandCall call, Consumer<DeliveryReceiptParser> addItem, String... names) {
-        call.name(1, name, names);
-        addItem.accept(receipt.parse(name));
+        // Read the receipt from the second path variable, or from one of the named fields.
+        call.name(1, receiptText, names);
+        addItem.accept(receipt.parse(receiptText));
         adapter.ensureLogCapacityForOperation();
         OperationOutcome outcome =
                 OperationOutcomes.checked(adapter.queueService().settle());
@@ -187,7 +192,7 @@ final class QueueAckHandlers {
         List<String> receipts = new ArrayList<>();
         for (JsonNode element : call.payload().array(field, limits.batchMax())) {
             String text = element.isValueNode() ? element.asText() : "";
-            addItem.accept(receipt.parse(name.set(text)));
+            addItem.accept(receipt.parse(receiptText.set(text)));
             receipts.add(text);
         }
         adapter.ensureLogCapacityForOperation();

@@ -31,7 +31,9 @@ final class QueueAdminHandlers {
     /** An upper bound for the size of a settings change in the operation log. */
     private static final int CONFIGURE_LOG_BYTES = 512;
 
+    /** Holds the current queue name, which {@code readQueue} loads from the request. */
     private final QueueServiceAdapter adapter;
+
     private final CommandLimits limits;
 
     QueueAdminHandlers(QueueServiceAdapter adapter, CommandLimits limits) {
@@ -86,7 +88,7 @@ final class QueueAdminHandlers {
         out.name("settings").any(adapter.stats().settings()).endObject();
     }
 
-    /** Returns whether the queue was created. */
+    /** Creates or updates the queue as the mode allows (EITHER allows both), and returns whether it was created. */
     private boolean applySettings(JsonObjectReader settings, Mode mode) {
         adapter.ensureLogCapacity(CONFIGURE_LOG_BYTES);
         OperationOutcome outcome =
@@ -98,7 +100,8 @@ final class QueueAdminHandlers {
         ValueJsonCodec.writeNamed(out, field, name.address(), name.length());
     }
 
-    static void markInternal(ResultEncoder out, NativeRange queue) {
+    /** Writes the {@code internal} flag for a queue that the server itself uses. */
+    static void writeInternalFlag(ResultEncoder out, NativeRange queue) {
         if (InternalQueues.isInternal(queue.toArray())) {
             out.name("internal").flag(true);
         }
@@ -108,6 +111,7 @@ final class QueueAdminHandlers {
         adapter.readQueue(call);
         adapter.ensureLogCapacity(0);
         OperationOutcome outcome = adapter.queueService().delete(adapter.queue, call.isForced());
+        // isAbsent is true only if the queue is missing and this client expects a result instead of an error.
         boolean deleted = !QueueServiceAdapter.isAbsent(outcome.rejection(), call);
         long messages = deleted ? OperationOutcomes.checked(outcome).number() : 0;
         ResultEncoder out = call.out().beginObject().name("success").flag(deleted);
@@ -174,7 +178,7 @@ final class QueueAdminHandlers {
         QueueStatsSnapshot stats = adapter.stats();
         ResultEncoder out = call.out().beginObject();
         writeName(out, "name", adapter.queue);
-        markInternal(out, adapter.queue);
+        writeInternalFlag(out, adapter.queue);
         out.name("settings").any(stats.settings());
         out.name("stats").any(stats.metrics(adapter.now())).endObject();
     }
@@ -187,6 +191,7 @@ final class QueueAdminHandlers {
             List<byte[]> names = names(call, limit);
             writeNames(call, names, QueueListCursor.next(names, limit));
         } else {
+            // Other shard groups hold some of the queues, so gather the names from all groups.
             QueueHandlerRegistry.QUEUES.respondWithNames(
                     call,
                     access,

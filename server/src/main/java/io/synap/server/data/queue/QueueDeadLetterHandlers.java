@@ -34,8 +34,8 @@ final class QueueDeadLetterHandlers {
     private final CommandLimits limits;
     private final QueueMessageJsonWriter json;
     private final RedriveStartListener redriveListener;
-    private final NativeByteString name = new NativeByteString();
-    private final NativeByteString error = new NativeByteString();
+    private final NativeByteString messageIdText = new NativeByteString();
+    private final NativeByteString errorFilter = new NativeByteString();
     private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
     private final Consumer<DeliveryReceiptParser> addId;
 
@@ -85,9 +85,11 @@ final class QueueDeadLetterHandlers {
         adapter.readQueue(call);
         QueuePayloadJsonCodec.Form form = QueuePayloadJsonCodec.Form.of(
                 call.arguments().textOrNull(QueueFields.TYPE), QueuePayloadJsonCodec.Form.TEXT);
-        call.name(1, name, QueueFields.MESSAGE_ID.name(), QueueFields.ID.name());
+        // Read the message ID from the second path variable, or from either field.
+        call.name(1, messageIdText, QueueFields.MESSAGE_ID.name(), QueueFields.ID.name());
         QueueMessageCopyBuffer copies = adapter.receiver().messages();
-        if (!adapter.queueService().message(adapter.queue, receipt.parse(name).id(), copies)
+        if (!adapter.queueService()
+                        .message(adapter.queue, receipt.parse(messageIdText).id(), copies)
                 || (onlyDead && QueueMessageBlock.state(copies.message(0)) != QueueMessageState.DEAD)) {
             copies.clear();
             throw new SynapException(ErrorCode.MESSAGE_NOT_FOUND);
@@ -114,16 +116,18 @@ final class QueueDeadLetterHandlers {
         if (rate < 0 || rate > Integer.MAX_VALUE) {
             throw JsonObjectReader.invalid("'rate_per_second' is out of range");
         }
+        // The requester is notified when the redrive ends.
         OperationRequester requester = call.checkedRequester();
         adapter.ensureLogCapacity(REDRIVE_LOG_BYTES);
         OperationOutcome outcome = OperationOutcomes.checked(queueService.redriveMatching(
                 adapter.queue,
                 letterPredicate.reason(),
-                error.set(letterPredicate.error()),
+                errorFilter.set(letterPredicate.error()),
                 letterPredicate.fromMillis(),
                 letterPredicate.beforeMillis(),
                 fields.integer(DeliveryFields.REDRIVE_LIMIT, 0),
                 (int) rate));
+        // The consumer group name is empty, because the source is a queue.
         redriveListener.onRedriveStarted(requester, Bytes.of(adapter.queue.toArray()), Bytes.EMPTY);
         ResultEncoder out = call.out().beginObject();
         out.name("redriven_at_once").number(outcome.number());

@@ -32,7 +32,6 @@ import static io.synap.server.data.queue.QueueFields.DELAY_MS;
 import static io.synap.server.data.queue.QueueFields.DELIVERIES;
 import static io.synap.server.data.queue.QueueFields.IDS;
 import static io.synap.server.data.queue.QueueFields.LEASE;
-import static io.synap.server.data.queue.QueueFields.MAX;
 import static io.synap.server.data.queue.QueueFields.MESSAGE_ID;
 import static io.synap.server.data.queue.QueueFields.NAME;
 import static io.synap.server.data.queue.QueueFields.NEW_MESSAGE;
@@ -40,6 +39,7 @@ import static io.synap.server.data.queue.QueueFields.QUEUE;
 import static io.synap.server.data.queue.QueueFields.QUEUE_SETTINGS;
 import static io.synap.server.data.queue.QueueFields.QUEUE_STATS;
 import static io.synap.server.data.queue.QueueFields.RECEIVED_MESSAGE;
+import static io.synap.server.data.queue.QueueFields.RECEIVE_COUNT_MAX;
 import static io.synap.server.data.queue.QueueFields.REQUEUE;
 import static io.synap.server.data.queue.QueueFields.SETTINGS;
 import static io.synap.server.data.queue.QueueFields.TYPE;
@@ -77,7 +77,8 @@ public final class QueueDescriptors {
                     field(
                             "payload",
                             anyOf(STRING, arrayOf(JsonType.INTEGER), JsonType.NULL),
-                            "The payload as numbers, or in the form that type asks for."),
+                            "The payload as an array of byte values, unless the type parameter selects another"
+                                    + " format."),
                     QueueFields.PRIORITY.orNull(),
                     QueueFields.RETRY_COUNT.orNull(),
                     QueueFields.MAX_RETRIES.orNull(),
@@ -120,6 +121,8 @@ public final class QueueDescriptors {
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.QUEUE);
     private static final CommandGroup ON_QUEUE =
             ALL.of(ResourceKind.QUEUE, QUEUE).withDefaults(command -> command.pathVariables(QueueFields.ID));
+
+    /** The commands that read a queue without consuming from it, and so need only the INSPECT permission. */
     private static final CommandGroup INSPECT = ON_QUEUE.withDefaults(command -> command.needs(Permission.INSPECT));
     /** The commands that act on a delivery: ack, nack, reject and extend. */
     private static final CommandGroup SETTLING = ON_QUEUE.withDefaults(command ->
@@ -146,7 +149,7 @@ public final class QueueDescriptors {
             .countedAs("publish");
     static final CommandSpec RECEIVE = ON_QUEUE.write(
                     "queue.receive", "Delivers messages under a lease, with optional long polling.")
-            .takes(optional(MAX, CONSUMER, CommonCommandFields.WAIT_MS, NO_ACK, TYPE), LEASE)
+            .takes(optional(RECEIVE_COUNT_MAX, CONSUMER, CommonCommandFields.WAIT_MS, NO_ACK, TYPE), LEASE)
             .returns(array("messages", RECEIVED_MESSAGE, "The messages; empty if there is none."))
             .needs(Permission.READ)
             .redis("QRECEIVE", -3, KeySpec.ONE, RedisCommandFlag.BLOCKING)
@@ -154,7 +157,7 @@ public final class QueueDescriptors {
             .at(CommandRoute.post("/api/v1/queues/{queue}/receive")
                     .about("Receive messages with a lease, and wait for them with wait_ms.")
                     .requestBody(
-                            optional(CONSUMER, CONSUMER_ID, MAX),
+                            optional(CONSUMER, CONSUMER_ID, RECEIVE_COUNT_MAX),
                             LEASE,
                             optional(CommonCommandFields.WAIT_MS, NO_ACK, TYPE)));
     static final CommandSpec CONSUME = ON_QUEUE.write(
@@ -172,7 +175,7 @@ public final class QueueDescriptors {
     static final CommandSpec UNSUBSCRIBE = INSPECT.read("queue.unsubscribe", "Ends a subscription to a queue.")
             .flagged(RedisCommandFlag.LOADING)
             .with(CommandTrait.ON_MEMBER);
-    static final CommandSpec ACK = SETTLING.write("queue.ack", "Acknowledges deliveries: their messages are done.")
+    static final CommandSpec ACK = SETTLING.write("queue.ack", "Acknowledges deliveries, which removes their messages.")
             .takes(DELIVERIES)
             .redis("QACK", -3, KeySpec.ONE, FAST)
             .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/ack")
@@ -242,10 +245,10 @@ public final class QueueDescriptors {
     static final CommandSpec MESSAGES = INSPECT.read(
                     "queue.messages", "Lists the messages of a queue without receiving them.")
             .takes(optional(QueueFields.PREVIEW), CommonCommandFields.PAGING)
-            .returns(QueueFields.DATA, CommonCommandFields.PAGE_METADATA)
+            .returns(QueueFields.LISTED_MESSAGES, CommonCommandFields.PAGE_METADATA)
             .at(CommandRoute.get("/api/v1/queues/{queue}/messages")
                     .about("Lists messages without receiving them, the oldest first."));
-    static final CommandSpec LEN = INSPECT.read("queue.len", "Returns the number of messages that are not done.")
+    static final CommandSpec LEN = INSPECT.read("queue.len", "Returns the queue depth, without dead letters.")
             .returns(QueueFields.DEPTH)
             .redis("QLEN", 2, KeySpec.ONE, FAST);
     static final CommandSpec STATS = INSPECT.read("queue.stats", "Returns the statistics and the settings of a queue.")
@@ -287,7 +290,7 @@ public final class QueueDescriptors {
             .at(CommandRoute.post("/api/v1/queues/{queue}/resume"));
     static final CommandSpec DEAD = INSPECT.read("queue.dead", "Lists the dead letters of a queue.")
             .takes(DeliveryFields.DEAD_LETTER_FILTER, optional(QueueFields.PREVIEW), CommonCommandFields.PAGING)
-            .returns(QueueFields.DATA, CommonCommandFields.PAGE_METADATA)
+            .returns(QueueFields.LISTED_MESSAGES, CommonCommandFields.PAGE_METADATA)
             .redis("QDEAD", -2, KeySpec.ONE)
             .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters")
                     .about("Lists the dead letters of a queue, the oldest first."));
@@ -303,7 +306,7 @@ public final class QueueDescriptors {
             .takes(optional(IDS), DeliveryFields.DEAD_LETTER_FILTER, optional(REDRIVE_LIMIT, RATE_PER_SECOND))
             .returns(optional(
                     ITEM_RESULTS,
-                    integer("redriven_at_once", "How many were redriven before the response."),
+                    integer("redriven_at_once", "The number of dead letters redriven before the response."),
                     DeliveryFields.REDRIVE_STATE))
             .redis("QREDRIVE", -2, KeySpec.ONE)
             .at(CommandRoute.post("/api/v1/queues/{queue}/dead-letters/redrive")

@@ -23,7 +23,10 @@ import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.server.core.command.DeliveryFields;
 
-/** The request and response fields of the queue commands. Immutable. */
+/**
+ * The request and response fields of the queue commands. A {@code superseded} field still works, but the canonical API
+ * omits it because another field replaces it. Immutable.
+ */
 final class QueueFields {
     // Arguments.
     static final Field QUEUE = string("queue", "The name of the queue.");
@@ -33,8 +36,9 @@ final class QueueFields {
                     + " text.");
     static final Field PAYLOAD_TYPE = string(
             "type",
-            "With json, every payload is stored as JSON text, even a string or an array of integers. With"
-                    + " auto, a message overrides the json of its batch. Other values are ignored.");
+            "If set to json, every payload is stored as JSON text, even a string or an array of integers. If set to"
+                    + " auto on a message, the batch's json setting does not apply to that message. Other values are"
+                    + " ignored.");
     static final Field PAYLOAD_BASE64 = string("payload_base64", "The payload as base64, instead of payload.");
     static final Field HEADERS = map("headers", STRING, "String headers that the server stores with the message.");
     static final Field MAX_RETRIES =
@@ -55,7 +59,7 @@ final class QueueFields {
                     "ordering_key", "Of the messages with the same key, only the oldest can be received.")
             .range(1, 256);
     static final Field MESSAGE_ID = string("message_id", "The id of the message: 1, 2, 3, … in each queue.");
-    static final Field MAX = integer("max", "The maximum number of messages to receive; 1 by default.")
+    static final Field RECEIVE_COUNT_MAX = integer("max", "The maximum number of messages to receive; 1 by default.")
             .atLeast(1);
     static final Field TYPE =
             string("type", "The form of payloads in the response.").oneOf("text", "bytes", "base64", "json");
@@ -63,12 +67,13 @@ final class QueueFields {
             QueueSetting.LEASE_MILLIS, "lease_ms", "How long the consumer has until the delivery counts as failed.");
     static final Field ACK_DEADLINE_SECS = integer("ack_deadline_secs", "The lease in seconds, instead of lease_ms.")
             .superseded();
-    static final Field KEEP_LONGER = flag("keep_longer", "Keeps a lease that ends later. Only with a single receipt.");
+    static final Field KEEP_LONGER = flag("keep_longer", "Never shorten the current lease. Requires a single receipt.");
     static final Field CONSUMER_ID = CONSUMER.named("consumer_id");
-    static final Field ID = string("id", "The id of the message. To settle a delivery, its receipt is safer.");
+    static final Field ID = string(
+            "id", "The id of the message. Prefer the receipt for an ack or nack, because it identifies one delivery.");
     static final Field DELAY_SECS =
             integer("delay_secs", "The delay in seconds, instead of delay_ms.").superseded();
-    static final Field REQUEUE = flag("requeue", "With false the message becomes a dead letter.");
+    static final Field REQUEUE = flag("requeue", "If false, the message is dead-lettered instead of requeued.");
     static final Field MAX_DEPTH =
             setting(QueueSetting.MAX_DEPTH, "max_depth", "The maximum number of messages; 0 for no limit.");
     static final Field MAX_BYTES =
@@ -120,15 +125,15 @@ final class QueueFields {
     static final Field RETRY_COUNT =
             integer("retry_count", "One less than delivery_count.").superseded();
     static final Field LEASE_DEADLINE_MS = integer("lease_deadline_ms", "The end of the lease.");
-    static final Field PUBLISHED_MS = integer("published_ms", "The time of its publication.");
-    private static final Field EXPIRES_AT_MS = integer("expires_at_ms", "The end of its TTL.");
+    static final Field PUBLISHED_MS = integer("published_ms", "The time at which the message was published.");
+    private static final Field EXPIRES_AT_MS = integer("expires_at_ms", "The time at which the message expires.");
     private static final Field HEADERS_BASE64 =
             array("headers_base64", ANY, "The headers that are not UTF-8, each with its name and its value.");
     static final Field DEPTH = integer("depth", "The number of messages, without dead letters.");
     private static final Field CONSUMERS =
             integer("consumers", "The number of consumers that have messages in flight.");
-    private static final Field READY = integer("ready", "How many can be received now.");
-    private static final Field IN_FLIGHT = integer("in_flight", "How many are leased.");
+    private static final Field READY = integer("ready", "The number of messages that are ready for delivery.");
+    private static final Field IN_FLIGHT = integer("in_flight", "The number of delivered, unacknowledged messages.");
     private static final Field OLDEST_READY_AGE_MS = integer(
                     "oldest_ready_age_ms", "The age of the oldest message that can be received.")
             .orNull();
@@ -153,7 +158,7 @@ final class QueueFields {
     static final Field MESSAGES = array(
             "messages",
             NEW_MESSAGE,
-            "Several messages, each with its own options. The other fields but type are then ignored.");
+            "Several messages, each with its own options. All other top-level fields except type are then ignored.");
     static final FieldSchema LEASE = optional(LEASE_MS, ACK_DEADLINE_SECS);
     static final FieldSchema DELIVERIES =
             optional(RECEIPT, RECEIPTS, IDS.about("The same as receipts.").superseded());
@@ -182,7 +187,9 @@ final class QueueFields {
     static final FieldSchema PUBLISHED_MESSAGE = type(
             "PublishedMessage",
             MESSAGE_ID,
-            flag("duplicate", "Whether the dedup_id was known. Then message_id is that of the first message."));
+            flag(
+                    "duplicate",
+                    "Whether the dedup_id was already used. If so, message_id identifies the original message."));
     static final Field PUBLISHED_MESSAGES = array("messages", PUBLISHED_MESSAGE, "One item for each message.");
     static final FieldSchema RECEIVED_MESSAGE = type(
             "ReceivedMessage",
@@ -202,20 +209,23 @@ final class QueueFields {
             optional(HEADERS_BASE64));
     private static final FieldSchema MESSAGE_HISTORY = type(
             "MessageHistory",
-            string("event", "What has happened, such as rejected."),
-            integer("at_ms", "When it happened."),
+            string("event", "The outcome of the delivery, such as rejected."),
+            integer("at_ms", "The time of the event."),
             integer("delivery", "The number of the delivery."));
     static final FieldSchema STORED_MESSAGE = type(
             "StoredMessage",
             MESSAGE_ID,
             optional(
-                    string("state", "A waiting message is behind another one with its ordering key.")
+                    string(
+                                    "state",
+                                    "The message state; waiting means blocked by an older message with the same"
+                                            + " ordering key.")
                             .oneOf("ready", "delayed", "waiting", "leased", "dead"),
                     DeliveryFields.DEATH_REASON,
                     CommonCommandFields.ERROR,
                     STORED_PAYLOAD,
                     HEADERS,
-                    array("history", MESSAGE_HISTORY, "How its last deliveries ended."),
+                    array("history", MESSAGE_HISTORY, "The outcomes of the most recent deliveries."),
                     PRIORITY,
                     integer("payload_length", "The length of the payload in bytes."),
                     DeliveryFields.DELIVERY_COUNT,
@@ -223,9 +233,9 @@ final class QueueFields {
                     PUBLISHED_MS,
                     EXPIRES_AT_MS,
                     ORDERING_KEY,
-                    integer("deaths", "How often it has become a dead letter."),
-                    integer("first_died_ms", "When it became a dead letter for the first time."),
-                    integer("last_died_ms", "When it became a dead letter for the last time."),
+                    integer("deaths", "The number of times the message was dead-lettered."),
+                    integer("first_died_ms", "When the message was first dead-lettered."),
+                    integer("last_died_ms", "When the message was last dead-lettered."),
                     PAYLOAD_BASE64,
                     CommonCommandFields.ENCODING,
                     HEADERS_BASE64));
@@ -236,15 +246,15 @@ final class QueueFields {
             STORED_MESSAGE,
             optional(
                     string("preview", "The first 200 bytes of the payload."),
-                    string("preview_base64", "The same as base64, if they are not UTF-8.")));
-    static final Field DATA = array("data", LISTED_MESSAGE, "The messages, without payload and history.");
+                    string("preview_base64", "The preview as base64, if it is not UTF-8.")));
+    static final Field LISTED_MESSAGES = array("data", LISTED_MESSAGE, "The messages, without payload and history.");
     static final FieldSchema QUEUE_STATS = type(
             "QueueStats",
             DEPTH,
             CONSUMERS,
             READY,
             DeliveryFields.DELAYED,
-            integer("waiting", "How many are behind another message with their ordering key."),
+            integer("waiting", "The number of messages blocked by an older message with the same ordering key."),
             IN_FLIGHT,
             DeliveryFields.DEAD_LETTERS,
             integer("bytes", "The size of the messages."),
@@ -286,6 +296,6 @@ final class QueueFields {
     }
 
     private static Field counter(String name) {
-        return integer(name, "How often this has happened since the queue was created.");
+        return integer(name, "The cumulative count since the queue was created.");
     }
 }

@@ -81,7 +81,7 @@ final class QueueListWriter implements SlicedReplyWriter {
         Map<String, Object> statistics = snapshot.metrics(now);
         out.beginObject();
         QueueAdminHandlers.writeName(out, "name", queue);
-        QueueAdminHandlers.markInternal(out, queue);
+        QueueAdminHandlers.writeInternalFlag(out, queue);
         for (String name : STATISTICS) {
             out.name(name).any(statistics.get(name));
         }

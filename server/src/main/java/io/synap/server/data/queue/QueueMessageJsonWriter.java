@@ -20,7 +20,9 @@ final class QueueMessageJsonWriter {
     private static final List<String> COMPATIBLE_FIELDS =
             List.of("message_id", "payload", "priority", "retry_count", "max_retries", "headers");
 
+    /** Converts times from the node's clock to Unix time. */
     private final ShardAccessor access;
+
     private final NativeByteString largePayload = new NativeByteString();
 
     QueueMessageJsonWriter(ShardAccessor access) {
@@ -125,6 +127,7 @@ final class QueueMessageJsonWriter {
     void writePayload(ResultEncoder out, QueueMessageCopyBuffer messages, int index, QueuePayloadJsonCodec.Form form) {
         long message = messages.message(index);
         int length = QueueMessageBlock.payloadLength(message);
+        // A large payload is stored outside the message block. Taking its handle obliges this method to close it.
         @Nullable LargeValueHandle large = messages.takeLarge(index);
         if (large == null) {
             QueuePayloadJsonCodec.write(out, QueueMessageBlock.payload(message), length, form);

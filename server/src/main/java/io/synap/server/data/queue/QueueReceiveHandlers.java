@@ -57,9 +57,9 @@ final class QueueReceiveHandlers {
     private void receive(CommandCall call) {
         adapter.readQueue(call);
         RequestParameters arguments = call.arguments();
-        long max = IntegerArguments.inRange(arguments, QueueFields.MAX, 1, limits.batchMax());
+        long max = IntegerArguments.inRange(arguments, QueueFields.RECEIVE_COUNT_MAX, 1, limits.batchMax());
         adapter.readConsumer(call);
-        receive(call, options(arguments, (int) max, QueuePayloadJsonCodec.Form.TEXT, Form.LIST));
+        receiveOrLongPoll(call, options(arguments, (int) max, QueuePayloadJsonCodec.Form.TEXT, Form.LIST));
     }
 
     /**
@@ -72,8 +72,9 @@ final class QueueReceiveHandlers {
 
     private void consume(CommandCall call, Form form) {
         adapter.readQueue(call);
+        // Read the consumer name from the second path variable, or from either field.
         call.name(1, adapter.consumer, QueueFields.CONSUMER_ID.name(), DeliveryFields.CONSUMER.name());
-        receive(call, options(call.arguments(), 1, QueuePayloadJsonCodec.Form.OCTETS, form));
+        receiveOrLongPoll(call, options(call.arguments(), 1, QueuePayloadJsonCodec.Form.OCTETS, form));
     }
 
     private static Options options(
@@ -104,12 +105,13 @@ final class QueueReceiveHandlers {
         return leaseMillis;
     }
 
-    private void receive(CommandCall call, Options options) {
+    private void receiveOrLongPoll(CommandCall call, Options options) {
         int received = 0;
         boolean queueAbsent = false;
         try {
-            received = receive(adapter.queue, adapter.consumer, options);
+            received = receiveAvailable(adapter.queue, adapter.consumer, options);
         } catch (SynapException e) {
+            // Clients of the compatible API expect a missing queue to look empty.
             queueAbsent = QueueServiceAdapter.isAbsent(e.code(), call);
             if (!queueAbsent) {
                 throw e;
@@ -117,30 +119,31 @@ final class QueueReceiveHandlers {
         }
         if (received > 0 || queueAbsent || options.waitMillis == 0) {
             if (received == 0) {
+                // Count the empty receive as a miss in the metrics.
                 call.missed();
             }
-            write(call.out(), options);
+            writeResult(call.out(), options);
             return;
         }
         // Long poll. The names are copied, because the next command overwrites the adapter's buffers.
         NativeByteString queue = new NativeByteString().set(adapter.queue.toArray());
         NativeByteString consumer = new NativeByteString().set(adapter.consumer.toArray());
         LongPollReply poll = (out, lastAttempt) -> {
-            boolean done = receive(queue, consumer, options) > 0 || lastAttempt;
+            boolean done = receiveAvailable(queue, consumer, options) > 0 || lastAttempt;
             if (done) {
-                write(out, options);
+                writeResult(out, options);
             }
             return done;
         };
         call.poll(DataTypeStore.Kind.QUEUE, List.of(queue.toArray()), options.waitMillis, poll);
     }
 
-    private int receive(NativeByteString queue, NativeByteString consumer, Options options) {
+    private int receiveAvailable(NativeByteString queue, NativeByteString consumer, Options options) {
         adapter.queueService().admitConsumer(queue, consumer, options.noAck);
         return adapter.receive(queue, consumer, options.messagesMax, options.leaseMillis, options.noAck);
     }
 
-    private void write(ResultEncoder out, Options options) {
+    private void writeResult(ResultEncoder out, Options options) {
         QueueMessageCopyBuffer messages = adapter.receiver().messages();
         out.beginObject();
         switch (options.form) {

@@ -88,6 +88,7 @@ public final class QueueService {
                 queue.length() > 0 && queue.length() <= QueueLimits.QUEUE_NAME_BYTES_MAX,
                 "a queue name must have 1 to 512 bytes");
         begin(OperationType.QUEUE_CONFIGURE, queue);
+        // CONTINUES_IDS makes a queue that was deleted and is recreated continue its message IDs.
         writer.putByte(mode.code() | QueueOperationCodec.CONTINUES_IDS);
         changes.forEach((setting, value) -> {
             QueueArgumentValidator.check(setting.allows(value), "a setting is out of range");
@@ -126,6 +127,7 @@ public final class QueueService {
     /** Removes the messages in a scope; the outcome's number is their count. */
     public OperationOutcome purge(NativeRange queue, Scope scope) {
         begin(OperationType.QUEUE_PURGE, queue);
+        // CLEARS_DEDUP_IDS allows the deduplication IDs of the removed messages to be reused.
         writer.putByte(scope.code() | QueueOperationCodec.CLEARS_DEDUP_IDS);
         OperationOutcome outcome = write(ShardAccessor.noSink());
         if (scope == Scope.ALL) {
@@ -141,17 +143,19 @@ public final class QueueService {
 
     /** Adds a message without options. */
     public void add(NativeRange payload) {
-        checkPayload(payload);
+        countAndCheckPayload(payload);
+        // DROPS_BY_ID makes a full drop-oldest queue drop messages in ID order, whatever their state. Only logs of
+        // older versions lack the flag.
         writer.putByte(QueueOperationCodec.DROPS_BY_ID).putBytes(payload.address(), payload.length());
     }
 
     public void add(NativeRange payload, QueueMessageOptions options) {
-        checkPayload(payload);
+        countAndCheckPayload(payload);
         options.writeTo(writer);
         writer.putBytes(payload.address(), payload.length());
     }
 
-    private void checkPayload(NativeRange payload) {
+    private void countAndCheckPayload(NativeRange payload) {
         countMessage();
         if (payload.length() > access.messageLimit(limits.messageBytesMax())) {
             throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
@@ -192,8 +196,9 @@ public final class QueueService {
     }
 
     /**
-     * Whether a publish may exceed the queue capacity. Internal queues keep their limits, because the job scheduler
-     * records a refused message as a failed run.
+     * Whether a publish may exceed the queue capacity. It may if an earlier command of the same transaction has
+     * written, because a refusal would lose data that the earlier command has removed. Internal queues keep their
+     * limits, because the job scheduler records a refused message as a failed run.
      */
     private boolean mayOvershoot(long operation) {
         return access.transaction().followsWrite()
@@ -328,6 +333,8 @@ public final class QueueService {
     public OperationOutcome settle() {
         long operation = writer.end();
         byte type = EncodedOperation.type(operation);
+        // Note the subscriptions' deliveries before the write, because a requeued message can be redelivered before the
+        // outcome is processed. The result is null if the queue has no subscription.
         var trackedDeliveries =
                 access.deliveries().checkpoint(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
@@ -427,7 +434,10 @@ public final class QueueService {
         }
     }
 
-    /** Returns {@link Queue#largestPayloadBytes}, or 0 if the queue does not exist. */
+    /**
+     * Returns the size that the queue has recorded for its largest payload ({@link Queue#largestPayloadBytes}), or 0 if
+     * the queue does not exist.
+     */
     int largestPayloadBytes(NativeRange name) {
         try {
             Queue queue = access.open(name.address(), name.length()).queues().find(name.address(), name.length());

@@ -118,6 +118,10 @@ final class QueueSubscription implements SubscriptionHandle {
         source.describe(options, out);
     }
 
+    /**
+     * Resolves the shorthand commands {@code ack} and {@code nack}, which act on this subscription's queue; null for
+     * other names.
+     */
     @Override
     public @Nullable Command command(String shortName) {
         return switch (shortName) {
@@ -127,6 +131,7 @@ final class QueueSubscription implements SubscriptionHandle {
         };
     }
 
+    /** Loads this subscription's queue name into the adapter, and runs an ack or nack handler. */
     private void settle(CommandCall call, CommandHandler handler) {
         call.setMetricSubject(source.adapter().queue.set(queue));
         handler.handle(call);
@@ -224,6 +229,7 @@ final class QueueSubscription implements SubscriptionHandle {
         }
         source.send(options, sink);
         messages.clear();
+        // The client gets the messages once the log is synced up to the returned position.
         sink.flush(source.endBatch());
     }
 
@@ -341,6 +347,7 @@ final class QueueSubscription implements SubscriptionHandle {
         int to = Math.min(deliveries.size(), from + DELIVERIES_PER_SLICE);
         try {
             access().tick();
+            // LOST requeues without counting a failed attempt, and adds a delay if the same message is lost repeatedly.
             queueService.beginNack(adapter.queue.set(queue), QueueOperationCodec.LOST, null);
             deliveries
                     .subList(from, to)

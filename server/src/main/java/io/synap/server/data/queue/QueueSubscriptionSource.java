@@ -89,6 +89,7 @@ final class QueueSubscriptionSource {
         return ackHandlers;
     }
 
+    /** Refreshes the accessor's clock, loads the queue name into the adapter, and returns whether the queue exists. */
     boolean queueExists(QueueSubscription.Options options) {
         adapter.queueService().access().tick();
         return adapter.queueService().exists(adapter.queue.set(options.queue().toArray()));

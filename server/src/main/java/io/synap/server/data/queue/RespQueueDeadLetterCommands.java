@@ -14,7 +14,10 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The RESP commands that list, show, redrive and remove dead letters. Confined to one event loop. */
+/**
+ * The RESP commands that list, show, redrive and remove dead letters. A {@code long deadLetter} is the native address
+ * of a copied {@link QueueMessageBlock}. Confined to one event loop.
+ */
 final class RespQueueDeadLetterCommands {
     /** The number of fixed fields that only QDEADGET returns: payload, headers and history. */
     private static final int DETAIL_FIELDS = 3;
@@ -77,6 +80,7 @@ final class RespQueueDeadLetterCommands {
         }
         long deadLetter = deadLetters.message(0);
         RespReplyEncoder reply = call.reply();
+        // STORED_TEXTS is the number of text attributes that visitTexts reports below.
         reply.map(COMMON_FIELDS + QueueMessageField.STORED_TEXTS + DETAIL_FIELDS);
         writeCommonFields(call, deadLetter);
         reply.bulk("payload");
@@ -157,12 +161,15 @@ final class RespQueueDeadLetterCommands {
             return;
         }
         filter.parse(call);
+        // The two zeros leave the dead-lettering time unbounded.
         OperationOutcome outcome = queueService.redriveMatching(
                 call.nameAt(1), filter.reason, filter.error, 0, 0, filter.count, filter.rate);
         RespQueueAdminCommands.replyNumber(call, outcome);
     }
 
-    /** The options of QREDRIVE. */
+    /**
+     * The options of QREDRIVE. COUNT limits the number of messages and RATE the messages per second; 0 means no limit.
+     */
     private static final class Filter {
         private @Nullable DeathReason reason;
         /** A substring of the last error; null for any. */

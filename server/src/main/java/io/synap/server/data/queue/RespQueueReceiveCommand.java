@@ -89,6 +89,7 @@ final class RespQueueReceiveCommand {
     private void receive(RespCommandContext call) {
         parse(call);
         boolean replied = messagesMax > STEP_MESSAGES ? receiveInSlices(call) : receiveInOneStep(call);
+        // A postponed command has used up its time slice, and runs again later.
         if (replied || call.isPostponed()) {
             return;
         }
@@ -103,13 +104,13 @@ final class RespQueueReceiveCommand {
         }
     }
 
-    private int receive(RespCommandContext call, int countMax) {
+    private int receiveUpTo(RespCommandContext call, int countMax) {
         receiver.queueService().admitConsumer(call.nameAt(1), call.argument(2), noAck);
         return receiver.receive(call.nameAt(1), call.argument(2), countMax, leaseMillis, noAck);
     }
 
     private boolean receiveInOneStep(RespCommandContext call) {
-        boolean found = receive(call, messagesMax) > 0;
+        boolean found = receiveUpTo(call, messagesMax) > 0;
         if (found) {
             write(call.reply(), withRedelivered);
         }
@@ -143,10 +144,10 @@ final class RespQueueReceiveCommand {
         return found;
     }
 
-    private int receiveStep(RespCommandContext call, int step) {
+    private int receiveStep(RespCommandContext call, int countMax) {
         SlicedCommandProgress progress = call.progress();
         try {
-            int received = receive(call, step);
+            int received = receiveUpTo(call, countMax);
             writeMessages(progress.partialReply(call), withRedelivered);
             progress.add(received);
             return received;

@@ -27,7 +27,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The function libraries, stored in the node's {@link SystemRecordService}. Thread-safe.
+ * Stores the Redis function libraries in system records, the node's internal versioned key-value entries
+ * ({@link SystemRecordService}). Thread-safe.
  *
  * <p>All libraries are encoded as one value, which is split into record-sized chunks. There are two slots for the
  * chunks, and a head record names the active one. A change writes the inactive slot and then replaces the head, which
@@ -130,7 +131,7 @@ public final class FunctionLibraryStore {
         // Ignore a failure of the previous change, which was reported to its own caller.
         lastChange = lastChange
                 .handle((_, _) -> change)
-                .thenCompose(this::route)
+                .thenCompose(this::applyLocallyOrShared)
                 .whenComplete((_, _) -> pendingBytes.addAndGet(-bytes - CHANGE_OVERHEAD_BYTES));
         return lastChange;
     }
@@ -146,7 +147,7 @@ public final class FunctionLibraryStore {
         return currentSync != null && currentSync.isActive();
     }
 
-    private CompletionStage<?> route(Consumer<Map<String, FunctionLibrary>> change) {
+    private CompletionStage<?> applyLocallyOrShared(Consumer<Map<String, FunctionLibrary>> change) {
         return isShared() ? Objects.requireNonNull(sync).change(change) : store(change);
     }
 
@@ -156,6 +157,10 @@ public final class FunctionLibraryStore {
         return lastStored;
     }
 
+    /**
+     * Writes the changed libraries to the inactive slot, switches the head by compare-and-set, and removes the old
+     * chunks.
+     */
     private CompletionStage<Long> apply(Consumer<Map<String, FunctionLibrary>> change) {
         Head old = head();
         Map<String, FunctionLibrary> libraries = read();
@@ -226,27 +231,31 @@ public final class FunctionLibraryStore {
         }
     }
 
+    /**
+     * Encodes each library as its name, code and function count, followed by each function's name, description and
+     * flags. Strings have a length prefix, which is -1 for null.
+     */
     private static byte[] encode(Collection<FunctionLibrary> libraries) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         for (FunctionLibrary library : libraries) {
-            put(out, library.name());
-            put(out, new String(library.script().code(), StandardCharsets.ISO_8859_1));
-            put(out, library.functions().size());
+            writeText(out, library.name());
+            writeText(out, new String(library.script().code(), StandardCharsets.ISO_8859_1));
+            writeInt(out, library.functions().size());
             for (FunctionLibrary.Function function : library.functions()) {
-                put(out, function.name());
-                put(out, function.description());
-                put(out, function.flags().stream().map(ScriptFlag::text).collect(Collectors.joining(",")));
+                writeText(out, function.name());
+                writeText(out, function.description());
+                writeText(out, function.flags().stream().map(ScriptFlag::text).collect(Collectors.joining(",")));
             }
         }
         return out.toByteArray();
     }
 
-    private static void put(ByteArrayOutputStream out, int number) {
+    private static void writeInt(ByteArrayOutputStream out, int number) {
         out.writeBytes(ByteBuffer.allocate(Integer.BYTES).putInt(number).array());
     }
 
-    private static void put(ByteArrayOutputStream out, @Nullable String text) {
-        put(out, text == null ? -1 : text.length());
+    private static void writeText(ByteArrayOutputStream out, @Nullable String text) {
+        writeInt(out, text == null ? -1 : text.length());
         out.writeBytes(Objects.requireNonNullElse(text, "").getBytes(StandardCharsets.ISO_8859_1));
     }
 

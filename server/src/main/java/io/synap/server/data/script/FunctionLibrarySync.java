@@ -121,10 +121,16 @@ final class FunctionLibrarySync {
         return sync.rpc().call(ShardGroupTopology.FIRST, kind, body);
     }
 
+    /**
+     * Reads group 1's libraries, applies the change, and writes them back by compare-and-set on their digest. Retries
+     * on a conflict.
+     *
+     * @param rpc used only for the read
+     */
     private void changeInFirstGroup(Rpc rpc, Consumer<Map<String, FunctionLibrary>> change)
             throws IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
-            Map<String, FunctionLibrary> byName = new TreeMap<>(read(rpc));
+            Map<String, FunctionLibrary> byName = new TreeMap<>(readFromFirstGroup(rpc));
             String expected = digest(byName);
             change.accept(byName);
             byte[] encoded = FunctionLibraryStore.validateAndEncode(byName);
@@ -142,7 +148,7 @@ final class FunctionLibrarySync {
         }
     }
 
-    private Map<String, FunctionLibrary> read(Rpc rpc) throws IOException, InterruptedException {
+    private Map<String, FunctionLibrary> readFromFirstGroup(Rpc rpc) throws IOException, InterruptedException {
         Map<String, FunctionLibrary> cached = lastReceived;
         SystemRecordState merged = node.records().get(MERGED_RECORD);
         DataInputStream response = rpc.call(READ_RPC, out -> {
@@ -164,7 +170,7 @@ final class FunctionLibrarySync {
                 changeInFirstGroup(this::callOnce, this::mergeInto);
             }
             lastReceived = store.all();
-            Map<String, FunctionLibrary> firstGroupLibraries = read(this::callOnce);
+            Map<String, FunctionLibrary> firstGroupLibraries = readFromFirstGroup(this::callOnce);
             if (needsMerge || !digest(firstGroupLibraries).equals(digest(store.all()))) {
                 byte[] stamp = callOnce(
                                 STAMP_RPC, out -> out.writeInt(sync.rpc().self()))
@@ -202,6 +208,7 @@ final class FunctionLibrarySync {
      * The response contains the libraries only if their digest differs.
      */
     private Body handleRead(DataInputStream in) throws IOException, InterruptedException {
+        // Require the cluster feature level that supports state shared between groups.
         node.featureLevel().use(FeatureLevel.SHARED_STATE, /* isMember= */ true);
         if (stamp(in.readInt()) < in.readLong()) {
             // A stale leader can have an old stamp too, so confirm leadership before reporting lost writes.
@@ -220,6 +227,7 @@ final class FunctionLibrarySync {
         };
     }
 
+    /** Runs in group 1. Rewrites the caller's record, whose value is irrelevant, and responds with its version. */
     private Body handleStamp(DataInputStream in) throws IOException, InterruptedException {
         int group = in.readInt();
         long stamp = GlobalStateSync.await(

@@ -103,7 +103,7 @@ final class LongRunningScript {
         }
         ScriptOutputBuffer result = interpreter.takeResult();
         ended.complete(null);
-        suspension.complete(access.takeAwaitedPosition(), reply -> ScriptRunner.reply(reply, result));
+        suspension.complete(access.takeAwaitedPosition(), reply -> ScriptRunner.writeReply(reply, result));
     }
 
     /** Runs one time slice outside the connection's command batch, and returns whether the script has finished. */

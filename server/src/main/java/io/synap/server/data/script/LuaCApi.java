@@ -36,7 +36,12 @@ final class LuaCApi {
     private static final int C_CALLS_OFFSET = 96;
     private static final int BASE_C_CALLS_OFFSET = 98;
 
+    /**
+     * The signatures of this and the following handles are JVM method descriptors: J is a pointer or size_t, I an int,
+     * D a double and V void.
+     */
     private static final MethodHandle NEW_STATE = NativeLuaLoader.function("luaL_newstate", "()J");
+
     private static final MethodHandle CLOSE = NativeLuaLoader.function("lua_close", "(J)V");
     private static final MethodHandle PROTECTED_OPEN = NativeLuaLoader.function("lua_cpcall", "(JJJ)I");
     private static final MethodHandle LOAD = NativeLuaLoader.function("luaL_loadbuffer", "(JJJJ)I");
@@ -51,7 +56,7 @@ final class LuaCApi {
     private static final MethodHandle SET_HOOK = NativeLuaLoader.leaf("lua_sethook", "(JJII)I");
     private static final MethodHandle FIND_FRAME = NativeLuaLoader.leaf("lua_getstack", "(JIJ)I");
     private static final MethodHandle DESCRIBE_FRAME = NativeLuaLoader.function("lua_getinfo", "(JJJ)I");
-    private static final MethodHandle RESERVE = NativeLuaLoader.function("lua_checkstack", "(JI)I");
+    private static final MethodHandle CHECK_STACK = NativeLuaLoader.function("lua_checkstack", "(JI)I");
     private static final MethodHandle TOP = NativeLuaLoader.leaf("lua_gettop", "(J)I");
     private static final MethodHandle SET_TOP = NativeLuaLoader.leaf("lua_settop", "(JI)V");
     private static final MethodHandle REPLACE = NativeLuaLoader.leaf("lua_replace", "(JI)V");
@@ -96,6 +101,7 @@ final class LuaCApi {
         }
     }
 
+    /** Calls a C function, such as a library's {@code luaopen_*}, in protected mode. Returns 0 on success. */
     static int protectedOpen(long state, long function, long data) {
         try {
             return (int) PROTECTED_OPEN.invokeExact(state, function, data);
@@ -170,9 +176,9 @@ final class LuaCApi {
         }
     }
 
-    static long allocator(long state, long data) {
+    static long allocator(long state, long userDataOutAddress) {
         try {
-            return (long) ALLOCATOR.invokeExact(state, data);
+            return (long) ALLOCATOR.invokeExact(state, userDataOutAddress);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
@@ -210,9 +216,9 @@ final class LuaCApi {
         }
     }
 
-    static int reserve(long state, int slots) {
+    static int checkStack(long state, int slots) {
         try {
-            return (int) RESERVE.invokeExact(state, slots);
+            return (int) CHECK_STACK.invokeExact(state, slots);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
@@ -274,9 +280,9 @@ final class LuaCApi {
         }
     }
 
-    static long toText(long state, int index, long length) {
+    static long toText(long state, int index, long lengthOutAddress) {
         try {
-            return (long) TO_TEXT.invokeExact(state, index, length);
+            return (long) TO_TEXT.invokeExact(state, index, lengthOutAddress);
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
@@ -410,6 +416,7 @@ final class LuaCApi {
         }
     }
 
+    /** Calls the {@code lua_Alloc} function at the address {@code function}. */
     static long allocate(long function, long data, long block, long oldSize, long size) {
         try {
             return (long) ALLOCATE.invokeExact(function, data, block, oldSize, size);

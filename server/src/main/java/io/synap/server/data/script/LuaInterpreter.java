@@ -68,12 +68,17 @@ public final class LuaInterpreter {
     /** The coroutine in which scripts run; 0 if an error has ended it. */
     private long coroutine;
 
+    /** The call that has yielded and awaits {@link #resume}; null if there is none. */
     private @Nullable ScriptInvocation suspended;
 
     /** The index of the builtin that has yielded, and is retried before the script continues; -1 for none. */
     private int postponedBuiltin = -1;
 
-    /** A native Lua state and the Java objects bound to it. */
+    /**
+     * A native Lua state and the Java objects bound to it.
+     *
+     * @param slot the index in the {@link ScriptWatchdog} by which upcalls find this interpreter
+     */
     private record LuaVm(
             long state,
             int slot,
@@ -132,7 +137,7 @@ public final class LuaInterpreter {
         return taken;
     }
 
-    /** @throws SynapException if it is not valid Lua */
+    /** Compiles and caches a script without running it. @throws SynapException if it is not valid Lua */
     public void compile(LuaScript script, ScriptLimits limits) {
         var _ = load(script, /* isLibrary= */ false, limits);
     }
@@ -154,7 +159,7 @@ public final class LuaInterpreter {
         vm.sandbox().begin(null, 0);
         vm.sandbox().registered().clear();
         vm.arguments().clear();
-        begin(
+        beginExecution(
                 vm,
                 vm.state(),
                 /* mayYield= */ false,
@@ -168,7 +173,7 @@ public final class LuaInterpreter {
             frame.push(
                     frame.out.clear().put(script.code()).address() + script.bodyOffset(),
                     script.code().length - script.bodyOffset());
-            if (!call(vm, 1)) {
+            if (!callProtected(vm, 1)) {
                 error = "Error registering functions: " + vm.sandbox().error();
             } else if (frame.type(-1) == LuaCApi.STRING) {
                 // The sandbox reports a compile error by returning its message.
@@ -181,7 +186,7 @@ public final class LuaInterpreter {
                 compiledBytes += script.code().length;
             }
         } finally {
-            end(vm, limits);
+            endExecution(vm, limits);
         }
         if (control.reason() != null) {
             error = control.reason() == ScriptStopReason.MEMORY
@@ -214,7 +219,7 @@ public final class LuaInterpreter {
             coroutine = LuaCApi.pushThread(vm.state());
             LuaCApi.replace(vm.state(), COROUTINE_INDEX);
         }
-        begin(vm, coroutine, mayYield, limits);
+        beginExecution(vm, coroutine, mayYield, limits);
         // One concatenation can allocate a lot before the watchdog notices, so check allocations from the start.
         if (call.script().hasManyConcats()) {
             control.guardAllocations();
@@ -253,7 +258,7 @@ public final class LuaInterpreter {
             control.stop(ScriptStopReason.MEMORY);
         } finally {
             if (suspended == null) {
-                end(vm, limits);
+                endExecution(vm, limits);
             }
         }
         ScriptStopReason reason = control.reason();
@@ -263,7 +268,10 @@ public final class LuaInterpreter {
         return true;
     }
 
-    /** Starts the coroutine with a function and its arguments from the stack. */
+    /**
+     * Starts the coroutine with a function and its arguments from the stack. Returns the status of {@code lua_resume}:
+     * 0, YIELDED or an error code.
+     */
     private int start(LuaVm vm, int arguments) {
         LuaCApi.move(vm.state(), coroutine, arguments + 1);
         return resumeCoroutine(vm, arguments);
@@ -336,7 +344,8 @@ public final class LuaInterpreter {
         return vm.arguments().push(call);
     }
 
-    private boolean call(LuaVm vm, int arguments) {
+    /** Calls the function on the stack with {@code lua_pcall}, and returns whether it succeeded. */
+    private boolean callProtected(LuaVm vm, int arguments) {
         control.mayRefuseAllocation = true;
         int status = LuaCApi.protectedCall(vm.state(), arguments, 1, ERROR_HANDLER_INDEX);
         control.mayRefuseAllocation = false;
@@ -355,7 +364,7 @@ public final class LuaInterpreter {
             return control.reason() == null ? callOrRaise(vm, builtin) : 0;
         } catch (ScriptOutputBuffer.Full | OutOfMemoryError e) {
             control.stop(ScriptStopReason.MEMORY);
-        } catch (Throwable e) { // Rethrown by end(), after Lua has returned.
+        } catch (Throwable e) { // Rethrown by endExecution(), after Lua has returned.
             fault = e;
             control.stop(ScriptStopReason.FAULT);
         } finally {
@@ -364,6 +373,7 @@ public final class LuaInterpreter {
         return 0;
     }
 
+    /** Calls a builtin, and returns its result count, which is negative if it has yielded. */
     private int callOrRaise(LuaVm vm, int builtin) {
         LuaStackFrame frame = vm.frame();
         try {
@@ -380,19 +390,24 @@ public final class LuaInterpreter {
                 String location = frame.callerLocation();
                 frame.push(location.isEmpty() ? e.text() : location + ": " + e.text());
             }
+            // Lua raises the pushed value as an error after this upcall has returned, so that no longjmp crosses a Java
+            // frame.
             control.raise(frame.state);
             return 1;
         }
     }
 
-    private void begin(LuaVm vm, long thread, boolean mayYield, ScriptLimits limits) {
+    private void beginExecution(LuaVm vm, long thread, boolean mayYield, ScriptLimits limits) {
         result.limit(limits.bytesMax());
         vm.frame().out.limit(limits.bytesMax());
         control.begin(thread, mayYield, limits);
         ScriptWatchdog.begin(vm.slot(), this);
     }
 
-    private void end(LuaVm vm, ScriptLimits limits) {
+    /**
+     * Unregisters from the watchdog, resets the stack, reclaims memory if needed, and rethrows a stored {@link #fault}.
+     */
+    private void endExecution(LuaVm vm, ScriptLimits limits) {
         boolean heapMayHaveGrown = control.end(vm.frame());
         ScriptWatchdog.end(vm.slot());
         LuaCApi.setTop(vm.state(), FIXED_STACK_SLOTS);

@@ -59,7 +59,9 @@ final class LuaJsonDecoder {
         position = start;
     }
 
+    /** Pushes the decoded value, and returns the number of Lua results. */
     int decode() {
+        // length() is that of the input string. UTF-16 and UTF-32 JSON have a zero among the first two bytes.
         if (frame.length() >= 2 && (RawMemory.getByte(start) == 0 || RawMemory.getByte(start + 1) == 0)) {
             throw new LuaError("JSON parser does not support UTF-16 or UTF-32");
         }
@@ -128,17 +130,18 @@ final class LuaJsonDecoder {
         } else if (PUNCTUATION.indexOf(first) >= 0) {
             position++;
             return TOKENS.get(PUNCTUATION.indexOf(first));
-        } else if (skip("true") || skip("false")) {
+        } else if (tryConsume("true") || tryConsume("false")) {
             frame.push(first == 't');
             return Token.T_BOOLEAN;
-        } else if (skip("null")) {
+        } else if (tryConsume("null")) {
+            // cjson.null is a light userdata with a null pointer.
             LuaCApi.pushPointer(frame.state, 0);
             return Token.T_NULL;
         }
         return first == '.' ? error("invalid token") : parseNumber(first == '-' || isDigit(first));
     }
 
-    private boolean skip(String word) {
+    private boolean tryConsume(String word) {
         for (int i = 0; i < word.length(); i++) {
             if (RawMemory.getByte(position + i) != word.charAt(i)) {
                 return false;

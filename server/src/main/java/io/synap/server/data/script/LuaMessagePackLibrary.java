@@ -91,6 +91,7 @@ final class LuaMessagePackLibrary {
 
     private void writeNumber(double number) {
         long integer = (long) number;
+        // A number with a fraction, or outside the range of a long, is packed as a float.
         if (number != (double) integer || number >= 0x1p63) {
             if ((float) number == number) {
                 out.put(FLOAT32).put(Float.floatToRawIntBits((float) number), 4, /* bigEndian= */ true);
@@ -112,6 +113,7 @@ final class LuaMessagePackLibrary {
     private void writeTable(int table, int depth) {
         frame.reserve(4, "table");
         int top = frame.top();
+        // A table is an array if its keys are exactly 1 to n. maxArrayIndex also computes entryCount.
         boolean isArray = frame.maxArrayIndex(table) == frame.entryCount();
         int count = frame.entryCount();
         if (isArray) {
@@ -215,6 +217,7 @@ final class LuaMessagePackLibrary {
         return LuaStructLibrary.readInteger(consume(bytes), bytes, /* bigEndian= */ true);
     }
 
+    /** Advances past this many input bytes, and returns the address of the first. */
     private long consume(long bytes) {
         if (bytes > end - position) {
             throw new LuaError("Missing bytes in input.");

@@ -47,7 +47,10 @@ final class LuaPatternMatcher {
         builtins.put("own.gmatch", _ -> nextMatch(false));
     }
 
-    /** Reads the subject, and returns the address at which the search begins. */
+    /**
+     * Reads the subject, and returns the address at which the search begins. Lua's start index is 1-based, and a
+     * negative one counts from the end.
+     */
     private long begin() {
         subject = frame.bytes(1);
         int length = frame.length();
@@ -99,6 +102,10 @@ final class LuaPatternMatcher {
         }
     }
 
+    /**
+     * Pushes the 1-based, inclusive start and end of the match. Like all push methods, it returns the number of values
+     * pushed.
+     */
     private int pushRange(long matchEnd) {
         return frame.push((double) (matchStart - subject + 1)) + frame.push((double) (matchEnd - subject));
     }
@@ -164,10 +171,14 @@ final class LuaPatternMatcher {
         return FAILED;
     }
 
+    /**
+     * Matches an item with {@code ?}, {@code *} or {@code +}, longest repetition first. {@code quantifier} is the
+     * address of that character.
+     */
     private long matchGreedy(long from, long item, long quantifier, int depth) {
-        long last = byteAt(quantifier) == '?' ? from + 1 : subjectEnd;
+        long maxEnd = byteAt(quantifier) == '?' ? from + 1 : subjectEnd;
         long at = from;
-        while (at < last && matchesSingle(at, item, quantifier)) {
+        while (at < maxEnd && matchesSingle(at, item, quantifier)) {
             at++;
         }
         long matchEnd = FAILED;
@@ -294,6 +305,10 @@ final class LuaPatternMatcher {
         return found != isNegated;
     }
 
+    /**
+     * Whether a character matches {@code %name}. An upper-case class name negates the class, and any other character
+     * matches itself.
+     */
     private static boolean isInClass(int character, int name) {
         boolean isNegated = name >= 'A' && name <= 'Z';
         int kind = isNegated ? name + ('a' - 'A') : name;

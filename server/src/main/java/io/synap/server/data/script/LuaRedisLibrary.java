@@ -16,7 +16,9 @@ import org.slf4j.event.Level;
 
 /**
  * Implements the Lua table {@code redis}, such as {@code redis.call}. It passes commands to the host, and converts
- * their RESP replies to Lua values by the rules of Redis. Confined to the thread of its interpreter.
+ * their RESP replies to Lua values by the rules of Redis. A builtin returns the number of results that it has pushed.
+ * The host can <em>postpone</em> a command that must wait for a disk read; the script then yields and retries it.
+ * Confined to the thread of its interpreter.
  */
 final class LuaRedisLibrary {
     /** The flags REPL_AOF and REPL_REPLICA of Redis. */
@@ -51,8 +53,8 @@ final class LuaRedisLibrary {
         builtins.put("redis.status_reply", frame -> reply(frame, /* isError= */ false));
     }
 
-    void begin(@Nullable ScriptCommandHost next) {
-        host = next;
+    void begin(@Nullable ScriptCommandHost scriptHost) {
+        host = scriptHost;
         resp3 = false;
         loggedLines = 0;
     }
@@ -139,6 +141,10 @@ final class LuaRedisLibrary {
         return (int) (replyPosition - 2 - start);
     }
 
+    /**
+     * Converts the RESP value at {@link #replyPosition}, and advances past it. A status, error, big number or double
+     * becomes a table with one field.
+     */
     private void pushReply(LuaStackFrame frame) {
         frame.checkNotStopped();
         int type = RawMemory.getByte(replyPosition);
@@ -274,6 +280,7 @@ final class LuaRedisLibrary {
                 isText ? RawMemory.segment(frame.bytes(1), frame.length()).asByteBuffer() : ByteBuffer.allocate(0)));
     }
 
+    /** Implements {@code redis.error_reply} and {@code redis.status_reply}. */
     private static int reply(LuaStackFrame frame, boolean isError) {
         if (frame.top() != 1 || frame.type(1) != LuaCApi.STRING) {
             return frame.pushError("ERR wrong number or type of arguments");

@@ -38,7 +38,10 @@ final class LuaSandbox {
     private final LuaRedisLibrary redis = new LuaRedisLibrary();
     private final LuaJsonLibrary json = new LuaJsonLibrary();
     private final ScriptResultWriter resultWriter;
+
+    /** The functions that the library being loaded has registered. */
     private final List<FunctionLibrary.Function> registered = new ArrayList<>();
+
     private final String[] qualifiedNames;
     private final String[] names;
     private final LuaStackFrame.Builtin[] builtins;
@@ -76,9 +79,9 @@ final class LuaSandbox {
 
     /**
      * Runs {@code sandbox.lua}, and leaves its results on the stack. All builtins share the native function
-     * {@code callback}, which tells them apart by their upvalue: {@code base} plus the builtin's index.
+     * {@code callback}, which tells them apart by their upvalue: {@code upvalueBase} plus the builtin's index.
      */
-    void install(long callback, int base, int resultCount) {
+    void install(long callback, int upvalueBase, int resultCount) {
         long state = frame.state;
         for (String library : List.of("base", "table", "string", "math")) {
             LuaCApi.protectedOpen(state, NativeLuaLoader.address("luaopen_" + library), 0);
@@ -92,10 +95,11 @@ final class LuaSandbox {
         LuaCApi.pushTable(state, 0, qualifiedNames.length);
         for (int i = 0; i < qualifiedNames.length; i++) {
             frame.push(qualifiedNames[i]);
-            frame.push(base + i);
+            frame.push(upvalueBase + i);
             LuaCApi.pushFunction(state, callback, 1);
             frame.setField();
         }
+        // sandbox.lua takes two arguments: the table of builtins, and the null pointer that represents cjson.null.
         LuaCApi.pushPointer(state, 0);
         requireSuccess(LuaCApi.protectedCall(state, 2, resultCount, 0));
     }
@@ -155,6 +159,7 @@ final class LuaSandbox {
         recordError(frame.top());
     }
 
+    /** The Lua error handler, which records the error and its location. */
     private int onUncaughtError() {
         control.clearRaise(frame.state);
         errorLocation = frame.innermostLocation();
@@ -175,6 +180,10 @@ final class LuaSandbox {
         };
     }
 
+    /**
+     * Called when a script catches an error. Cancels a builtin's pending request to raise it, and returns it without
+     * the sandbox's source location.
+     */
     private int onErrorCaught() {
         control.clearRaise(frame.state);
         if (frame.type(1) == LuaCApi.STRING

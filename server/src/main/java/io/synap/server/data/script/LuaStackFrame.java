@@ -25,6 +25,7 @@ final class LuaStackFrame {
     private static final List<String> TYPES = List.of(
             "no value", "nil", "boolean", "userdata", "number", "string", "table", "function", "userdata", "thread");
 
+    /** The option string of {@code lua_getinfo} that requests the source name and the current line. */
     private static final long SOURCE_AND_LINE = NativeLuaLoader.constant("Sl");
 
     /** The number of call frames that are searched for user code. */
@@ -85,7 +86,7 @@ final class LuaStackFrame {
     }
 
     void reserve(int slots, String purpose) {
-        if (LuaCApi.reserve(state, slots) == 0) {
+        if (LuaCApi.checkStack(state, slots) == 0) {
             throw new LuaError("stack overflow (" + purpose + ")");
         }
     }
@@ -102,6 +103,7 @@ final class LuaStackFrame {
         return number;
     }
 
+    /** Reads an optional integer argument; the default applies if it is absent or nil. */
     long integer(int index, long defaultValue) {
         return type(index) <= LuaCApi.NIL ? defaultValue : (long) number(index);
     }
@@ -254,6 +256,7 @@ final class LuaStackFrame {
         return "";
     }
 
+    /** Formats the call frame in {@link #scratch} as {@code source:line}; empty if it is not user code. */
     private String location() {
         LuaCApi.describeFrame(state, SOURCE_AND_LINE, scratchAddress);
         int line = RawMemory.getInt(scratchAddress + CURRENT_LINE_OFFSET);

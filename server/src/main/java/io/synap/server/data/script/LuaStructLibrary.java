@@ -23,7 +23,11 @@ final class LuaStructLibrary {
 
     private boolean bigEndian;
     private int alignment = 1;
+
+    /** The current format character, set by {@link #nextOption}. */
     private int option;
+
+    /** The current option's size in bytes; 0 for a string whose length is not yet known. */
     private int size;
 
     private LuaStructLibrary(LuaStackFrame frame) {
@@ -113,6 +117,7 @@ final class LuaStructLibrary {
                     if (frame.length() < size) {
                         throw frame.badArgument(argument, "string too short");
                     }
+                    // For 's', also copy the zero byte that terminates every Lua string.
                     out.put(text, (size == 0 ? frame.length() : size) + (option == 's' ? 1 : 0));
                 }
                 default -> {

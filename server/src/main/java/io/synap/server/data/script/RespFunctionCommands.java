@@ -76,8 +76,8 @@ final class RespFunctionCommands {
         if (resolved == null) {
             throw RespCommandContext.error("Function not found");
         }
-        long count = call.integerOr(2, Long.MIN_VALUE);
-        if (count == Long.MIN_VALUE) {
+        long keyCount = call.integerOr(2, Long.MIN_VALUE);
+        if (keyCount == Long.MIN_VALUE) {
             throw RespCommandContext.error("Bad number of keys provided");
         }
         FunctionLibrary.Function function = resolved.function();
@@ -86,7 +86,7 @@ final class RespFunctionCommands {
                 resolved.library().script(),
                 function.name(),
                 function.flags(),
-                ScriptRunner.checkKeyCount(call, count),
+                ScriptRunner.checkKeyCount(call, keyCount),
                 readOnly);
     }
 
@@ -135,6 +135,7 @@ final class RespFunctionCommands {
     private void delete(RespCommandContext call) {
         String name = call.arguments().latin1(2, LuaScript.BYTES_MAX);
         change(call, List.of(), RespReplyEncoder::ok, byName -> {
+            // If shard groups share the libraries, the same DELETE may already have arrived through another group.
             if (byName.remove(name) == null && !libraries.isShared()) {
                 throw RespCommandContext.error("Library not found");
             }
@@ -161,7 +162,7 @@ final class RespFunctionCommands {
             throw RespCommandContext.error(
                     "Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
         }
-        List<FunctionLibrary> restored = read(call.arguments().bytes(2));
+        List<FunctionLibrary> restored = parseDumpPayload(call.arguments().bytes(2));
         change(call, restored, RespReplyEncoder::ok, byName -> {
             if (flushes) {
                 byName.clear();
@@ -174,7 +175,7 @@ final class RespFunctionCommands {
         });
     }
 
-    private List<FunctionLibrary> read(byte[] payload) {
+    private List<FunctionLibrary> parseDumpPayload(byte[] payload) {
         if (!RdbDumpPayload.isIntact(ByteBuffer.wrap(payload))) {
             throw RespCommandContext.error("DUMP payload version or checksum are wrong");
         }
@@ -196,6 +197,11 @@ final class RespFunctionCommands {
         return restored;
     }
 
+    /**
+     * Queues a change of the libraries, and suspends the client until it is durable.
+     *
+     * @param added the libraries whose memory the queued change holds
+     */
     private void change(
             RespCommandContext call,
             List<FunctionLibrary> added,
@@ -248,11 +254,11 @@ final class RespFunctionCommands {
                 .toList();
         call.reply().array(matching.size());
         for (FunctionLibrary library : matching) {
-            describe(call.reply(), library, withCode);
+            writeLibrary(call.reply(), library, withCode);
         }
     }
 
-    private static void describe(RespReplyEncoder reply, FunctionLibrary library, boolean withCode) {
+    private static void writeLibrary(RespReplyEncoder reply, FunctionLibrary library, boolean withCode) {
         reply.map(withCode ? 4 : 3);
         reply.field("library_name", library.name());
         reply.field("engine", "LUA");
@@ -285,7 +291,7 @@ final class RespFunctionCommands {
         if (running.isEmpty()) {
             reply.nullBulk();
         } else {
-            describe(call, running.getFirst());
+            writeRunningFunction(call, running.getFirst());
         }
         Collection<FunctionLibrary> loaded = libraries.all().values();
         reply.bulk("engines");
@@ -299,11 +305,11 @@ final class RespFunctionCommands {
         if (running.size() > 1) {
             reply.bulk("other_running_scripts");
             reply.array(running.size() - 1);
-            running.stream().skip(1).forEach(script -> describe(call, script));
+            running.stream().skip(1).forEach(script -> writeRunningFunction(call, script));
         }
     }
 
-    private static void describe(RespCommandContext call, LongRunningScript running) {
+    private static void writeRunningFunction(RespCommandContext call, LongRunningScript running) {
         // The arguments belong to another client, so non-administrators see only the command and the function name.
         int shown = call.accessFilter().permissions().allowsAll(PermissionDomain.ADMIN, Permission.ADMIN)
                 ? running.arguments().size()

@@ -32,6 +32,10 @@ import org.jspecify.annotations.Nullable;
  * Executes the {@code redis.call} commands of one script in its shard transaction, after the checks that Redis applies
  * to scripts. Methods that return a {@code long} return the native address of a RESP reply. Confined to one event loop,
  * which reuses it.
+ *
+ * <p>A script cannot be rolled back, so after its first write it may publish beyond a queue's capacity, which is called
+ * an <em>overshoot</em>. As backpressure, later runs of that script can be refused before their first write while the
+ * queue is over its limit.
  */
 final class ScriptCommandExecutor implements ScriptCommandHost {
 
@@ -72,7 +76,9 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
 
     private boolean requiresSingleSlot;
 
+    /** The hash slot of all keys used so far, as combined by {@link CrossSlotCheck#merge}. */
     private int slot;
+
     private int database;
 
     ScriptCommandExecutor(RespEventLoop loop, ScriptExecutionControl control, ScriptQueueBackpressure backpressure) {
@@ -164,6 +170,8 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
             access.transaction().noteError(new SynapException(ErrorCode.QUEUE_FULL), /* isReceive= */ false);
             return error("QUEUEFULL a queue to which this script publishes is above its max_depth or max_bytes");
         }
+        // From its first write on, SCRIPT KILL cannot stop the script. beginWriting returns false if it was already
+        // stopped.
         if (writes && !hasWritten && !control.beginWriting()) {
             return error("ERR the script was stopped");
         }
@@ -177,6 +185,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         return reply != POSTPONED && RawMemory.getByte(reply) == '-' ? rewriteError(reply) : reply;
     }
 
+    /** Records an overshoot of this queue, or clears it if the script also consumes from the queue. */
     private void updateBackpressure(RespCommandEntry command, Bytes queue) {
         if (CONSUMER_COMMANDS.contains(command.lowerName())) {
             if (consumedQueues.add(queue) && backpressure.hasOvershoots(scriptName)) {

@@ -61,14 +61,27 @@ public final class ScriptExecutionControl {
      */
     private long state;
 
+    /**
+     * The interpreter's index in the watchdog. It is the allocator's user data, by which the upcall finds the
+     * interpreter.
+     */
     private int interpreterSlot;
+
     private int depth;
     private long nativeAllocator;
     private boolean isRunning;
+
+    /** Whether the checking allocator is installed, from {@link #guardAllocations} until {@link #end}. */
     private boolean checksAllocations;
+
     private boolean hasWritten;
+
+    /** Whether the current time slice may be preempted; set by {@link #beginSlice}. */
     private boolean mayYield;
+
+    /** Whether the watchdog has requested a yield; cleared when the next slice begins. */
     private boolean mustYield;
+
     private boolean isSuspended;
 
     /** The coroutine whose hook raises an error; 0 for none. */
@@ -147,6 +160,7 @@ public final class ScriptExecutionControl {
         leaveCoroutines(frame, 0);
         checksAllocations = false;
         setAggressiveGc(false);
+        // A null function and an empty mask remove the hook.
         LuaCApi.setHook(coroutines[0], 0, 0, 0);
         LuaCApi.setAllocator(state, nativeAllocator, interpreterSlot);
         return true;
@@ -172,8 +186,8 @@ public final class ScriptExecutionControl {
     /**
      * Whether the current {@code redis.call} can yield. Only the interpreter's thread may call this.
      *
-     * @param inSession whether the script runs in an idempotency session, where it may yield to load sealed events even
-     *     though preemption is disabled
+     * @param inSession whether the script runs in an idempotency session, where it may yield to load stream events
+     *     from disk even though preemption is disabled
      */
     boolean canSuspendInCommand(boolean inSession) {
         return (mayYield || inSession) && LuaCApi.isYieldable(callingCoroutine);
@@ -229,6 +243,7 @@ public final class ScriptExecutionControl {
         if (reason != null || TimeUnit.NANOSECONDS.toMillis(nowNanos - firstSeenNanos) >= limits.millisMax()) {
             stop(ScriptStopReason.TIME);
         } else if (TimeUnit.NANOSECONDS.toMillis(nowNanos - sliceSeenNanos) >= limits.loopMillisMax()) {
+            // The script has blocked its event loop for too long without yielding.
             stop(ScriptStopReason.LOOP_TIME);
         } else if (mayYield && !isSuspended && firstSeenNanos != nowNanos) {
             // The script has been running since at least the previous tick.
@@ -328,7 +343,7 @@ public final class ScriptExecutionControl {
         }
         guardAllocations();
         // Lua ends the process if it cannot grow the stack of a coroutine that is not running.
-        LuaCApi.reserve(thread, frame.top());
+        LuaCApi.checkStack(thread, frame.top());
         LuaCApi.pushValue(frame.state, 1);
         LuaCApi.setAt(frame.state, LuaCApi.REGISTRY, depth + 1);
         coroutines[depth + 1] = thread;

@@ -38,10 +38,12 @@ final class ScriptResultWriter {
             out.putHeader('$', frame.length()).put(text, frame.length()).endLine();
         } else if (type == LuaCApi.NUMBER) {
             double number = frame.number(index);
+            // The fraction is dropped. NaN and numbers outside the range of a long become Long.MIN_VALUE, like the C
+            // cast on x86.
             out.putHeader(':', Math.abs(number) < 0x1p63 ? (long) number : Long.MIN_VALUE);
         } else if (type == LuaCApi.TABLE) {
             frame.checkNotStopped();
-            if (depth >= LuaStackFrame.DEPTH_MAX || LuaCApi.reserve(frame.state, 8) == 0) {
+            if (depth >= LuaStackFrame.DEPTH_MAX || LuaCApi.checkStack(frame.state, 8) == 0) {
                 writeLine(out, '-', "ERR reached lua stack limit");
             } else if (!writeTypedTable(out, index, depth)) {
                 writeArray(out, index, depth);
@@ -133,6 +135,7 @@ final class ScriptResultWriter {
         }
     }
 
+    /** Pushes an array element directly above the table, and returns its Lua type. */
     private int pushElement(int table, int position) {
         LuaCApi.setTop(frame.state, table);
         LuaCApi.getAt(frame.state, table, position);

@@ -108,6 +108,8 @@ final class ScriptRunner {
         try {
             if (!scripts.allowsUndeclaredKeys()) {
                 if (!readOnly) {
+                    // Deleting a stream also deletes its Kafka-style consumer groups, so lock their shards before the
+                    // script starts.
                     access.rooms().lockExclusiveGroups();
                 }
                 access.transaction().restrictTo(shardMask);
@@ -138,7 +140,7 @@ final class ScriptRunner {
                 access.commit();
             }
         }
-        reply(call.reply(), activeInterpreter.result());
+        writeReply(call.reply(), activeInterpreter.result());
     }
 
     /**
@@ -178,7 +180,8 @@ final class ScriptRunner {
         }
     }
 
-    static void reply(RespReplyEncoder reply, ScriptOutputBuffer result) {
+    static void writeReply(RespReplyEncoder reply, ScriptOutputBuffer result) {
+        // The script's memory limit has already bounded the size of the result.
         reply.disableLimit();
         if (RawMemory.getByte(result.address()) == '-') {
             // Strip the leading '-' and the trailing CRLF.

@@ -160,7 +160,11 @@ public final class SharedGroupDeliveryService {
         return outcome;
     }
 
-    /** Predicts whether pending_max would refuse a read. A dry run needs this, because it applies no operation. */
+    /**
+     * Predicts whether the group's limit of unacknowledged events (pending_max) would refuse a read: the limit is
+     * reached, nothing awaits redelivery, and unread events exist. The dry run that validates a transaction needs this,
+     * because it applies no operation.
+     */
     private boolean isAtPendingMax(NativeRange room, NativeRange group) {
         try {
             StreamRoom streamRoom = access.openRoom(room.address(), room.length());
@@ -189,7 +193,7 @@ public final class SharedGroupDeliveryService {
      * Returns the error for a read for which {@link #isGroupFull} is true. Both causes share one code, because a
      * consumer handles them alike.
      */
-    public static SynapException groupFull(@Nullable ErrorCode rejection) {
+    public static SynapException groupFullError(@Nullable ErrorCode rejection) {
         if (rejection == ErrorCode.OUT_OF_MEMORY) {
             return LimitHitCounter.MEMORY.recordRefusal(new SynapException(
                     ErrorCode.LIMIT_REACHED,
@@ -223,8 +227,8 @@ public final class SharedGroupDeliveryService {
         return execute(
                 new SharedGroupOperation.Reread(
                         Bytes.of(room),
-                        SharedGroupService.name(group),
-                        SharedGroupService.name(consumer),
+                        SharedGroupService.validatedName(group),
+                        SharedGroupService.validatedName(consumer),
                         afterMillis,
                         afterNumber,
                         clampCount(count),
@@ -248,8 +252,8 @@ public final class SharedGroupDeliveryService {
         return execute(
                 new SharedGroupOperation.Claim(
                         Bytes.of(room),
-                        SharedGroupService.name(group),
-                        SharedGroupService.name(consumer),
+                        SharedGroupService.validatedName(group),
+                        SharedGroupService.validatedName(consumer),
                         Math.max(0, claim.idleMillis()),
                         claim.deliveredAt(),
                         claim.deliveries(),
@@ -280,8 +284,8 @@ public final class SharedGroupDeliveryService {
         return execute(
                 new SharedGroupOperation.AutoClaim(
                         Bytes.of(room),
-                        SharedGroupService.name(group),
-                        SharedGroupService.name(consumer),
+                        SharedGroupService.validatedName(group),
+                        SharedGroupService.validatedName(consumer),
                         Math.max(0, idleMillis),
                         start.millis(),
                         start.sequence(),
@@ -342,7 +346,12 @@ public final class SharedGroupDeliveryService {
         return access.write(writer.end(), settleSink);
     }
 
-    /** @throws SynapException LIMIT_REACHED if the consumer is missing and the heap has no capacity for it */
+    /**
+     * Checks that a consumer may be created. When the heap is full, a group with at least {@code CONSUMERS_MIN}
+     * consumers accepts no further ones.
+     *
+     * @throws SynapException LIMIT_REACHED if the consumer is refused
+     */
     void admitConsumer(NativeRange room, NativeRange group, NativeRange consumer) {
         if (!RetainedHeapLimit.isReached()) {
             return;

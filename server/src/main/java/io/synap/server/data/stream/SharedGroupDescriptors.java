@@ -41,18 +41,20 @@ import io.synap.server.core.command.DeliveryFields;
 /**
  * Declares the commands, fields and routes for the consumer groups of a room (an event stream). A shared group
  * distributes single events among its consumers, as in Redis Streams. An exclusive group assigns whole partitions to
- * its members, as in Kafka. A negative Redis arity is a minimum argument count. Immutable.
+ * its members, as in Kafka. A negative Redis arity is a minimum argument count. {@code canonically} gives a field's
+ * name in the canonical HTTP API, which omits {@code superseded} fields. Immutable.
  */
 public final class SharedGroupDescriptors {
     // Arguments.
     public static final Field GROUP = string("group", "The name of the group.");
     public static final Field TYPE = string(
-                    "type", "Whether the group divides events or partitions; shared by default.")
+                    "type",
+                    "A shared group (the default) distributes single events; an exclusive group assigns partitions.")
             .oneOf("shared", "exclusive");
     public static final Field LEASE_MS = integer(
                     "lease_ms",
-                    "How long a consumer has for an event. 0 is no limit for a group, and the group's setting for one"
-                            + " request.")
+                    "The time to acknowledge an event. 0 means no limit in a group's settings, and the group's lease"
+                            + " in a request.")
             .range(0, MILLIS_MAX);
     public static final Field MAX_DELIVERIES = integer(
                     "max_deliveries",
@@ -76,7 +78,7 @@ public final class SharedGroupDescriptors {
     public static final Field SESSION_TIMEOUT_SECS =
             integer("session_timeout_secs", "The session timeout in seconds.").superseded();
     public static final Field DELAY_MS =
-            integer("delay_ms", "The time until it is redelivered.").range(0, MILLIS_MAX);
+            integer("delay_ms", "The delay before the event is redelivered.").range(0, MILLIS_MAX);
     public static final Field EXTEND_LEASE_MS =
             integer("lease_ms", "The new lease, which starts now.").range(1, MILLIS_MAX);
     public static final Field OFFSETS =
@@ -112,7 +114,7 @@ public final class SharedGroupDescriptors {
     private static final Field DELIVERED_TO =
             string("consumer", "The consumer of the delivery.").orNull();
     private static final Field DIED_AT =
-            integer("died_at", "When it became a dead letter.").canonically("died_ms");
+            integer("died_at", "When the event was dead-lettered.").canonically("died_ms");
     private static final Field LAST_ERROR =
             string("last_error", "The error of the last failed delivery.").orNull();
 
@@ -130,7 +132,7 @@ public final class SharedGroupDescriptors {
             "Consumer",
             StreamDescriptors.NAME,
             PENDING,
-            integer("seen_at", "The time of its last request.").canonically("seen_ms"));
+            integer("seen_at", "The time of the consumer's last request.").canonically("seen_ms"));
     private static final FieldSchema GROUP_MEMBER = type(
             "GroupMember",
             MEMBER_ID,
@@ -169,7 +171,7 @@ public final class SharedGroupDescriptors {
                     integer("cursor", "The offset of the next event to deliver."),
                     StreamDescriptors.LAST_STREAM_ID,
                     PENDING,
-                    integer("available", "How many of them can be redelivered now."),
+                    integer("available", "The number of pending events that are ready for redelivery."),
                     DeliveryFields.DELAYED,
                     DeliveryFields.DEAD_LETTERS,
                     array("consumers", CONSUMER_INFO, "The consumers."),
@@ -189,9 +191,10 @@ public final class SharedGroupDescriptors {
     private static final FieldSchema DELIVERY_HISTORY = type(
             "DeliveryHistory",
             integer("ended_at", "When the delivery ended.").canonically("ended_ms"),
-            string("how", "How it ended, such as rejected."),
+            string("how", "The outcome of the delivery, such as rejected."),
             DELIVERED_TO);
-    private static final Field HISTORY = array("history", DELIVERY_HISTORY, "How its last deliveries ended.");
+    private static final Field HISTORY =
+            array("history", DELIVERY_HISTORY, "The outcomes of the event's most recent deliveries.");
     private static final FieldSchema LAST_DELIVERY = FieldSchema.of(
             StreamDescriptors.OFFSET,
             StreamDescriptors.STREAM_ID,

@@ -97,7 +97,7 @@ public final class SharedGroupService {
                 !config.equals(redisGroupConfig()) && access.mayUseLevel(FeatureLevel.CONTINUED_DELIVERIES);
         return execute(new SharedGroupOperation.Create(
                 Bytes.of(room),
-                name(group),
+                validatedName(group),
                 config,
                 start,
                 entriesRead,
@@ -106,6 +106,10 @@ public final class SharedGroupService {
                 continuesDeliveryNumbers ? lastDeliveryOfDeleted(room, group) : 0));
     }
 
+    /**
+     * Returns the last delivery number of a deleted group with this name. A receipt consists of an offset and such a
+     * number.
+     */
     private long lastDeliveryOfDeleted(NativeRange room, NativeRange group) {
         try {
             return access.open(room.address(), room.length())
@@ -148,23 +152,23 @@ public final class SharedGroupService {
 
     /** Sets the position from which a group continues to read; rejected with OFFSET_OUT_OF_RANGE. */
     public OperationOutcome setPosition(NativeRange room, NativeRange group, Start start, long entriesRead) {
-        return execute(new SharedGroupOperation.SetPosition(Bytes.of(room), name(group), start, entriesRead));
+        return execute(new SharedGroupOperation.SetPosition(Bytes.of(room), validatedName(group), start, entriesRead));
     }
 
     public OperationOutcome delete(NativeRange room, NativeRange group) {
-        return execute(new SharedGroupOperation.Delete(Bytes.of(room), name(group)));
+        return execute(new SharedGroupOperation.Delete(Bytes.of(room), validatedName(group)));
     }
 
     public OperationOutcome configure(NativeRange room, NativeRange group, Config config) {
         validate(config);
-        return execute(new SharedGroupOperation.Configure(Bytes.of(room), name(group), config));
+        return execute(new SharedGroupOperation.Configure(Bytes.of(room), validatedName(group), config));
     }
 
     /** The outcome's number is 1, or 0 when the consumer existed; rejected with LIMIT_REACHED. */
     public OperationOutcome createConsumer(NativeRange room, NativeRange group, NativeRange consumer) {
         deliveries.admitConsumer(room, group, consumer);
         return execute(new SharedGroupOperation.CreateConsumer(
-                Bytes.of(room), name(group), name(consumer), limits.consumersMax()));
+                Bytes.of(room), validatedName(group), validatedName(consumer), limits.consumersMax()));
     }
 
     /**
@@ -177,7 +181,7 @@ public final class SharedGroupService {
     public OperationOutcome deleteConsumer(
             NativeRange room, NativeRange group, NativeRange consumer, boolean releases) {
         return execute(new SharedGroupOperation.DeleteConsumer(
-                Bytes.of(room), name(group), name(consumer), releases, ITEMS_PER_OPERATION));
+                Bytes.of(room), validatedName(group), validatedName(consumer), releases, ITEMS_PER_OPERATION));
     }
 
     /**
@@ -215,7 +219,7 @@ public final class SharedGroupService {
     }
 
     /** Validates and copies the name of a group or consumer. */
-    static Bytes name(NativeRange name) {
+    static Bytes validatedName(NativeRange name) {
         checkName(name);
         return Bytes.of(name);
     }

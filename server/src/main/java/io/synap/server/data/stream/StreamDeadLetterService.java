@@ -38,12 +38,13 @@ public final class StreamDeadLetterService {
         StreamLimits.checkNotNegative("the limit", itemsMax);
         StreamLimits.checkNotNegative("the rate per second", (long) perSecond);
         return execute(new SharedGroupOperation.Redrive(
-                Bytes.of(room), SharedGroupService.name(group), selection, itemsMax, perSecond));
+                Bytes.of(room), SharedGroupService.validatedName(group), selection, itemsMax, perSecond));
     }
 
     /** Cancels the background redrive, or resumes it after its circuit breaker has opened. */
     public OperationOutcome control(NativeRange room, NativeRange group, RedriveAction action) {
-        return execute(new SharedGroupOperation.ControlRedrive(Bytes.of(room), SharedGroupService.name(group), action));
+        return execute(new SharedGroupOperation.ControlRedrive(
+                Bytes.of(room), SharedGroupService.validatedName(group), action));
     }
 
     /**
@@ -54,7 +55,7 @@ public final class StreamDeadLetterService {
     public OperationOutcome purge(NativeRange room, NativeRange group, Selection selection, long from) {
         int itemsMax = selection instanceof Selection.Offsets ? 0 : ITEMS_PER_OPERATION;
         return execute(new SharedGroupOperation.Purge(
-                Bytes.of(room), SharedGroupService.name(group), selection, from, itemsMax));
+                Bytes.of(room), SharedGroupService.validatedName(group), selection, from, itemsMax));
     }
 
     private OperationOutcome execute(SharedGroupOperation operation) {

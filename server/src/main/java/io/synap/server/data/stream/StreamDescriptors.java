@@ -40,8 +40,8 @@ public final class StreamDescriptors {
     // Arguments.
     public static final Field ROOM = string("room", "The name of the room.");
     public static final Field EVENT = string("event", "The type of the event.");
-    public static final Field DATA =
-            any("data", "The payload: any JSON. The short routes return its text as an array of bytes.");
+    public static final Field DATA = any(
+            "data", "The payload: any JSON. The hivellm/synap-compatible routes return its text as an array of bytes.");
     public static final Field DATA_BASE64 = string("data_base64", "The payload as base64, instead of data.");
     public static final Field KEY = string("key", "The key for compaction and for the choice of a partition.");
     public static final Field HEADERS = map("headers", ANY, "Values that the server stores with the event.");
@@ -50,9 +50,9 @@ public final class StreamDescriptors {
     public static final Field FIELDS = map("fields", ANY, "Further fields by their names.");
     public static final Field ID = string("id", "The id of the event, room:epoch:offset. It is unique in the server.");
     public static final Field OFFSET = integer("offset", "The position of the event in its room.");
-    public static final Field KEPT_COUNT =
+    public static final Field TRIM_TO_COUNT =
             integer("count", "Keep this many events.").atLeast(0);
-    public static final Field KEPT_BYTES =
+    public static final Field TRIM_TO_BYTES =
             integer("bytes", "Keep this many bytes.").atLeast(0);
     public static final Field BEFORE_OFFSET =
             integer("before_offset", "Remove the events before this offset.").atLeast(0);
@@ -76,7 +76,7 @@ public final class StreamDescriptors {
     public static final Field RETENTION_COUNT = integer(
                     "count", "The maximum number of events; null or 0 for no limit.")
             .orNull();
-    public static final Field BYTES = integer("bytes", "The maximum number of bytes; null or 0 for no limit.")
+    public static final Field RETENTION_BYTES = integer("bytes", "The maximum number of bytes; null or 0 for no limit.")
             .orNull();
     public static final Field AGE_MS =
             integer("age_ms", "The maximum age; null or 0 for no limit.").orNull();
@@ -86,10 +86,12 @@ public final class StreamDescriptors {
                             + " 0, none are sealed.")
             .orNull();
     public static final FieldSchema HISTORY_SIZES = optional(
-            integer("memory_bytes", "With history: the size of the events in memory."),
-            integer("sealed_bytes", "With history: the size of the events on disk, before compression."));
+            integer("memory_bytes", "The size of the events in memory, if the room moves old events to disk."),
+            integer(
+                    "sealed_bytes",
+                    "The uncompressed size of the events on disk, if the room moves old events there."));
     public static final Field COMPACTION = string(
-                    "compaction", "With key, an event replaces the previous event with its key.")
+                    "compaction", "If set to key, an event replaces the previous event with the same key.")
             .oneOf("none", "key");
     public static final Field EPOCH = integer("epoch", "Distinguishes the room from earlier rooms with its name.");
     public static final Field GENERATION = integer(
@@ -102,13 +104,13 @@ public final class StreamDescriptors {
     public static final Field CREATE = flag("create", "For server-sent events: create the room if it does not exist.");
 
     // Response fields.
-    public static final Field NEXT_OFFSET = integer("next_offset", "The offset that follows.");
+    public static final Field NEXT_OFFSET = integer("next_offset", "The offset of the next event.");
     static final Field LAST_STREAM_ID = string("last_stream_id", "The stream id of the last event.");
     static final Field NAME = string("name", "The name.");
     public static final Field MESSAGE_COUNT = integer("message_count", "The number of events.");
     public static final Field MIN_OFFSET = integer("min_offset", "The offset of the oldest event.");
     public static final Field MAX_OFFSET = integer("max_offset", "The offset of the newest event.");
-    public static final Field DELETED = string("deleted", "The name of what was deleted.");
+    public static final Field DELETED_NAME = string("deleted", "The name of the deleted resource.");
 
     // Objects, and groups of fields.
     private static final FieldSchema EVENT_METADATA = type(
@@ -125,7 +127,7 @@ public final class StreamDescriptors {
     public static final Field METADATA = field(
             "metadata",
             EVENT_METADATA,
-            "Where the event comes from. In a request these fields can also stand beside data.");
+            "The event's origin and correlation fields. A request can also give them at the top level.");
     public static final FieldSchema NEW_EVENT = type(
             "NewEvent",
             optional(EVENT, DATA, DATA_BASE64, KEY, HEADERS, METADATA, STREAM_ID),
@@ -133,7 +135,7 @@ public final class StreamDescriptors {
             optional(FIELDS));
     public static final Field EVENTS = array("events", NEW_EVENT, "Several events, instead of the other fields.");
     private static final FieldSchema RETENTION_LIMITS =
-            type("Retention", optional(RETENTION_COUNT, BYTES, AGE_MS, MEMORY_BYTES));
+            type("Retention", optional(RETENTION_COUNT, RETENTION_BYTES, AGE_MS, MEMORY_BYTES));
     public static final Field RETENTION = field("retention", RETENTION_LIMITS, "Which events are kept.");
     public static final FieldSchema NEW_TOPIC_EVENT =
             type("NewTopicEvent", NEW_EVENT, optional(EVENT_TYPE, PARTITION_ID));
@@ -153,7 +155,7 @@ public final class StreamDescriptors {
             optional(
                     NAME.about("The name of the field."),
                     string("name_base64", "The field as base64, if it is not UTF-8."),
-                    any("value", "Its value."),
+                    any("value", "The value of the field."),
                     string("value_base64", "The field as base64, if it is not UTF-8."),
                     CommonCommandFields.ENCODING));
     public static final FieldSchema STORED_EVENT = type(
@@ -162,13 +164,14 @@ public final class StreamDescriptors {
             ROOM,
             string("event", "The type of the event.").orNull(),
             optional(DATA, KEY, HEADERS),
-            integer("timestamp", "The time at which it was appended.").canonically("time_ms"),
+            integer("timestamp", "The time at which the event was appended.").canonically("time_ms"),
             METADATA,
             optional(array("fields", EVENT_FIELD, "Further fields, such as those of XADD."), DATA_BASE64));
     private static final FieldSchema FOUND_EVENT = type(
             "FoundEvent",
             STORED_EVENT,
-            optional(integer("depth", "For a descendant: 1 if the event has caused it directly, and so on.")));
+            optional(integer(
+                    "depth", "In a descendant search, the distance from the requested event; 1 for a direct effect.")));
     private static final Field FOUND_EVENTS = array("data", FOUND_EVENT, "The events.");
     private static final FieldSchema EVENT_PAGE = type(
             "EventPage",
@@ -233,7 +236,7 @@ public final class StreamDescriptors {
             .at(CommandRoute.delete("/api/v1/streams/{room}/events/{offset}").status(204));
     public static final CommandSpec XTRIM = ON_ROOM.write("stream.xtrim", "Removes the oldest events.")
             .takes(optional(
-                    KEPT_COUNT, KEPT_BYTES, BEFORE_OFFSET, BEFORE_STREAM_ID, BEFORE_MS, APPROXIMATE, TRIM_LIMIT))
+                    TRIM_TO_COUNT, TRIM_TO_BYTES, BEFORE_OFFSET, BEFORE_STREAM_ID, BEFORE_MS, APPROXIMATE, TRIM_LIMIT))
             .returns(integer("removed", "The number of removed events."))
             .redis("XTRIM", -4, KeySpec.ONE)
             .countedAs("trim")
@@ -350,7 +353,7 @@ public final class StreamDescriptors {
             .countedAs("stats");
     public static final CommandSpec DELETE = ON_ROOM.configure("stream.delete", "Removes a room with its events.")
             .takes(optional(DeliveryFields.FORCE))
-            .returns(CommonCommandFields.SUCCESS, DELETED)
+            .returns(CommonCommandFields.SUCCESS, DELETED_NAME)
             .at(CommandRoute.delete("/api/v1/streams/{room}").status(204))
             .at(CommandRoute.delete("/stream/{room}").compatible());
 

@@ -47,7 +47,7 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
     private int count;
     private int usedBytes;
 
-    /** @param access converts the times of events to wall clock time */
+    /** Creates an empty buffer. @param access converts the times of events to wall clock time */
     public StreamEventCopyBuffer(ShardAccessor access) {
         this.access = access;
     }
@@ -144,6 +144,7 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
         return offsets[index];
     }
 
+    /** Returns the millisecond part of the event's stream ID. */
     public long millis(int index) {
         return idMillis[index];
     }

@@ -20,11 +20,11 @@ import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * Metrics of rooms and of their shared groups, read at each scrape. Confined to the scraping thread. Rooms are read in
- * slices, under the lock of their shard.
+ * Collects the metrics of rooms (streams) and their shared (Redis-style) consumer groups at each scrape. Confined to
+ * the scraping thread. Rooms are read in slices, under the lock of their shard.
  *
- * <p>Rooms have the same labels as their operations. A limited number of groups is shown by name, the others together
- * as {@code other}.
+ * <p>A room has the same label as in the command metrics. A limited number of groups is shown by name, the others
+ * together as {@code other}.
  */
 public final class StreamGauges implements MetricSource {
     /** The lag metric, which shared and exclusive groups have in common; see {@link #addLag}. */

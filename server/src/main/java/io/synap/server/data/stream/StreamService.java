@@ -50,6 +50,8 @@ public final class StreamService {
     private final int eventBytesMax;
     private final OperationWriter writer = new OperationWriter();
     private LongConsumer appendListener = operation -> {};
+
+    /** Whether this instance skips the check that keeps clients from writing to the server's reserved room. */
     private boolean serverWritesAllowed;
 
     // Whether the append that is being encoded includes a trim.
@@ -163,7 +165,11 @@ public final class StreamService {
         return execute(new StreamOperation.Delete(Bytes.of(room)));
     }
 
-    /** See {@link #beginAppend(long, int, boolean)}. */
+    /**
+     * Starts to encode an append; add events, then call {@link #append}.
+     *
+     * @param create whether to create a missing room
+     */
     public StreamService beginAppend(NativeRange room, boolean create) {
         return beginAppend(room.address(), room.length(), create);
     }
@@ -228,7 +234,7 @@ public final class StreamService {
         return field(name.address(), name.length(), value.address(), value.length());
     }
 
-    /** Adds a field to the last event. */
+    /** Adds a field, whose name and value are at native addresses, to the last event. */
     public StreamService field(long name, int nameLength, long value, int valueLength) {
         return field(StreamEventFieldFormat.codeOf(name, nameLength), name, nameLength, value, valueLength);
     }
@@ -291,6 +297,7 @@ public final class StreamService {
         return execute(new StreamOperation.TrimRoom(Bytes.of(room), normalizeTrim(trim)));
     }
 
+    /** Validates a trim, and converts a time threshold from Unix time to the node's clock. */
     private Trim normalizeTrim(Trim trim) {
         if (trim.by() == Trim.By.NOTHING) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "a trim needs a threshold");

@@ -63,6 +63,7 @@ public final class ExclusiveGroupService {
         checkSessionTimeout(sessionTimeoutMillis);
         access.ensureServing();
         boolean isShared = source == Source.TOPIC && shards.authoritativeCopy(sourceName) != null;
+        // A shared topic's metadata comes from the local copy, so its shard need not be locked.
         long shardMask = shards.shardBit(group) | (isShared ? 0 : shards.shardBit(sourceName));
         access.ensureServed(shardMask);
         // Checked before the limits: applications create their group at each start, and expect GROUP_EXISTS even on a
@@ -108,6 +109,7 @@ public final class ExclusiveGroupService {
         SharedTopic shared = shards.authoritativeCopy(sourceName);
         TopicState topic = null;
         if (shared != null) {
+            // The result is null unless the shared topic is active.
             topic = shared.visible();
         } else if (!wasShared) {
             topic = shards.lockedTopic(sourceName);
@@ -118,16 +120,18 @@ public final class ExclusiveGroupService {
         return topic.partitions();
     }
 
-    /** @throws SynapException GROUP_NOT_FOUND */
+    /** Deletes a group with its committed offsets. @throws SynapException GROUP_NOT_FOUND */
     public void delete(Bytes group) {
         shards.execute(new TopicOperation.DeleteGroup(group));
     }
 
     /**
-     * Adds a member, or renews the session of an existing member.
+     * Adds a member, or renews the session of an existing member. A cooperative member keeps revoked partitions until
+     * it rejoins.
      *
      * @param sessionTimeoutMillis 0 to use the group's timeout
-     * @param generation see {@link TopicOperation.Join}
+     * @param generation 0 for a cooperative member's first join, afterwards the generation that it follows;
+     *     NO_RELEASE of {@link TopicOperation.Join} for a non-cooperative member
      * @return the group's generation
      * @throws SynapException GROUP_NOT_FOUND, LIMIT_REACHED, INVALID_ARGUMENT, OUT_OF_MEMORY
      */
@@ -150,7 +154,7 @@ public final class ExclusiveGroupService {
         return shards.execute(new TopicOperation.Join(group, member, sessionTimeoutMillis, generation));
     }
 
-    /** @throws SynapException GROUP_NOT_FOUND, MEMBER_NOT_FOUND */
+    /** Removes a member from a group. @throws SynapException GROUP_NOT_FOUND, MEMBER_NOT_FOUND */
     public void leave(Bytes group, Bytes member) {
         shards.execute(new TopicOperation.Leave(group, member));
     }
@@ -217,7 +221,7 @@ public final class ExclusiveGroupService {
         }
     }
 
-    /** @throws SynapException GROUP_NOT_FOUND */
+    /** Returns a group's current state. @throws SynapException GROUP_NOT_FOUND */
     public ExclusiveGroupState get(Bytes group) {
         ExclusiveGroupState state = find(group);
         if (state == null) {

@@ -101,7 +101,7 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
         boolean withHistory = in.read() == 1;
         for (int index = 0; index < rooms.size(); index++) {
             if ((shards & lookup.shardBit(rooms.get(index))) != 0) {
-                PartitionStats stats = lookup.room(rooms.get(index));
+                PartitionStats stats = lookup.roomStats(rooms.get(index));
                 out.writeInt(index);
                 out.writeBoolean(stats != null);
                 if (stats != null) {

@@ -31,7 +31,7 @@ public final class SharedTopicClient {
     private final ShardGroupTopology groups;
     private final RandomGenerator random;
 
-    /** @param random generates the ids of topics */
+    /** Creates the client. @param random generates the ids of topics */
     public SharedTopicClient(CommandExecutor executor, RandomGenerator random) {
         this.random = random;
         this.executor = executor;
@@ -55,8 +55,9 @@ public final class SharedTopicClient {
                     "memory_bytes of a topic needs feature level " + FeatureLevel.HISTORY + " in all shard groups");
         }
         long id = random.nextLong();
+        // The creation time is 0 until the topic has been created.
         SharedTopic requested = new SharedTopic(topic, SharedTopic.State.CREATING, partitions, 0, id, settings);
-        throw suspend(SharedTopicCoordinator.CREATE, isRetry -> ShardGroupRpcCodec.encode(requested::writeTo));
+        throw suspend(SharedTopicCoordinator.CREATE_RPC, isRetry -> ShardGroupRpcCodec.encode(requested::writeTo));
     }
 
     /** Deletes a shared topic through the coordinator. Returns false if the topic is not shared. */
@@ -69,7 +70,7 @@ public final class SharedTopicClient {
             return false;
         }
         throw suspend(
-                SharedTopicCoordinator.DELETE,
+                SharedTopicCoordinator.DELETE_RPC,
                 isRetry -> ShardGroupRpcCodec.encode(out -> {
                     ShardGroupRpcCodec.write(out, topic.toArray());
                     out.writeLong(shared.id());
@@ -100,8 +101,11 @@ public final class SharedTopicClient {
                 != groups.owner(HashSlots.shardOf(topic.toArray()))) {
             ensureFeatureLevel();
             ScatterGather scatterGather = groups.scatterGather();
+            // Target group 0 means that no particular shard group needs an additional update of its copies.
             CoordinatorCall share = new CoordinatorCall(
                     scatterGather, ColocationRules.SHARE_TOPICS, _ -> ColocationRules.shareRequest(Set.of(topic), 0));
+            // Convert the topic only if it exists. Otherwise the resumed handler finds no shared topic, and fails
+            // above.
             throw executor.suspend(scatterGather
                     .start(CoordinatorCall.COORDINATOR_JOB_GROUP, shards -> TopicPartExecutor.exists(shards, topic))
                     .thenCompose(exists -> exists ? share.start() : CompletableFuture.completedFuture(false)));

@@ -63,8 +63,8 @@ import org.slf4j.LoggerFactory;
  * missing parts of active topics are recreated. A topic for which any group has a tombstone is deleted again.
  */
 public final class SharedTopicCoordinator {
-    static final String CREATE = "create topic";
-    static final String DELETE = "delete topic";
+    static final String CREATE_RPC = "create topic";
+    static final String DELETE_RPC = "delete topic";
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedTopicCoordinator.class);
     private static final long RETRY_MILLIS = 500;
@@ -85,7 +85,10 @@ public final class SharedTopicCoordinator {
     private final ShardGroupRpcClient rpcClient;
     private final DataNode node;
     private final ShardGroupTopology groups;
+
+    /** This group's shared topics by name, which are authoritative in group 1. */
     private final SharedTopicTable table;
+
     private final SharedTopicCopyStore store;
     private final RpcAttempts attempts;
     private final ReentrantLock lock = new ReentrantLock();
@@ -97,7 +100,7 @@ public final class SharedTopicCoordinator {
     private final Semaphore wakeUp = new Semaphore(0);
 
     /** The acknowledged copies of each other group. An entry is removed when it may be outdated. */
-    private final Map<Integer, Copies> confirmed = new ConcurrentHashMap<>();
+    private final Map<Integer, Copies> confirmedCopiesByGroup = new ConcurrentHashMap<>();
 
     /** Whether a group may have been restored or lost since all active topics were last verified to be complete. */
     private final AtomicBoolean needsRepair = new AtomicBoolean(true);
@@ -121,11 +124,11 @@ public final class SharedTopicCoordinator {
         coordinator.store.registerRpcHandlers();
         TopicPartExecutor.registerRpcHandlers(rpcClient, limits, coordinator.store);
         RemotePartitionStats.registerRpcHandlers(rpcClient);
-        coordinator.registerHandler(CREATE, in -> {
+        coordinator.registerHandler(CREATE_RPC, in -> {
             SharedTopic requested = SharedTopic.read(in);
             return () -> coordinator.create(requested);
         });
-        coordinator.registerHandler(DELETE, in -> {
+        coordinator.registerHandler(DELETE_RPC, in -> {
             Bytes name = Bytes.of(ShardGroupRpcCodec.readBytes(in));
             long id = in.readLong();
             boolean isRetry = in.readBoolean();
@@ -146,7 +149,7 @@ public final class SharedTopicCoordinator {
     }
 
     private void invalidate() {
-        confirmed.clear();
+        confirmedCopiesByGroup.clear();
         needsRepair.set(true);
         wakeUp.release();
     }
@@ -229,6 +232,7 @@ public final class SharedTopicCoordinator {
         }
     }
 
+    /** Creates a topic. A retry carries the same topic ID, and succeeds if that topic already exists. */
     private void create(SharedTopic requested) throws IOException, InterruptedException {
         completeInterruptedChange(requested.name(), requested.id(), topic -> topic.state() != State.ACTIVE);
         SharedTopic current = table.find(requested.name());
@@ -236,7 +240,7 @@ public final class SharedTopicCoordinator {
             ensureCapacity(List.of(requested));
             byte[] request = ShardGroupRpcCodec.encode(requested::writeTo);
             // Validate in all affected groups first, because the change cannot be rolled back.
-            var _ = rpcClient.gather(TopicPartExecutor.CHECK, requested.shards(), () -> request);
+            var _ = rpcClient.gather(TopicPartExecutor.CHECK_RPC, requested.shards(), () -> request);
             commitAndComplete(List.of(requested));
         } else if (current.id() != requested.id()) {
             throw new SynapException(ErrorCode.TOPIC_EXISTS);
@@ -316,6 +320,7 @@ public final class SharedTopicCoordinator {
 
     /** Commits the pending states in group 1, and then completes the changes. */
     private void commitAndComplete(List<SharedTopic> changes) throws InterruptedException {
+        // Shared topics require a minimum feature level (data format version).
         node.featureLevel().use(FeatureLevel.SHARED_TOPICS, /* isMember= */ true);
         try {
             for (List<SharedTopic> page : pages(changes)) {
@@ -377,6 +382,7 @@ public final class SharedTopicCoordinator {
         return state.createdMillis() > topic.createdMillis();
     }
 
+    /** Updates the copies of all other groups, a second time if group 1 has adopted topics in the first pass. */
     private void copyToAll() throws InterruptedException {
         Map<Bytes, SharedTopic> before = table.all();
         copyToEach();
@@ -403,7 +409,11 @@ public final class SharedTopicCoordinator {
         }
     }
 
-    /** @throws SynapException NO_LEADER, FEATURE_NOT_READY */
+    /**
+     * Brings one group's copies up to date, unless they are already confirmed.
+     *
+     * @throws SynapException NO_LEADER, FEATURE_NOT_READY
+     */
     private void copyTo(int group) throws InterruptedException {
         if (groups.leader(group) == null) {
             throw new SynapException(ErrorCode.NO_LEADER, "group " + group + " of the cluster has no leader");
@@ -418,17 +428,17 @@ public final class SharedTopicCoordinator {
                     ErrorCode.FEATURE_NOT_READY,
                     "group " + group + " does not have feature level " + level + "; upgrade it");
         }
-        Copies confirmedCopies = confirmed.get(group);
+        Copies confirmedCopies = confirmedCopiesByGroup.get(group);
         if (confirmedCopies != null && confirmedCopies.topics().equals(table.all())) {
             return;
         }
-        confirmed.remove(group);
+        confirmedCopiesByGroup.remove(group);
         try {
             Copies current = confirmedCopies != null ? confirmedCopies : listAndAdopt(group);
             // Skip the update if shared topics were never used, because it would raise the group's feature level (its
             // data format version).
             boolean isUnused = !store.isUsed() && current.topics().isEmpty();
-            confirmed.put(group, isUnused ? current : pushCopies(group, current));
+            confirmedCopiesByGroup.put(group, isUnused ? current : pushCopies(group, current));
         } catch (IOException | SynapException e) {
             throw new SynapException(
                     ErrorCode.NO_LEADER, "group " + group + " of the cluster does not answer: " + e.getMessage());
@@ -441,7 +451,7 @@ public final class SharedTopicCoordinator {
      */
     private Copies listAndAdopt(int group) throws IOException, InterruptedException {
         long version = store.version();
-        DataInputStream response = rpcClient.call(group, SharedTopicCopyStore.LIST, Body.NONE);
+        DataInputStream response = rpcClient.call(group, SharedTopicCopyStore.LIST_RPC, Body.NONE);
         Copies current = Copies.read(response);
         Set<Long> tombstones = SharedTopicCopyStore.readTombstones(response.readAllBytes());
         tombstones.addAll(store.tombstones());
@@ -494,7 +504,7 @@ public final class SharedTopicCoordinator {
             List<Bytes> removed =
                     page.stream().filter(name -> !desired.containsKey(name)).toList();
             version = rpcClient
-                    .call(group, SharedTopicCopyStore.UPDATE, out -> {
+                    .call(group, SharedTopicCopyStore.UPDATE_RPC, out -> {
                         out.writeLong(expected);
                         SharedTopicCopyStore.writeTopics(out, written);
                         ShardGroupRpcCodec.writeNames(out, removed);

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * 1, changes nothing.
  */
 final class SharedTopicCopyStore {
-    static final String LIST = "list shared topics";
-    static final String UPDATE = "update shared topics";
+    static final String LIST_RPC = "list shared topics";
+    static final String UPDATE_RPC = "update shared topics";
 
     /**
      * The system record whose version is the version of the copies. Its value lists the tombstones as 64-bit integers,
@@ -72,7 +72,7 @@ final class SharedTopicCopyStore {
     }
 
     void registerRpcHandlers() {
-        rpcClient.on(LIST, request -> {
+        rpcClient.on(LIST_RPC, request -> {
             Copies copies = copies();
             byte[] tombstones = encodedTombstones();
             rpcClient.awaitCommitted();
@@ -82,7 +82,7 @@ final class SharedTopicCopyStore {
                 out.write(tombstones);
             };
         });
-        rpcClient.on(UPDATE, request -> {
+        rpcClient.on(UPDATE_RPC, request -> {
             long version = update(request.readLong(), readTopics(request), ShardGroupRpcCodec.readNames(request));
             return out -> out.writeLong(version);
         });
@@ -106,8 +106,8 @@ final class SharedTopicCopyStore {
     /**
      * Decodes tombstones.
      *
-     * @param encoded the rest of a response to {@link #LIST}, after its {@link Copies}; empty if the sender's release
-     *     has no tombstones
+     * @param encoded the rest of a response to {@link #LIST_RPC}, after its {@link Copies}; empty if the sender's
+     *     release has no tombstones
      */
     static SequencedSet<Long> readTombstones(byte[] encoded) {
         SequencedSet<Long> ids = new LinkedHashSet<>();
@@ -122,6 +122,10 @@ final class SharedTopicCopyStore {
         return record == null ? new byte[0] : record.value().toArray();
     }
 
+    /**
+     * Encodes the stored tombstones plus those of the removed topics that were being deleted, keeping the most recent
+     * {@link #TOMBSTONES_MAX}.
+     */
     private Bytes tombstonesAfter(List<Bytes> removed) {
         SequencedSet<Long> ids = tombstones();
         for (Bytes name : removed) {
@@ -158,6 +162,7 @@ final class SharedTopicCopyStore {
             throws IOException, InterruptedException {
         node.featureLevel().use(FeatureLevel.SHARED_TOPICS, /* isMember= */ true);
         batch.clear();
+        // The compare-and-set comes first, so a version mismatch prevents all other writes.
         batch.add(new SystemRecordOperation.Put(Bytes.utf8(VERSION_RECORD), tombstonesAfter(removed), expectedVersion));
         for (SharedTopic topic : written) {
             batch.add(new SystemRecordOperation.Put(

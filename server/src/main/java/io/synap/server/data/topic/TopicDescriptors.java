@@ -49,7 +49,13 @@ import io.synap.protocol.command.RetrySafety;
 import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.StreamDescriptors;
 
-/** The commands and fields of topics and exclusive consumer groups. Immutable. */
+/**
+ * Declares the commands and fields of Kafka-style topics and their exclusive consumer groups, which assign each
+ * partition to one member. Each partition is a room (a stream). Immutable.
+ *
+ * <p>{@code at} adds an HTTP route, and {@code compatible} marks a route of the hivellm/synap-compatible API. ON_MEMBER
+ * means that a follower executes the command itself.
+ */
 public final class TopicDescriptors {
     // Arguments.
     public static final Field TOPIC = string("topic", "The name of the topic.");
@@ -62,7 +68,7 @@ public final class TopicDescriptors {
             map("retention_policy", ANY, "The retention in the form of the hivellm/synap-compatible API.");
     private static final Field GROUP_ID = string("group_id", "The name of the group.");
     private static final Field COMMIT_OFFSET = StreamDescriptors.OFFSET.about("The offset of the next event to read.");
-    public static final Field TO =
+    public static final Field RESET_TO =
             string("to", "Set all offsets to the start or to the end.").oneOf("earliest", "latest");
 
     // Objects, and groups of fields.
@@ -192,7 +198,7 @@ public final class TopicDescriptors {
             .at(get("/topics").compatible());
     public static final CommandSpec TOPIC_DELETE = ON_TOPIC.configure(
                     "topic.delete", "Removes a topic with its events and its groups.")
-            .returns(SUCCESS, StreamDescriptors.DELETED)
+            .returns(SUCCESS, StreamDescriptors.DELETED_NAME)
             .at(delete("/api/v1/topics/{topic}").status(204))
             .at(delete("/topics/{topic}").compatible());
     public static final CommandSpec GROUP_CREATE = ON_GROUP.configure(
@@ -258,7 +264,7 @@ public final class TopicDescriptors {
             .at(get("/api/v1/consumer-groups/{group}/offsets"))
             .at(get("/api/v1/streams/{room}/groups/{group}/offsets"));
     public static final CommandSpec GROUP_RESET = ON_GROUP.configure("group.reset", "Sets the offsets of a group.")
-            .takes(optional(PARTITION_ID, COMMIT_OFFSET, COMMIT_OFFSETS, TO))
+            .takes(optional(PARTITION_ID, COMMIT_OFFSET, COMMIT_OFFSETS, RESET_TO))
             .returns(SUCCESS, GROUP_ID, GENERATION, COMMITTED_OFFSETS)
             .at(post("/api/v1/consumer-groups/{group}/offsets/reset"))
             .at(post("/api/v1/streams/{room}/groups/{group}/offsets/reset"));
@@ -267,7 +273,7 @@ public final class TopicDescriptors {
             .returns(
                     GROUP_ID,
                     optional(TOPIC, ROOM),
-                    string("state", "Empty without members, else Stable."),
+                    string("state", "The group state: Empty if it has no members, otherwise Stable."),
                     SharedGroupDescriptors.EXCLUSIVE_GROUP,
                     SharedGroupDescriptors.LAG)
             .at(get("/api/v1/consumer-groups/{group}"))
@@ -282,7 +288,7 @@ public final class TopicDescriptors {
             .at(get("/consumer-groups").compatible());
     public static final CommandSpec GROUP_DELETE = ON_GROUP.configure(
                     "group.delete", "Removes a group with its offsets.")
-            .returns(SUCCESS, StreamDescriptors.DELETED)
+            .returns(SUCCESS, StreamDescriptors.DELETED_NAME)
             .at(delete("/api/v1/consumer-groups/{group}").status(204));
 
     private TopicDescriptors() {}

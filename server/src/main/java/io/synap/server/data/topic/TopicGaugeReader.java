@@ -59,11 +59,11 @@ final class TopicGaugeReader implements TopicGaugeSource {
     @Override
     public void groups(Consumer<Group> action) {
         long deadline = System.nanoTime() + REMOTE_NANOS_MAX;
-        Map<Bytes, Optional<PartitionStats>> current = new HashMap<>();
+        Map<Bytes, Optional<PartitionStats>> scrapeStats = new HashMap<>();
         ExclusiveGroupService groups = newTopicService()
-                .withRemoteStats(rooms -> fetchRemoteStats(rooms, deadline, current))
+                .withRemoteStats(rooms -> fetchRemoteStats(rooms, deadline, scrapeStats))
                 .groups();
-        Map<Bytes, List<@Nullable PartitionStats>> topics = new HashMap<>();
+        Map<Bytes, List<@Nullable PartitionStats>> partitionsByTopic = new HashMap<>();
         forEachName(after -> groups.names(after, PAGE_SIZE), name -> {
             ExclusiveGroupState group = groups.find(name);
             if (group != null) {
@@ -74,21 +74,28 @@ final class TopicGaugeReader implements TopicGaugeSource {
                         lag(
                                 group,
                                 group.source() == Source.TOPIC
-                                        ? topics.computeIfAbsent(group.sourceName(), _ -> groups.allPartitions(group))
+                                        ? partitionsByTopic.computeIfAbsent(
+                                                group.sourceName(), _ -> groups.allPartitions(group))
                                         : groups.allPartitions(group)),
                         group.committed()));
             }
         });
-        lastRemoteStats = current;
+        lastRemoteStats = scrapeStats;
     }
 
+    /**
+     * Fetches partition statistics from other shard groups, and falls back to those of the previous scrape.
+     *
+     * @param deadline a {@link System#nanoTime} value
+     * @param scrapeStats accumulates the results of this scrape
+     */
     private RemotePartitionStats fetchRemoteStats(
-            List<Bytes> rooms, long deadline, Map<Bytes, Optional<PartitionStats>> current) {
-        rooms.forEach(room -> current.put(room, lastRemoteStats.getOrDefault(room, Optional.empty())));
+            List<Bytes> rooms, long deadline, Map<Bytes, Optional<PartitionStats>> scrapeStats) {
+        rooms.forEach(room -> scrapeStats.put(room, lastRemoteStats.getOrDefault(room, Optional.empty())));
         long remainingNanos = deadline - System.nanoTime();
         try {
             if (remainingNanos > 0) {
-                current.putAll(RemotePartitionStats.request(node.groups(), rooms)
+                scrapeStats.putAll(RemotePartitionStats.request(node.groups(), rooms)
                         .get(remainingNanos, TimeUnit.NANOSECONDS)
                         .byRoom());
             }
@@ -97,7 +104,7 @@ final class TopicGaugeReader implements TopicGaugeSource {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        return new RemotePartitionStats(current);
+        return new RemotePartitionStats(scrapeStats);
     }
 
     /**

@@ -35,10 +35,10 @@ import java.util.Set;
  */
 final class TopicPartExecutor {
     /** The RPC that validates a creation before it begins. */
-    static final String CHECK = "check topic";
+    static final String CHECK_RPC = "check topic";
 
-    private static final String FIND = "find topic";
-    private static final String EXECUTE = "change topic parts";
+    private static final String FIND_RPC = "find topic";
+    private static final String EXECUTE_RPC = "change topic parts";
 
     private final ShardAccessor access;
     private final TopicService topics;
@@ -56,15 +56,15 @@ final class TopicPartExecutor {
     }
 
     static void registerRpcHandlers(ShardGroupRpcClient rpcClient, TopicLimits limits, SharedTopicCopyStore copies) {
-        rpcClient.onShards(FIND, (access, shardMask, in, out) -> {
+        rpcClient.onShards(FIND_RPC, (access, shardMask, in, out) -> {
             out.writeBoolean(new TopicShardLookup(access).topic(Bytes.of(in.readAllBytes())) != null);
         });
         rpcClient.onShards(
-                CHECK,
+                CHECK_RPC,
                 (access, shardMask, in, out) ->
                         new TopicPartExecutor(access, limits, shardMask).check(SharedTopic.read(in)));
         rpcClient.onShards(
-                EXECUTE,
+                EXECUTE_RPC,
                 (access, shardMask, in, out) ->
                         new TopicPartExecutor(access, limits, shardMask).handleExecute(in, out, copies.tombstones()));
     }
@@ -72,7 +72,7 @@ final class TopicPartExecutor {
     /** Returns whether the topic exists, according to the shard group that serves its name. */
     static boolean exists(ScatterGather.Shards groups, Bytes topic) throws IOException, InterruptedException {
         byte[] name = topic.toArray();
-        return groups.query(FIND, 1L << HashSlots.shardOf(name), name)
+        return groups.query(FIND_RPC, 1L << HashSlots.shardOf(name), name)
                 .getFirst()
                 .readBoolean();
     }
@@ -86,7 +86,7 @@ final class TopicPartExecutor {
         byte[] request = ShardGroupRpcCodec.encode(out -> SharedTopicCopyStore.writeTopics(out, pending));
         Map<Bytes, TopicState> stored = new HashMap<>();
         // The mask -1 selects all shards.
-        for (DataInputStream in : groups.query(EXECUTE, -1L, request)) {
+        for (DataInputStream in : groups.query(EXECUTE_RPC, -1L, request)) {
             while (in.available() > 0) {
                 Bytes name = Bytes.of(ShardGroupRpcCodec.readBytes(in));
                 stored.put(name, new TopicState(name, in.readInt(), in.readLong()));
@@ -108,6 +108,7 @@ final class TopicPartExecutor {
                         delete(topic);
                     }
                 }
+                // A local topic that is being converted to a shared one already has all its parts.
                 case SHARING -> ensureCurrent(topic);
                 case ACTIVE -> repair(topic);
             }
@@ -120,13 +121,17 @@ final class TopicPartExecutor {
         }
     }
 
+    /**
+     * Validates a creation: the names must be free, and the partitions must pass admission control. The batch is not
+     * applied.
+     */
     private void check(SharedTopic topic) {
         if (isInShards(topic.name()) && lookup.topic(topic.name()) != null) {
             throw new SynapException(ErrorCode.TOPIC_EXISTS);
         }
-        Set<Bytes> rooms = rooms(topic);
+        Set<Bytes> rooms = localPartitionRooms(topic);
         for (Bytes room : rooms) {
-            if (lookup.room(room) != null) {
+            if (lookup.roomStats(room) != null) {
                 throw TopicService.roomExists(room);
             }
             batch.add(new StreamOperation.Configure(room, Mode.CREATE, topic.settings()));
@@ -142,7 +147,7 @@ final class TopicPartExecutor {
      * becomes the partition.
      */
     private void create(SharedTopic topic) throws InterruptedException {
-        Set<Bytes> rooms = rooms(topic);
+        Set<Bytes> rooms = localPartitionRooms(topic);
         applyChange(topic, rooms.size(), () -> {
             if (isInShards(topic.name()) && lookup.lockedTopic(topic.name()) == null) {
                 batch.add(new TopicOperation.CreateTopic(topic.name(), topic.partitions()));
@@ -157,7 +162,7 @@ final class TopicPartExecutor {
     private void repair(SharedTopic topic) throws InterruptedException {
         ensureCurrent(topic);
         if ((isInShards(topic.name()) && lookup.topic(topic.name()) == null)
-                || rooms(topic).stream().anyMatch(room -> lookup.room(room) == null)) {
+                || localPartitionRooms(topic).stream().anyMatch(room -> lookup.roomStats(room) == null)) {
             create(topic);
         }
     }
@@ -172,7 +177,7 @@ final class TopicPartExecutor {
     }
 
     private void delete(SharedTopic topic) throws InterruptedException {
-        Set<Bytes> rooms = rooms(topic);
+        Set<Bytes> rooms = localPartitionRooms(topic);
         applyChange(
                 topic,
                 rooms.size()
@@ -222,7 +227,7 @@ final class TopicPartExecutor {
         }
     }
 
-    private Set<Bytes> rooms(SharedTopic topic) {
+    private Set<Bytes> localPartitionRooms(SharedTopic topic) {
         Set<Bytes> rooms = new LinkedHashSet<>(TopicService.rooms(topic.name(), topic.partitions()));
         rooms.removeIf(room -> !isInShards(room));
         return rooms;

@@ -137,14 +137,18 @@ public final class TopicService {
                     throw roomExists(room);
                 }
             }
-            ensureNotShared(topic);
+            ensureNotSharedAndDropStaleCopy(topic);
             access.batches().applyLocked(batch);
         } finally {
             access.commit();
         }
     }
 
-    /** @throws SynapException INVALID_ARGUMENT if no topic can have this name or this number of partitions */
+    /**
+     * Validates the arguments of a topic creation.
+     *
+     * @throws SynapException INVALID_ARGUMENT if no topic can have this name or this number of partitions
+     */
     public void checkTopic(Bytes topic, int partitions) {
         TopicShardLookup.checkName(topic, "a topic's name");
         if (partitions < 1 || partitions > limits.partitionsMax()) {
@@ -169,7 +173,7 @@ public final class TopicService {
      * Throws if the topic has become shared since the command began; called under the shard locks. A standalone server
      * can have leftover shared-topic metadata from a former cluster, whose removal is added to the batch.
      */
-    private void ensureNotShared(Bytes topic) {
+    private void ensureNotSharedAndDropStaleCopy(Bytes topic) {
         if (TopicShardLookup.shared(access.groups(), topic) != null) {
             throw new SynapException(ErrorCode.SHARD_MOVING);
         }
@@ -220,7 +224,7 @@ public final class TopicService {
             // A partition's room may have been deleted before; then this operation has no effect.
             rooms.forEach(room -> batch.add(new StreamOperation.Delete(room)));
             groups.forEach(group -> batch.add(new TopicOperation.DeleteGroup(group)));
-            switch (deleteLocked(kind, source, rooms, groups)) {
+            switch (lockAndDeleteIfUnchanged(kind, source, rooms, groups)) {
                 case DONE -> {
                     return true;
                 }
@@ -241,14 +245,18 @@ public final class TopicService {
         CHANGED
     }
 
-    private DeleteResult deleteLocked(Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> groups) {
+    /**
+     * Locks all served shards, and applies the prepared batch if the partitions and consumer groups are still those
+     * given.
+     */
+    private DeleteResult lockAndDeleteIfUnchanged(Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> groups) {
         long shardMask = access.batches().lockServed();
         try {
             if (kind == Source.ROOM && shards.lockedRoom(source) == null) {
                 return DeleteResult.ABSENT;
             }
             if (kind == Source.TOPIC) {
-                ensureNotShared(source);
+                ensureNotSharedAndDropStaleCopy(source);
                 TopicState topic = shards.lockedTopic(source);
                 if (topic == null) {
                     return DeleteResult.ABSENT;
@@ -292,6 +300,7 @@ public final class TopicService {
                     .topics()
                     .groupsOf(Source.TOPIC, Set.of(topic))) {
                 ExclusiveGroupState group = shards.lockedGroup(name);
+                // A group needs the reset if it has committed progress, or has members that could still commit.
                 if (group != null
                         && partition < group.partitions()
                         && (group.committed().get(partition) > 0
@@ -370,7 +379,7 @@ public final class TopicService {
         return shared == null ? shards.topic(topic) : shared.visible();
     }
 
-    /** @throws SynapException TOPIC_NOT_FOUND */
+    /** Returns an existing topic. @throws SynapException TOPIC_NOT_FOUND */
     public TopicState topic(Bytes topic) {
         TopicState state = findTopicByName(topic);
         if (state == null) {
@@ -398,7 +407,11 @@ public final class TopicService {
         return partition(topic(topic), partition);
     }
 
-    /** @throws SynapException PARTITION_NOT_FOUND, also when the partition's room was deleted */
+    /**
+     * Returns the statistics of a partition.
+     *
+     * @throws SynapException PARTITION_NOT_FOUND, also when the partition's room was deleted
+     */
     public PartitionStats partition(TopicState topic, int partition) {
         if (partition < 0 || partition >= topic.partitions()) {
             throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
@@ -415,6 +428,7 @@ public final class TopicService {
     /**
      * Adds a copy of an encoded append to the batch. A batch has at most one append per partition.
      *
+     * @param append the native address of the operation
      * @return the append's index in the result of {@link #publish}
      */
     public int addAppend(Bytes room, long append) {
@@ -478,8 +492,9 @@ public final class TopicService {
         return shards.rooms(rooms(topic.name(), topic.partitions()));
     }
 
+    /** Returns the statistics of a local room; null if it does not exist. */
     public @Nullable PartitionStats find(Bytes room) {
-        return shards.room(room);
+        return shards.roomStats(room);
     }
 
     /** The room of a topic's partition. */

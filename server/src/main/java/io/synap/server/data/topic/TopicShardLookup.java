@@ -120,7 +120,7 @@ final class TopicShardLookup {
     }
 
     @Nullable
-    PartitionStats room(Bytes room) {
+    PartitionStats roomStats(Bytes room) {
         Shard shard = access.open(loadName(room), name.length());
         try {
             return stats(shard);
@@ -129,9 +129,9 @@ final class TopicShardLookup {
         }
     }
 
-    /** @throws SynapException PARTITION_NOT_FOUND */
+    /** Returns the statistics of a partition's room. @throws SynapException PARTITION_NOT_FOUND */
     PartitionStats partition(Bytes room) {
-        PartitionStats state = room(room);
+        PartitionStats state = roomStats(room);
         if (state == null) {
             throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
         }
@@ -155,7 +155,7 @@ final class TopicShardLookup {
         List<Bytes> of(Shard shard);
     }
 
-    /** The first names of all shards in unsigned byte order. */
+    /** Merges the names that each shard lists, and returns the first {@code limit} in unsigned byte order. */
     List<Bytes> names(ShardNameLister names, int limit) {
         List<Bytes> result = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
@@ -208,7 +208,12 @@ final class TopicShardLookup {
         return lockedShard(room).streams().find(name.address(), name.length());
     }
 
-    /** @throws SynapException if the room, whose shard is locked, would reject the events of this append */
+    /**
+     * Checks an append without applying it; the room's shard must be locked.
+     *
+     * @param append the native address of the encoded operation
+     * @throws SynapException if the room would reject the events
+     */
     void ensureAccepts(Bytes room, long append) {
         Shard shard = lockedShard(room);
         // The time of a shard never goes back, and automatic ids depend on it.

@@ -59,8 +59,12 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
     /** The stored final status of the selected analysis, until it is sent. */
     private @Nullable AnalysisStatusEvent storedFinalStatus;
 
+    /** Set by the first {@link #resume}; nothing is sent before that. */
     private boolean started;
+
+    /** Prevents a duplicate: the final status of the selected analysis can arrive from both the store and the room. */
     private boolean hasSentFinalStatus;
+
     private boolean closed;
 
     /** @param id if not null, only the events of this analysis are sent */
@@ -137,7 +141,8 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
         AnalysisStatusEvent finalStatus = storedFinalStatus;
         if (finalStatus != null && sink.capacity() > 0) {
             storedFinalStatus = null;
-            send(finalStatus, null);
+            sendIfMatching(finalStatus, null);
+            // Log position 0 means that the event does not wait for an fsync.
             sink.flush(0);
         }
         if (roomSubscription != null) {
@@ -145,7 +150,7 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
         }
     }
 
-    private void send(AnalysisStatusEvent status, @Nullable String cursor) {
+    private void sendIfMatching(AnalysisStatusEvent status, @Nullable String cursor) {
         boolean matches = id != null
                 ? id.text().equals(status.analysisId()) && !hasSentFinalStatus
                 : project == null || project.equals(status.project());
@@ -190,7 +195,7 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
                         ("{" + new String(event.json(), StandardCharsets.UTF_8) + "}").getBytes(StandardCharsets.UTF_8);
                 AnalysisStatusEvent.fromJson(
                                 SnakeCaseJson.read(json, JsonNode.class).path("data"))
-                        .ifPresent(status -> AnalysisProgressSubscription.this.send(status, event.cursor()));
+                        .ifPresent(status -> AnalysisProgressSubscription.this.sendIfMatching(status, event.cursor()));
             } else if (event.type().equals("gap")) {
                 sink.send(event);
             }

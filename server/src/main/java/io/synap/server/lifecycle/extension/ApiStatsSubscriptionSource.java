@@ -42,7 +42,7 @@ public final class ApiStatsSubscriptionSource implements ExtensionSubscriptionSo
     public SubscriptionRoute subscriptionRoute() {
         String description = "The one-minute metric windows, sent whenever they change.";
         return SubscriptionRoute.events(
-                COMMAND, RequestMetricCommands.METRICS + "/stream", ARGUMENTS, description, this);
+                COMMAND, RequestMetricCommands.METRICS_PATH + "/stream", ARGUMENTS, description, this);
     }
 
     @Override

@@ -38,7 +38,11 @@ public final class ExtensionConfigMapper {
 
     private ExtensionConfigMapper() {}
 
-    /** @param roomsBytesMax the memory for rooms; 0 for no limit */
+    /**
+     * Returns one settings object per extension; extensions look them up by type.
+     *
+     * @param roomsBytesMax the memory limit for rooms (streams); 0 for no limit
+     */
     public static List<Object> of(SynapConfig serverConfig, long roomsBytesMax, Optional<Path> dataFolder) {
         return List.of(
                 logs(serverConfig, roomsBytesMax, dataFolder),

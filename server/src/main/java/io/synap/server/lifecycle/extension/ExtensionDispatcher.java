@@ -41,7 +41,10 @@ import java.util.function.Supplier;
  */
 public final class ExtensionDispatcher {
     private static final String PROJECT = "project";
+
+    /** The estimated heap overhead of one JSON node. */
     private static final int JSON_NODE_BYTES = 64;
+
     private static final Set<CommandSpec> SUBSCRIPTIONS = Set.of(
             LogSearchDescriptors.SUBSCRIBE,
             LogSearchDescriptors.UNSUBSCRIBE,
@@ -49,7 +52,7 @@ public final class ExtensionDispatcher {
             RequestMetricDescriptors.SUBSCRIBE);
 
     private final ExtensionHost host;
-    private final CompletionEventPublisher.CompletionListener reports;
+    private final CompletionEventPublisher.CompletionListener completionListener;
     private final ShardAccessor access;
     private final CommandLimits limits;
     private final PerConnectionSequencer sequencer = new PerConnectionSequencer();
@@ -62,12 +65,12 @@ public final class ExtensionDispatcher {
     /** Registers the commands that clients can call by name, as opposed to only through a REST route. */
     public ExtensionDispatcher(
             ExtensionHost host,
-            CompletionEventPublisher.CompletionListener reports,
+            CompletionEventPublisher.CompletionListener completionListener,
             ShardAccessor access,
             CommandLimits limits,
             CommandRegistry commands) {
         this.host = host;
-        this.reports = reports;
+        this.completionListener = completionListener;
         this.access = access;
         this.limits = limits;
         for (CommandSpec command : ExtensionRegistry.commands()) {
@@ -149,6 +152,7 @@ public final class ExtensionDispatcher {
             Consumer<T> respond) {
         host.ensureEnabled();
         ExtensionCaller caller = caller(command, call, arguments);
+        // Throws unless this node serves the shard with the extensions' data. The argument is a bit mask of shards.
         access.ensureServed(1L << ExtensionHost.SHARD);
         InputStream body = content.body().get();
         ExtensionHeapReservation heap = host.newHeapReservation();
@@ -159,6 +163,7 @@ public final class ExtensionDispatcher {
                     + (body instanceof ByteArrayInputStream bufferedBody ? bufferedBody.available() : 0));
         }
         ExtensionRequest request = new ExtensionRequest(arguments, content.headers(), body, caller, heap);
+        // A forwarded request is revoked when the cluster member that sent it has given up on it.
         BooleanSupplier isRevoked = call.revocationCheck();
         CompletableFuture<T> handled =
                 runInOrder(command, call, () -> host.execute(command, request, isRevoked, encode));
@@ -202,6 +207,7 @@ public final class ExtensionDispatcher {
         if (!call.supportsPush()) {
             return handler.get();
         }
+        // A long-running command queues only a no-op, and starts outside the sequencer when that has run.
         return command.waits()
                 ? sequencer
                         .submit(call.clientId(), () -> CompletableFuture.completedFuture(true))
@@ -225,7 +231,7 @@ public final class ExtensionDispatcher {
                 call.clientAddress(),
                 requester,
                 project.asText(""),
-                reports,
+                completionListener,
                 host.audit(),
                 access,
                 new AtomicBoolean());

@@ -85,7 +85,7 @@ public final class ExtensionHost implements AutoCloseable {
     private final Supplier<SynapClient> clientFactory;
     private final LogAnalysisCounters counters;
     private final ExtensionThreadPools pools;
-    private final @Nullable HttpAccessLogWriter accessRecords;
+    private final @Nullable HttpAccessLogWriter accessLogWriter;
     private final Semaphore pollerPermits = new Semaphore(ExtensionSubscriptionPoller.SUBSCRIPTIONS_MAX);
 
     /** Null if the extensions are switched off. */
@@ -96,14 +96,18 @@ public final class ExtensionHost implements AutoCloseable {
     /** Whether the node has lost write access at any time since the runtime was started. */
     private final AtomicBoolean lostWriteAccess = new AtomicBoolean();
 
-    // Written under the lock of this object.
+    // The runtime's in-process client; null until the runtime is created. Written under this object's lock.
     private volatile @Nullable SynapClient client;
     private volatile @Nullable ExtensionRuntime runtime;
+
+    /** Whether the runtime's background work is running. Written by {@link #reconcileRuntime}. */
     private volatile boolean started;
 
     private volatile boolean closed;
 
+    /** Set once this node has been a follower with extension data; never cleared. */
     private volatile boolean isStandby;
+
     private volatile AuditLog audit = AuditLog.NONE;
 
     /**
@@ -130,7 +134,7 @@ public final class ExtensionHost implements AutoCloseable {
         counters.evictions = budget::evictions;
         this.tails = enabled ? new LiveTailService(() -> analysis().store()) : null;
         ApiMonitorSettings monitor = enabled ? dependencies.get(ApiMonitorSettings.class) : null;
-        this.accessRecords = monitor != null && !monitor.paths().isEmpty()
+        this.accessLogWriter = monitor != null && !monitor.paths().isEmpty()
                 ? new HttpAccessLogWriter(this, monitor, dependencies.get(RequestIngestCounters.class), node.clock())
                 : null;
         lifecycleExecutor.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
@@ -215,6 +219,7 @@ public final class ExtensionHost implements AutoCloseable {
      */
     public ExtensionRuntime runtime() {
         ExtensionRuntime current = runtime;
+        // Skip the lock if the runtime's state already matches the node's role.
         return current != null && started == isWritable() ? current : reconcileRuntime();
     }
 
@@ -257,7 +262,7 @@ public final class ExtensionHost implements AutoCloseable {
 
     /** Null if the server does not record its own requests. */
     public @Nullable AccessRecordSink newAccessRecordSink() {
-        return accessRecords == null ? null : accessRecords.newSink();
+        return accessLogWriter == null ? null : accessLogWriter.newSink();
     }
 
     /** Returns the live tail service. Call {@link #ensureEnabled} first. */
@@ -294,6 +299,7 @@ public final class ExtensionHost implements AutoCloseable {
         return new ExtensionHeapReservation(counters, heapBytesMax);
     }
 
+    /** Returns whether a project is waiting for this command's thread pool without having any of its threads. */
     boolean isStarving(CommandSpec command) {
         return pools.isStarving(command);
     }
@@ -344,8 +350,8 @@ public final class ExtensionHost implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (accessRecords != null) {
-            accessRecords.close(HANDLER_STOP_TIMEOUT);
+        if (accessLogWriter != null) {
+            accessLogWriter.close(HANDLER_STOP_TIMEOUT);
         }
         closed = true;
         if (tails != null) {

@@ -46,7 +46,7 @@ final class ExtensionThreadPools {
     private final Pool ingest = new Pool("lines", 16, REQUESTS_MAX, "too many requests with log lines at once");
 
     private final Pool reads = new Pool("reads", 4, REQUESTS_MAX, "too many requests that read logs at once");
-    private final Pool changes = new Pool("changes", 8, REQUESTS_MAX, "too many changes of projects at once");
+    private final Pool configChanges = new Pool("changes", 8, REQUESTS_MAX, "too many changes of projects at once");
     private final Pool exportPool;
     /** The pool for commands that mostly wait for another server, such as an AI provider. */
     private final Pool slow =
@@ -58,6 +58,7 @@ final class ExtensionThreadPools {
 
     private volatile boolean closed;
 
+    /** A thread pool with a queue that shares the threads fairly among log projects. */
     private static final class Pool {
         final ThreadPoolExecutor threads;
 
@@ -104,7 +105,7 @@ final class ExtensionThreadPools {
             return command.has(CommandTrait.SLOW) ? slow : exportPool;
         }
         // Ingestion needs the WRITE permission. Writes with any other permission change the configuration.
-        return command.permission() == Permission.WRITE ? ingest : command.writes() ? changes : reads;
+        return command.permission() == Permission.WRITE ? ingest : command.writes() ? configChanges : reads;
     }
 
     /** Queues a handler without blocking. The result fails with a SynapException, unless the cause is a bug. */
@@ -138,6 +139,7 @@ final class ExtensionThreadPools {
         }
     }
 
+    /** Returns whether a project is waiting for this command's pool without having any of its threads. */
     boolean isStarving(CommandSpec command) {
         return poolOf(command).queue.isStarving();
     }
@@ -163,6 +165,10 @@ final class ExtensionThreadPools {
         }
     }
 
+    /**
+     * Converts a handler's failure to the client's error. During shutdown, an interrupted body read is reported as
+     * SHUTTING_DOWN.
+     */
     private Throwable mapFailure(Throwable failure) {
         return switch (failure) {
             case SynapException truncated
@@ -189,7 +195,7 @@ final class ExtensionThreadPools {
      */
     void close(Duration grace) {
         closed = true;
-        List<Pool> pools = List.of(ingest, changes, reads, anonymous, uploads, exportPool, slow);
+        List<Pool> pools = List.of(ingest, configChanges, reads, anonymous, uploads, exportPool, slow);
         pools.forEach(pool -> pool.threads.shutdown());
         pools.forEach(this::dispatch);
         List.of(uploads, exportPool, slow)

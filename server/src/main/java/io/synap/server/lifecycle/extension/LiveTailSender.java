@@ -86,13 +86,13 @@ final class LiveTailSender implements SubscriptionHandle {
         }
     }
 
-    /** {@code log-update}: {@code {record}}; or {@code gap}. */
-    private static final class Event extends SubscriptionEvent {
+    /** A {@code log-update} event with one record, or a {@code gap} event for missed records. */
+    private static final class UpdateEvent extends SubscriptionEvent {
         private final LiveTailSubscription.Update update;
 
         private final String project;
 
-        Event(LiveTailSubscription.Update update, Start start) {
+        UpdateEvent(LiveTailSubscription.Update update, Start start) {
             super(
                     update.json() == null ? "gap" : "log-update",
                     start.isSingleProject() ? update.cursor().text() : null);
@@ -100,6 +100,7 @@ final class LiveTailSender implements SubscriptionHandle {
             this.update = update;
         }
 
+        /** Returns the flow control credit that this event consumes. A gap consumes none. */
         @Override
         public int credit() {
             return update.json() == null ? 0 : 1;
@@ -121,7 +122,10 @@ final class LiveTailSender implements SubscriptionHandle {
     private final Start start;
     private final LiveTailSubscription tail;
     private final ArrayDeque<LiveTailSubscription.Update> pending = new ArrayDeque<>();
+
+    /** True from a request for the next updates until they arrive. */
     private boolean isFetching;
+
     private boolean closed;
 
     LiveTailSender(LiveTailService tails, SubscriptionSink sink, ShardAccessor access, Start start) {
@@ -155,7 +159,7 @@ final class LiveTailSender implements SubscriptionHandle {
         // Without capacity, the sink calls this method again when it has some.
         while (!pending.isEmpty() && sink.capacity() > 0) {
             LokiTailRequest loki = start.loki();
-            sink.send(loki == null ? new Event(pending.remove(), start) : new LokiTailEvent(loki, pending));
+            sink.send(loki == null ? new UpdateEvent(pending.remove(), start) : new LokiTailEvent(loki, pending));
         }
         if (pending.size() < before) {
             // Position 0 means that no fsync is awaited, because the tail reads only durable records.

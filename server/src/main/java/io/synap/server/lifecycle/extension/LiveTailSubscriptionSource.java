@@ -43,13 +43,14 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
     private static final CommandSpec COMMAND = LogSearchDescriptors.SUBSCRIBE;
     private static final FieldSchema ARGUMENTS = LogSearchDescriptors.TAIL_QUERY;
 
-    private static final FieldSchema ALL_QUERY = FieldSchema.of(ExtensionCommandFields.PROJECT.optional(), ARGUMENTS);
+    private static final FieldSchema ALL_PROJECTS_ARGUMENTS =
+            FieldSchema.of(ExtensionCommandFields.PROJECT.optional(), ARGUMENTS);
     private static final FieldSchema LOKI_ARGUMENTS = LokiDescriptors.LOKI_TAIL_QUERY;
 
     private final ExtensionHost host;
     private final StreamHandlerRegistry rooms;
     private final ShardAccessor access;
-    private final NativeByteString name = new NativeByteString();
+    private final NativeByteString projectNameBuffer = new NativeByteString();
 
     /** Adds its commands to the registry. */
     public LiveTailSubscriptionSource(
@@ -70,7 +71,7 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
                 SubscriptionRoute.events(
                         COMMAND,
                         "/api/v1/logs/stream",
-                        ALL_QUERY,
+                        ALL_PROJECTS_ARGUMENTS,
                         "The records of all projects that the caller may read, as they arrive.",
                         new AllProjectsSource()),
                 new LokiSource(true).route(),
@@ -80,15 +81,16 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
     @Override
     public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         host.ensureEnabled();
-        call.name(0, name, "project");
-        String project = new String(name.toArray(), StandardCharsets.UTF_8);
+        call.name(0, projectNameBuffer, "project");
+        String project = new String(projectNameBuffer.toArray(), StandardCharsets.UTF_8);
         ExtensionCaller.require(call.identity(), Permission.READ, project);
         ObjectNode filters = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
-        return open(project, filters, /* isSingleProject= */ true, sink);
+        return openProjectTail(project, filters, /* isSingleProject= */ true, sink);
     }
 
-    private SubscriptionHandle open(
+    private SubscriptionHandle openProjectTail(
             String project, ObjectNode filters, boolean isSingleProject, SubscriptionSink sink) {
+        // A cursor takes precedence over "from", which is "first", "next" (the default) or a time.
         String cursor = filters.path("cursor").asText("");
         LiveTailCursor resumed = cursor.isEmpty() ? null : LiveTailCursor.parse(cursor);
         String from = filters.path("from").asText("");
@@ -143,7 +145,7 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
                     LogRecordQuery.projects(filters)
                             .and(project -> ExtensionCaller.hasProjectPermission(identity, Permission.READ, project)),
                     from,
-                    (project, start, projectSink) -> LiveTailSubscriptionSource.this.open(
+                    (project, start, projectSink) -> LiveTailSubscriptionSource.this.openProjectTail(
                             project, filters.deepCopy().put("from", start), /* isSingleProject= */ false, projectSink));
         }
     }
@@ -190,12 +192,17 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
             if (!isProjectInPath && !call.arguments().has("project")) {
                 return LokiApi.project(call.upgradeHeader("x-scope-orgid"));
             }
-            call.name(0, name, "project");
-            return new String(name.toArray(), StandardCharsets.UTF_8);
+            call.name(0, projectNameBuffer, "project");
+            return new String(projectNameBuffer.toArray(), StandardCharsets.UTF_8);
         }
     }
 
-    /** @throws SynapException PROJECT_NOT_FOUND, INVALID_ARGUMENT */
+    /**
+     * Resolves a {@code cursor} or {@code time} argument to a position in the project's record stream. The result's
+     * {@code recovered()} tells whether all records after the cursor are still retained.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND, INVALID_ARGUMENT
+     */
     StreamHandlerRegistry.Start resolveStart(String project, ObjectNode arguments) {
         try {
             return rooms.start(LogProjectRooms.RECORDS + project, JsonObjectReader.of(arguments));

@@ -78,6 +78,9 @@ import java.util.stream.Stream;
 /**
  * The server's features, each with its commands and handlers, in the order in which Redis's {@code COMMAND} lists them.
  * Immutable.
+ *
+ * <p>Handlers are created once per event loop. Constructors that take {@code loop.registry} register their commands in
+ * it, so their result may be discarded.
  */
 @SuppressWarnings("ImmutableEnumChecker") // The command descriptors are never modified after initialization.
 public enum ServerFeature {
@@ -246,6 +249,7 @@ public enum ServerFeature {
         @Override
         void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
             ExtensionHost host = handlerDependencies.logs();
+            // STREAMS has set this field, because features are initialized in declaration order.
             StreamHandlerRegistry streams = Objects.requireNonNull(loop.streams);
             LiveTailSubscriptionSource tails =
                     new LiveTailSubscriptionSource(host, streams, loop.access, loop.registry);

@@ -37,9 +37,10 @@ final class McpLogFormatters {
             "levels confidence");
     private static final PromptFieldSelector ANALYSIS =
             new PromptFieldSelector("analysis=id status error records errors anomalies", "", "");
-    private static final PromptFieldSelector EXPLAINED =
+    private static final PromptFieldSelector EXPLANATION_SUMMARY =
             new PromptFieldSelector("answered_by truncated", "analysis model", "");
-    private static final PromptFieldSelector COMPARED = new PromptFieldSelector("total records", "compared", "");
+    private static final PromptFieldSelector CORRELATION_SUMMARY =
+            new PromptFieldSelector("total records", "compared", "");
     private static final PromptFieldSelector SUGGESTION =
             new PromptFieldSelector("id score title solution", "cause own", "reasons tags links");
     private static final PromptFieldSelector TICKET_ROW = new PromptFieldSelector(
@@ -51,8 +52,13 @@ final class McpLogFormatters {
             "created@created_ms updated@updated_ms author analysis records=evidence/records errors=evidence/errors"
                     + " from=evidence/from to=evidence/to",
             "not_copied=evidence/omitted");
-    private static final PromptFieldSelector CHANGED = new PromptFieldSelector("id status severity created", "", "");
+    private static final PromptFieldSelector CHANGED_TICKET =
+            new PromptFieldSelector("id status severity created", "", "");
 
+    /**
+     * Matches a line break, or the space between two sentences. The letter Z covers a sentence that ends with a UTC
+     * timestamp.
+     */
     private static final Pattern SENTENCE_END = Pattern.compile("\\n|(?<=[a-zZ)]\\.) (?=[A-Z(])");
 
     private McpLogFormatters() {}
@@ -123,7 +129,7 @@ final class McpLogFormatters {
 
     /** Splits the explanation into sentences, so that a long explanation is paginated instead of truncated. */
     static ObjectNode explanation(JsonNode result, McpToolInput input) {
-        ObjectNode output = selectFields(EXPLAINED, result, input);
+        ObjectNode output = selectFields(EXPLANATION_SUMMARY, result, input);
         new TextRedactor(input.redaction())
                 .apply(result.path("answer").asText())
                 .transform(SENTENCE_END::splitAsStream)
@@ -140,7 +146,7 @@ final class McpLogFormatters {
     }
 
     static ObjectNode correlations(JsonNode result, McpToolInput input) {
-        ObjectNode output = selectFields(COMPARED, result, input);
+        ObjectNode output = selectFields(CORRELATION_SUMMARY, result, input);
         if (result.path("partial").asBoolean()) {
             output.put(
                     "partial",
@@ -199,7 +205,7 @@ final class McpLogFormatters {
 
     static ObjectNode changedTicket(JsonNode result, McpToolInput input) {
         return fitToBudget(
-                selectFields(CHANGED, result, input),
+                selectFields(CHANGED_TICKET, result, input),
                 input,
                 "tickets",
                 "ticket",
@@ -219,12 +225,19 @@ final class McpLogFormatters {
         List<String> timeRangeParameters = new ArrayList<>();
         for (String name : List.of("from", "to")) {
             if (!input.text(name).isEmpty()) {
-                timeRangeParameters.addAll(List.of(name, Long.toString(McpLogTools.millis(name, input.text(name)))));
+                timeRangeParameters.addAll(
+                        List.of(name, Long.toString(McpLogTools.parseTimeMillis(name, input.text(name)))));
             }
         }
         return timeRangeParameters.isEmpty() ? List.of("last", "all") : timeRangeParameters;
     }
 
+    /**
+     * Adds a link to the web console.
+     *
+     * @param tab the tab of the project's page
+     * @param parameters alternating names and values of URL parameters
+     */
     private static ObjectNode withConsoleLink(ObjectNode output, McpToolInput input, String tab, String... parameters) {
         return output.put("link", input.serverUrl() + ConsoleLinks.path(input.text("project"), tab, parameters));
     }

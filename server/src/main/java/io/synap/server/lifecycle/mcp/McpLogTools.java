@@ -201,6 +201,7 @@ public final class McpLogTools {
                 .withFormatter(McpLogFormatters::changedTicket);
     }
 
+    /** Creates a tool that requires a project. Payload mappers added later run after {@link #normalizeArguments}. */
     private static McpTool projectTool(String name, CommandSpec command, String description) {
         return McpTool.of(name, command, description)
                 .requires("project", "From log_project_list.")
@@ -235,15 +236,21 @@ public final class McpLogTools {
      */
     private static void normalizeArguments(ObjectNode payload, McpToolInput input) {
         payload.removeIf(value -> value.isTextual() && value.textValue().isEmpty());
+        // The suffix __gte is the commands' filter syntax for "at least".
         rename(payload, "level", "level__gte");
         for (String name : List.of("from", "to")) {
             if (payload.has(name)) {
-                payload.put(name, millis(name, input.text(name)));
+                payload.put(name, parseTimeMillis(name, input.text(name)));
             }
         }
     }
 
-    static long millis(String name, String time) {
+    /**
+     * Parses a date, a timestamp or a relative time such as {@code now-2h} to epoch milliseconds.
+     *
+     * @param name the argument's name, for error messages
+     */
+    static long parseTimeMillis(String name, String time) {
         if (!time.startsWith("now")) {
             return ListQuerySchema.parseMillis(name, time.matches("\\d{4}-\\d\\d-\\d\\d") ? time + "T00:00:00Z" : time);
         }

@@ -36,10 +36,15 @@ final class OutboundHttpRequest {
 
     private final HttpMethod method;
     private final long rangeStart;
+
+    /** The maximum number of body bytes to buffer; 0 ignores the body. */
     private final int bytesMax;
+
     private final @Nullable Receiver receiver;
     private final CompletableFuture<Response> result = new CompletableFuture<>();
     private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+
+    /** The number of bytes before {@link #rangeStart} that the server has omitted or this class has discarded. */
     private long skippedBytes;
 
     /** @param receiver if not null, receives the whole response as a stream, and the result has no body */
@@ -50,6 +55,12 @@ final class OutboundHttpRequest {
         this.bytesMax = bytesMax;
     }
 
+    /**
+     * Sends the request.
+     *
+     * @param addresses the host's resolved addresses, which the caller has checked
+     * @param requestBody null for no body
+     */
     CompletableFuture<Response> start(
             Vertx vertx,
             HttpClient client,

@@ -49,15 +49,26 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     private final Call<?> call;
     private final JsonObjectReader payload;
     private final DurabilityRequirement durability;
+
+    /** Whether the call counts towards the transport's in-flight limit. */
     private final AtomicBoolean countedAsPending = new AtomicBoolean();
 
     private @Nullable EmbeddedEventLoop loop;
     private @Nullable ProtoResultEncoder out;
+
+    /** Copies a large value into the result in chunks; null for other results. */
     private @Nullable LargeProtoWriter largeValueWriter;
+
     private @Nullable SynapClientException failure;
     private boolean onHelper;
+
+    /** Set by {@link WrongLoop}, and cleared when {@link #deliver} resubmits the call. */
     private boolean needsHomeLoop;
+
+    /** Set when the handler has produced its response, which may still wait for an fsync. */
     private boolean executed;
+
+    /** Set when the result or error is final and has been queued for delivery. */
     private boolean finished;
 
     EmbeddedCall(EmbeddedTransport transport, Call<?> call, JsonObjectReader payload) {
@@ -89,7 +100,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     /** Sets the loop that executes the call. */
-    void executeOn(EmbeddedEventLoop executing) {
+    void assignLoop(EmbeddedEventLoop executing) {
         loop = executing;
     }
 
@@ -137,6 +148,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         return transport.connection().authState();
     }
 
+    /** Returns 0, the ID of all in-process clients. */
     @Override
     public long clientId() {
         return 0;
@@ -146,6 +158,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     protected void handle() {
         String command = call.command().name();
         try {
+            // The response frame has request ID 0, because an in-process call needs no correlation.
             var _ = out().begin(0);
             loop().commands().execute(this, command, null, this);
         } catch (WrongLoop e) {
@@ -224,6 +237,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         failure = null;
     }
 
+    /** Called when the call starts or stops waiting for a webhook. Its deadline is watched meanwhile. */
     @Override
     protected void setAwaitingHook(boolean waiting) {
         if (waiting) {
@@ -231,6 +245,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         }
     }
 
+    /** Holds back later calls while this call waits for its own write, just as during a wait for log capacity. */
     @Override
     protected void setAwaitingOwnWrite(boolean waiting) {
         setAwaitingLogCapacity(waiting);
@@ -252,7 +267,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         if (waiting) {
             loop().trackPending(this);
         }
-        loop().awaitsLogCapacity(waiting);
+        loop().onLogCapacityWait(waiting);
     }
 
     @Override
@@ -321,7 +336,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         return isFinished();
     }
 
-    /** The client no longer waits for the reply. */
+    /** Ends the call because the client no longer waits for the reply. */
     @Override
     protected void abandon() {
         if (!finished) {
@@ -346,8 +361,8 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     /** Fails the call after an unexpected exception. */
-    void failUnexpectedly(Throwable fault) {
-        end(SynapClientException.ofServer(ErrorCode.INTERNAL.name(), "an unexpected error: " + fault));
+    void failUnexpectedly(Throwable cause) {
+        end(SynapClientException.ofServer(ErrorCode.INTERNAL.name(), "an unexpected error: " + cause));
     }
 
     /** Fails the call because the loop has ended. Thread-safe. */
@@ -383,7 +398,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     void deliver() {
         if (needsHomeLoop) {
             needsHomeLoop = false;
-            dropOutput();
+            recycleEncoder();
             transport.home().submit(this);
         } else {
             complete();
@@ -401,12 +416,13 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         } else if (largeValueWriter == null) {
             call.answered(Frames.payload(output.array(), output.size()));
         } else {
+            // A large value spans several frames. Reading them calls answer() or failure() on this object.
             Frames.read(output.array(), 0, output.size(), this);
         }
-        dropOutput();
+        recycleEncoder();
     }
 
-    private void dropOutput() {
+    private void recycleEncoder() {
         ProtoResultEncoder output = out;
         out = null;
         // A cancelled command may still write into its output.

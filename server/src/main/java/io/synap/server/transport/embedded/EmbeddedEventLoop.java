@@ -55,12 +55,14 @@ final class EmbeddedEventLoop {
     private final ScheduledExecutorService helper;
     private final CommandExecutor commands;
     private final int subscriptionsMax;
+
+    /** The calls that could not finish immediately. {@link #sweep} checks their deadlines. */
     private final Set<EmbeddedCall> pending = new LinkedHashSet<>();
     /** Calls that wait because earlier ones wait for log capacity. */
     private final ArrayDeque<EmbeddedCall> held = new ArrayDeque<>();
 
-    private int awaitingLogCapacity;
-    private long sweepNanos;
+    private int logCapacityWaiterCount;
+    private long sweepDueNanos;
     private boolean sweepScheduled;
     private boolean closed;
 
@@ -224,11 +226,11 @@ final class EmbeddedEventLoop {
                 if (call.completesOnHelper()) {
                     deliverLater(call);
                 } else {
-                    deliver(call::deliver);
+                    runCallback(call::deliver);
                 }
                 call = next;
             }
-            subscriptions.forEach(subscription -> deliver(subscription::deliver));
+            subscriptions.forEach(subscription -> runCallback(subscription::deliver));
         } finally {
             counters[DELIVERY_DEPTH_INDEX]--;
         }
@@ -244,14 +246,14 @@ final class EmbeddedEventLoop {
      */
     private void deliverLater(EmbeddedCall call) {
         try {
-            var _ = helper.schedule(() -> deliver(call::deliver), UNWIND_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = helper.schedule(() -> runCallback(call::deliver), UNWIND_MILLIS, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException terminated) {
-            deliver(call::deliver);
+            runCallback(call::deliver);
         }
     }
 
     /** Runs an application callback. An exception is only logged, so that the remaining results are still delivered. */
-    private static void deliver(Runnable listener) {
+    private static void runCallback(Runnable listener) {
         try {
             listener.run();
         } catch (Throwable e) {
@@ -260,10 +262,10 @@ final class EmbeddedEventLoop {
     }
 
     private void run(EmbeddedCall call) {
-        call.executeOn(this);
+        call.assignLoop(this);
         if (closed || call.isFinished()) {
             call.end(call.transport().closedReason());
-        } else if (awaitingLogCapacity > 0 || !held.isEmpty()) {
+        } else if (logCapacityWaiterCount > 0 || !held.isEmpty()) {
             trackPending(call);
             held.add(call);
         } else {
@@ -281,7 +283,7 @@ final class EmbeddedEventLoop {
     }
 
     private void runHeld() {
-        while (awaitingLogCapacity == 0) {
+        while (logCapacityWaiterCount == 0) {
             EmbeddedCall next = held.poll();
             if (next == null) {
                 return;
@@ -298,9 +300,9 @@ final class EmbeddedEventLoop {
      * Called when a call starts or stops waiting for log capacity. Later calls are held meanwhile, to preserve their
      * order.
      */
-    void awaitsLogCapacity(boolean waits) {
-        awaitingLogCapacity += waits ? 1 : -1;
-        if (awaitingLogCapacity == 0 && !held.isEmpty()) {
+    void onLogCapacityWait(boolean waits) {
+        logCapacityWaiterCount += waits ? 1 : -1;
+        if (logCapacityWaiterCount == 0 && !held.isEmpty()) {
             eventLoop.execute(this::runHeld);
         }
     }
@@ -315,7 +317,7 @@ final class EmbeddedEventLoop {
 
     /** Queues a finished call for delivery. */
     void addFinished(EmbeddedCall call) {
-        remove(call);
+        untrackPending(call);
         EmbeddedCall previous = finishedTail;
         if (previous == null) {
             finishedHead = call;
@@ -325,7 +327,7 @@ final class EmbeddedEventLoop {
         finishedTail = call;
     }
 
-    void remove(EmbeddedCall call) {
+    void untrackPending(EmbeddedCall call) {
         if (!pending.isEmpty()) {
             pending.remove(call);
         }
@@ -338,9 +340,9 @@ final class EmbeddedEventLoop {
     private void scheduleSweep(long deadlineNanos) {
         long now = System.nanoTime();
         long dueNanos = now + Math.clamp(deadlineNanos - now, SWEEP_NANOS_MIN, SWEEP_NANOS_MAX);
-        if (!sweepScheduled || dueNanos - sweepNanos < 0) {
+        if (!sweepScheduled || dueNanos - sweepDueNanos < 0) {
             sweepScheduled = true;
-            sweepNanos = dueNanos;
+            sweepDueNanos = dueNanos;
             var _ = eventLoop.schedule(this::sweep, dueNanos - now, TimeUnit.NANOSECONDS);
         }
     }
@@ -348,7 +350,7 @@ final class EmbeddedEventLoop {
     /** Ends calls that have timed out or were cancelled. */
     private void sweep() {
         long now = System.nanoTime();
-        if (sweepNanos - now > 0) {
+        if (sweepDueNanos - now > 0) {
             return; // This timer was superseded by another one.
         }
         sweepScheduled = false;

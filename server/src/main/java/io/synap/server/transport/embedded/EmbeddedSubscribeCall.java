@@ -27,7 +27,7 @@ final class EmbeddedSubscribeCall extends EmbeddedCall {
      */
     @Override
     void onFinished() {
-        loop().remove(this);
+        loop().untrackPending(this);
         complete();
         if (call.isCompletedExceptionally()) {
             SynapClientException reason = call.exceptionNow() instanceof SynapClientException error

@@ -41,8 +41,10 @@ final class EmbeddedTransport implements Transport {
     private final EmbeddedConnection connection;
     private final Map<String, EmbeddedSubscription> subscriptions = new ConcurrentHashMap<>();
     private final AtomicLong subscriptionCounter = new AtomicLong();
-    private final AtomicInteger pending = new AtomicInteger();
+    private final AtomicInteger pendingCallCount = new AtomicInteger();
     private final Object capacityMonitor = new Object();
+
+    /** The reason why the transport was closed; null while it is open. */
     private final AtomicReference<@Nullable SynapClientException> closed = new AtomicReference<>();
 
     /** @param home the loop that owns this client's subscriptions */
@@ -60,8 +62,8 @@ final class EmbeddedTransport implements Transport {
             call.failed(reason.again());
             return;
         }
-        JsonObjectReader arguments = arguments(call);
-        if (arguments != null && (pending.get() < PENDING_MAX || awaitCapacity(call))) {
+        JsonObjectReader arguments = decodeArgumentsOrFail(call);
+        if (arguments != null && (pendingCallCount.get() < PENDING_MAX || awaitCapacity(call))) {
             endpoint.loop().submit(new EmbeddedCall(this, call, arguments));
         }
     }
@@ -71,7 +73,8 @@ final class EmbeddedTransport implements Transport {
         endpoint.loops().forEach(loop -> loop.execute(() -> loop.cancel(call)));
     }
 
-    private @Nullable JsonObjectReader arguments(Call<?> call) {
+    /** Decodes a call's arguments. If they are invalid, fails the call and returns null. */
+    private @Nullable JsonObjectReader decodeArgumentsOrFail(Call<?> call) {
         try {
             Arguments encoded = call.arguments();
             return ProtoFrameCodec.arguments(encoded.array(), encoded.size());
@@ -92,7 +95,7 @@ final class EmbeddedTransport implements Transport {
                 || EmbeddedEventLoop.isDelivering();
         try {
             synchronized (capacityMonitor) {
-                while (!refused && pending.get() >= PENDING_MAX && !isClosed()) {
+                while (!refused && pendingCallCount.get() >= PENDING_MAX && !isClosed()) {
                     long remainingNanos = call.deadlineNanos() - System.nanoTime();
                     refused = remainingNanos <= 0;
                     if (!refused) {
@@ -112,11 +115,11 @@ final class EmbeddedTransport implements Transport {
     }
 
     void incrementPending() {
-        pending.incrementAndGet();
+        pendingCallCount.incrementAndGet();
     }
 
     void decrementPending() {
-        if (pending.getAndDecrement() >= PENDING_MAX) {
+        if (pendingCallCount.getAndDecrement() >= PENDING_MAX) {
             synchronized (capacityMonitor) {
                 capacityMonitor.notifyAll();
             }
@@ -142,7 +145,7 @@ final class EmbeddedTransport implements Transport {
             end(subscription);
             return subscription;
         }
-        JsonObjectReader payload = arguments(call);
+        JsonObjectReader payload = decodeArgumentsOrFail(call);
         if (payload == null) {
             subscription.ended(Optional.of((SynapClientException) call.exceptionNow()));
             subscription.deliver();
@@ -157,6 +160,11 @@ final class EmbeddedTransport implements Transport {
         subscription.deliver();
     }
 
+    /**
+     * Grants a subscription flow control credit.
+     *
+     * @param replace whether the amount replaces the remaining credit instead of adding to it
+     */
     void credit(EmbeddedSubscription subscription, long amount, boolean replace) {
         home.execute(() -> connection.credit(subscription.name(), amount, replace));
     }

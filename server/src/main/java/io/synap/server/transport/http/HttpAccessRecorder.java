@@ -21,6 +21,9 @@ import java.util.Set;
  * another thread would lose more time to CPU cache misses. Confined to one event loop.
  */
 final class HttpAccessRecorder {
+    /** The HTTP status of a successful WebSocket upgrade. */
+    private static final int SWITCHING_PROTOCOLS = 101;
+
     private static final CharSequence CORRELATION_ID = HttpHeaders.createOptimized("x-correlation-id");
     private static final CharSequence CAUSATION_ID = HttpHeaders.createOptimized("x-causation-id");
 
@@ -64,10 +67,10 @@ final class HttpAccessRecorder {
             baseMillis = records.options().clock().millis();
             baseNanos = System.nanoTime();
         }
-        records.add(record(exchange, nanos, requestBytes, responseBytes));
+        records.add(toRecord(exchange, nanos, requestBytes, responseBytes));
     }
 
-    private HttpRequestRecord record(HttpServerExchange exchange, long nanos, long requestBytes, long responseBytes) {
+    private HttpRequestRecord toRecord(HttpServerExchange exchange, long nanos, long requestBytes, long responseBytes) {
         HttpRouter.Entry entry = exchange.entry;
         HttpServerRequest request = exchange.request();
         String endpoint =
@@ -75,9 +78,10 @@ final class HttpAccessRecorder {
         // The path of a public route contains a secret, and an unmatched path may be a mistyped one, so neither is
         // recorded.
         String path = entry == null || entry.route().isPublic() ? endpoint : exchange.path();
-        boolean hasResponse = request.response().headWritten() || exchange.status() == 101;
+        boolean hasResponse = request.response().headWritten() || exchange.status() == SWITCHING_PROTOCOLS;
         Traceparent traceparent = Traceparent.of(exchange.sentTraceparent());
         RequestSpan span = exchange.span();
+        // Geolocation headers are trusted only if a proxy or cluster member has reported the original sender.
         return new HttpRequestRecord(
                 baseMillis + Math.floorDiv(exchange.startNanos() - baseNanos, 1_000_000),
                 nanos / 1000,
@@ -124,9 +128,8 @@ final class HttpAccessRecorder {
         return paths.contains(path);
     }
 
-    @SuppressWarnings(
-            "ReferenceEquality") // Each CommandSpec has a single instance, and equals() would compare all its
-                                 // components.
+    @SuppressWarnings("ReferenceEquality") // Each CommandSpec has a single instance, and equals() would compare all its
+    // components.
     private boolean isExcluded(CommandSpec command) {
         for (int i = 0; i < excludedCommands.size(); i++) {
             if (excludedCommands.get(i) == command) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class HttpAuthenticator {
     private static final String BEARER = "bearer ";
     private static final String BASIC = "basic ";
-    private static final String SUBPROTOCOL = "synap.token.";
+    private static final String TOKEN_SUBPROTOCOL_PREFIX = "synap.token.";
 
     private final Authenticator authenticator;
     private final DataNode node;
@@ -50,7 +50,7 @@ final class HttpAuthenticator {
         exchange.loginAudit = null;
         CompletionStage<ClientIdentity> pending;
         try {
-            pending = identify(exchange);
+            pending = identifyOrStartLogin(exchange);
         } catch (SynapException e) {
             onFailure.accept(e);
             return;
@@ -82,7 +82,7 @@ final class HttpAuthenticator {
     }
 
     /** Sets the identity and returns null, or returns a future if a password must be verified first. */
-    private @Nullable CompletionStage<ClientIdentity> identify(HttpServerExchange exchange) {
+    private @Nullable CompletionStage<ClientIdentity> identifyOrStartLogin(HttpServerExchange exchange) {
         exchange.connection.readSender(exchange.request().headers());
         ClientIdentity guest = authenticator.guest();
         ConnectionAuthState authState = exchange.connection.authState;
@@ -172,14 +172,14 @@ final class HttpAuthenticator {
 
     /** The token among the subprotocols that a WebSocket offers; null if there is none. */
     private static @Nullable String subprotocolToken(@Nullable String protocols) {
-        if (protocols == null || !protocols.contains(SUBPROTOCOL)) {
+        if (protocols == null || !protocols.contains(TOKEN_SUBPROTOCOL_PREFIX)) {
             return null;
         }
         return Stream.of(protocols.split(",", -1))
                 .map(String::strip)
-                .filter(protocol -> protocol.startsWith(SUBPROTOCOL))
+                .filter(protocol -> protocol.startsWith(TOKEN_SUBPROTOCOL_PREFIX))
                 .findFirst()
-                .map(protocol -> protocol.substring(SUBPROTOCOL.length()))
+                .map(protocol -> protocol.substring(TOKEN_SUBPROTOCOL_PREFIX.length()))
                 .orElse(null);
     }
 

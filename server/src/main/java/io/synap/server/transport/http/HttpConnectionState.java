@@ -69,8 +69,10 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     /** The time at which the current phase began or last made progress. Timeouts are measured from it. */
     private long sinceNanos;
 
-    private long requests;
+    private long requestCount;
     private @Nullable Runnable onBodyTimeout;
+
+    /** The path template of the event stream being sent; null if there is none. */
     private @Nullable String eventStreamRoute;
 
     /** The request whose response is relayed from another server and monitored for stalls; null if there is none. */
@@ -80,7 +82,10 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     private long relayedBytes;
 
     private boolean isLongPolling;
+
+    /** Whether the client has half-closed the connection. */
     private boolean inputEnded;
+
     private boolean closing;
     private boolean fromMember;
     private boolean isForwarded;
@@ -210,10 +215,10 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     }
 
     /** Shows this connection in the client list with the identity and address of the given stream's request. */
-    final void copyClientInfo(HttpConnectionState request) {
-        sender = request.sender;
-        authState.identity(request.authState.identity());
-        eventStreamRoute = request.eventStreamRoute;
+    final void copyClientInfo(HttpConnectionState stream) {
+        sender = stream.sender;
+        authState.identity(stream.authState.identity());
+        eventStreamRoute = stream.eventStreamRoute;
     }
 
     /** Called when the client half-closes. The connection closes after the response in progress. */
@@ -227,7 +232,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     }
 
     /**
-     * Called when a response has ended.
+     * Does nothing; a subclass can override it to act when a response has ended.
      *
      * @param sent completes when the response is written to the client
      */
@@ -273,17 +278,17 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
 
     /** Called when the headers of a request have been read. */
     void onRequest(long now) {
-        requests++;
+        requestCount++;
         enter(Phase.BUSY, now);
     }
 
     final long requests() {
-        return requests;
+        return requestCount;
     }
 
     /** Called when the request with this number has its response. The next request may already have arrived. */
     final void onResponse(long number, long now) {
-        if (number == requests) {
+        if (number == requestCount) {
             enter(Phase.IDLE, now);
         }
     }
@@ -317,7 +322,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
         fields.put("user", user());
         fields.put("age", (now - openedNanos) / 1_000_000_000);
         fields.put("idle", Math.max(0, now - sinceNanos) / 1_000_000_000);
-        fields.put("requests", requests);
+        fields.put("requests", requestCount);
         String route = eventStreamRoute;
         if (route != null) {
             fields.put("events", route);

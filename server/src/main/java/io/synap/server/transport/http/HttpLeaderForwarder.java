@@ -123,7 +123,7 @@ final class HttpLeaderForwarder {
      * Opens a request with an exception handler. Without it, Vert.x logs every reset as an error, including the reset
      * of a request that opened too late.
      */
-    private Future<HttpClientRequest> request(RequestOptions options) {
+    private Future<HttpClientRequest> openRequest(RequestOptions options) {
         return client().request(options)
                 .map(request -> request.exceptionHandler(
                         failure -> LOG.debug("a request to the leader has ended early", failure)));
@@ -134,7 +134,7 @@ final class HttpLeaderForwarder {
      *
      * @param localHandler executes the request if this node has become the leader
      */
-    void forward(HttpServerExchange exchange, Consumer<HttpServerExchange> localHandler) {
+    void forwardToLeader(HttpServerExchange exchange, Consumer<HttpServerExchange> localHandler) {
         pause(exchange);
         markForwarded(exchange);
         router.findLeader(new RetryableRequest() {
@@ -166,7 +166,13 @@ final class HttpLeaderForwarder {
                     retry.run();
                 } else {
                     Runnable resend = () -> resend(exchange, ShardGroupTopology.LEADER, retry);
-                    open(exchange, leader, options(exchange, leader), HttpLeaderForwarder::pipe, retry, resend);
+                    open(
+                            exchange,
+                            leader,
+                            leaderRequestOptions(exchange, leader),
+                            HttpLeaderForwarder::streamBody,
+                            retry,
+                            resend);
                 }
             }
         });
@@ -212,7 +218,9 @@ final class HttpLeaderForwarder {
             @Override
             public void forward(Server leader, Runnable retry) {
                 if (!abandonIfClosed(exchange)) {
-                    RequestOptions options = options(exchange, leader).putHeader(HeaderNames.GROUP_HOPS, hops + "+");
+                    RequestOptions options =
+                            leaderRequestOptions(exchange, leader).putHeader(HeaderNames.GROUP_HOPS, hops + "+");
+                    // The count of hops between members restarts in the next shard group.
                     options.getHeaders().remove(HeaderNames.FORWARDED_TWICE);
                     open(
                             exchange,
@@ -227,6 +235,10 @@ final class HttpLeaderForwarder {
         return true;
     }
 
+    /**
+     * A request that waits for a leader. The router calls {@code forward}, {@code executeLocally} or
+     * {@code onLeaderTimeout}.
+     */
     private abstract class RetryableRequest implements LeaderRouter.Request {
         private int timeoutRestarts;
 
@@ -262,8 +274,8 @@ final class HttpLeaderForwarder {
                 tunnel(exchange, leader, ticket, options, retry);
             } else {
                 LeaderRouter.openWithTimeout(
-                        request(options),
-                        request -> send(
+                        openRequest(options),
+                        request -> sendAndRelay(
                                 exchange, request, leader, ticket, () -> bodySender.apply(exchange, request), resend),
                         HttpClientRequest::reset,
                         retry);
@@ -272,9 +284,10 @@ final class HttpLeaderForwarder {
         router.acquireTicket(leader, sendWithTicket, retry);
     }
 
+    /** Sends the buffered request body, or streams it if the route takes a stream. */
     private static Future<HttpClientResponse> sendBody(HttpServerExchange exchange, HttpClientRequest leaderRequest) {
         if (exchange.route().body() == CommandRoute.Body.STREAM) {
-            return pipe(exchange, leaderRequest);
+            return streamBody(exchange, leaderRequest);
         }
         leaderRequest.headers().remove(HeaderNames.CONTENT_LENGTH);
         return exchange.body().length == 0 ? leaderRequest.send() : leaderRequest.send(Buffer.buffer(exchange.body()));
@@ -346,7 +359,7 @@ final class HttpLeaderForwarder {
         responseWriter.send(exchange);
     }
 
-    private RequestOptions options(HttpServerExchange exchange, Server leader) {
+    private RequestOptions leaderRequestOptions(HttpServerExchange exchange, Server leader) {
         return EndToEndHeaders.toLeader(exchange, leader, tls.clientOptions(), responseWriter.recorder)
                 .putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange)));
     }
@@ -369,7 +382,7 @@ final class HttpLeaderForwarder {
      *
      * @param resend sends the request to the next leader
      */
-    private void send(
+    private void sendAndRelay(
             HttpServerExchange exchange,
             HttpClientRequest request,
             Server leader,
@@ -388,6 +401,7 @@ final class HttpLeaderForwarder {
             ticket.revoke();
             var _ = request.reset();
         };
+        // The router runs cancel if this leader is lost. The callback is also the request's key in the router.
         router.addInFlight(cancel, leader, ticket, AFTER_TRANSFER_MILLIS_MAX);
         // The leader sends 103 Early Hints when the request starts to long-poll.
         request.earlyHintsHandler(_ -> HttpMemberRouting.markLongPoll(exchange));
@@ -424,6 +438,7 @@ final class HttpLeaderForwarder {
                         });
     }
 
+    /** Aborts a response that has started. Otherwise resends the request if that is safe, or fails it. */
     private void onResponseLost(HttpServerExchange exchange, Throwable failure, Runnable resend) {
         if (exchange.request().response().headWritten()) {
             // The client must see that the response is incomplete.
@@ -442,7 +457,7 @@ final class HttpLeaderForwarder {
     }
 
     /** Streams the request body to the leader as it arrives. */
-    private static Future<HttpClientResponse> pipe(HttpServerExchange exchange, HttpClientRequest leaderRequest) {
+    private static Future<HttpClientResponse> streamBody(HttpServerExchange exchange, HttpClientRequest leaderRequest) {
         HttpServerRequest clientRequest = exchange.request();
         HttpConnectionCloser.sendContinue(exchange);
         if (!hasBody(clientRequest)) {
@@ -461,12 +476,16 @@ final class HttpLeaderForwarder {
         return response.future();
     }
 
-    /** Relays the leader's response. The future completes when it is written to the client. */
+    /**
+     * Relays the leader's response, and drops this node's deferred login audit event, because the leader audits the
+     * login. The future completes when the response is written to the client.
+     */
     private static Future<Void> relayResponse(HttpServerExchange exchange, HttpClientResponse leaderResponse) {
         HttpServerResponse clientResponse = exchange.request().response();
         if (clientResponse.closed()) {
             return Future.failedFuture("the client has disconnected");
         }
+        // The leader has rejected the ticket, and has not executed the request.
         if (HttpMemberSessions.isRefusal(leaderResponse)) {
             return Future.failedFuture(new SynapException(ErrorCode.NO_LEADER));
         }

@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  * /api/v1/command}, which holds a command's name and payload.
  */
 record HttpMemberRouting(DataNode node) {
+    /**
+     * Returns whether this follower serves the request itself. Only WebSocket upgrades, event streams and follower
+     * reads of directly connected clients qualify.
+     */
     boolean servesLocally(HttpServerExchange exchange) {
         if (!LeaderForwardingPolicy.servesOwnClients(node) || exchange.connection.isFromMember()) {
             return false;
@@ -134,7 +138,12 @@ record HttpMemberRouting(DataNode node) {
         return PendingReply.precedesDeduplication(code) && exchange.isRetriedByMember();
     }
 
-    /** Routes a command at execution time, because the node's role may have changed since the request was admitted. */
+    /**
+     * Routes a command at execution time, because the node's role may have changed since the request was admitted.
+     *
+     * @return FENCED to execute it here after a read fence, FORWARDED to send it to the leader, or UNROUTED if
+     *     follower routing does not apply
+     */
     RequestRoute route(HttpServerExchange exchange, CommandSpec command) {
         if (!LeaderForwardingPolicy.mustForward(node, command, exchange)
                 || !LeaderForwardingPolicy.servesOwnClients(node)) {

@@ -34,6 +34,8 @@ import org.slf4j.LoggerFactory;
  */
 final class HttpMemberSessions {
     private static final Logger LOG = LoggerFactory.getLogger(HttpMemberSessions.class);
+
+    /** The value of the epoch header with which the leader rejects a ticket or heartbeat. */
     private static final String REFUSED = "refused";
 
     private final LeaderTracker leadership;
@@ -51,7 +53,7 @@ final class HttpMemberSessions {
                 .setConnectTimeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS)
                 .setKeepAliveTimeout(LeaderRouter.HEARTBEAT_IDLE_SECONDS_MAX);
         this.client = HttpClientFactory.create(context.owner(), options, new PoolOptions());
-        leadership.sessionClient().useHttp(LeaderRouter.heartbeatsOn(context, this::send));
+        leadership.sessionClient().useHttp(LeaderRouter.heartbeatsOn(context, this::sendHeartbeat));
     }
 
     /** Whether the leader has refused a ticket or a heartbeat, and has executed nothing of that request. */
@@ -59,7 +61,8 @@ final class HttpMemberSessions {
         return REFUSED.equals(response.getHeader(HeaderNames.MEMBER_EPOCH));
     }
 
-    private Future<Long> send(Server leader, SessionHeartbeat heartbeat) {
+    /** Sends a heartbeat to the leader, and returns the session's epoch. */
+    private Future<Long> sendHeartbeat(Server leader, SessionHeartbeat heartbeat) {
         RequestOptions options =
                 MemberLinkHandshake.requestTo(leader, tls).putHeader(HeaderNames.MEMBER_HEARTBEAT, heartbeat.text());
         return client.request(options)
@@ -108,6 +111,7 @@ final class HttpMemberSessions {
      * invalid.
      */
     private boolean admit(HttpServerRequest request, String ticket) {
+        // The last argument tells whether the request has finished, which is never true for an upgraded connection.
         return ForwardedChannel.admit(
                 leadership.sessionTable(),
                 ticket,
@@ -116,6 +120,7 @@ final class HttpMemberSessions {
     }
 
     private void handleHeartbeat(HttpServerRequest request, String heartbeat) {
+        // A heartbeat connection is not tracked as a client connection.
         connections.detach(request.connection());
         Future.succeededFuture(heartbeat)
                 .map(SessionHeartbeat::parse)

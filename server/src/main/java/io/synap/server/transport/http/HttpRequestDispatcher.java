@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,15 +105,16 @@ final class HttpRequestDispatcher {
             return;
         }
         boolean mustWait = PipeliningBackpressure.mustWait(request, connection);
-        HttpServerExchange exchange = open(request, connection, out);
+        HttpServerExchange exchange = createExchange(request, connection, out);
         if (mustWait) {
-            PipeliningBackpressure.await(exchange, () -> begin(exchange), () -> responseWriter.abandon(exchange));
+            PipeliningBackpressure.await(
+                    exchange, () -> checkAndAuthenticate(exchange), () -> responseWriter.abandon(exchange));
         } else {
-            begin(exchange);
+            checkAndAuthenticate(exchange);
         }
     }
 
-    private void begin(HttpServerExchange exchange) {
+    private void checkAndAuthenticate(HttpServerExchange exchange) {
         HttpServerRequest request = exchange.request();
         out.clear();
         HttpConnectionCloser.beforeRequest(exchange);
@@ -167,7 +167,7 @@ final class HttpRequestDispatcher {
                     // the body has arrived.
                     execute(exchange);
                 } else {
-                    forwarder.forward(exchange, authFailure == null ? this::execute : this::reauthenticate);
+                    forwarder.forwardToLeader(exchange, authFailure == null ? this::execute : this::reauthenticate);
                 }
             } else if (authFailure != null) {
                 refuse(exchange, authFailure);
@@ -204,7 +204,7 @@ final class HttpRequestDispatcher {
                                 authenticator.identify(
                                         exchange,
                                         () -> execute(exchange),
-                                        _ -> forwarder.forward(exchange, this::reauthenticate));
+                                        _ -> forwarder.forwardToLeader(exchange, this::reauthenticate));
                             }
                         },
                         executor);
@@ -229,10 +229,10 @@ final class HttpRequestDispatcher {
     private void execute(HttpServerExchange exchange) {
         try {
             if (exchange.route().body() == CommandRoute.Body.NONE) {
-                run(exchange);
+                runHandler(exchange);
             } else if (exchange.route().body() == CommandRoute.Body.STREAM) {
                 exchange.body.setStream(new RequestBodyStream(exchange, limits.bodyTimeoutMillis()));
-                run(exchange);
+                runHandler(exchange);
             } else {
                 readBody(exchange, exchange.route());
             }
@@ -244,7 +244,7 @@ final class HttpRequestDispatcher {
     /** Refuses a request whose request line or headers are too long or invalid. */
     void handleInvalid(HttpServerRequest request) {
         // Uses its own buffer, because this can be called from within the handler of the previous pipelined request.
-        HttpServerExchange exchange = open(request, connections.stateOf(request), new JsonResultEncoder(256));
+        HttpServerExchange exchange = createExchange(request, connections.stateOf(request), new JsonResultEncoder(256));
         ErrorCode code = InvalidRequestClassifier.codeOf(request);
         exchange.fail(code, code.message());
         exchange.replyHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
@@ -252,7 +252,7 @@ final class HttpRequestDispatcher {
         exchange.closeConnection();
     }
 
-    private HttpServerExchange open(
+    private HttpServerExchange createExchange(
             HttpServerRequest request, HttpConnectionState connection, JsonResultEncoder output) {
         HttpServerExchange exchange = new HttpServerExchange(this, request, connection, output);
         commands.trace(exchange);
@@ -305,7 +305,8 @@ final class HttpRequestDispatcher {
         exchange.setCommand(entry.command(), entry.commandCounter());
         exchange.isWebSocketUpgrade = upgradeEntry != null;
         if (upgradeEntry != null) {
-            exchange.opensLink(ShardGroupConnector.isLink(exchange));
+            // Record whether this WebSocket is an internal link from another node of the cluster.
+            exchange.setForwardingHandshake(ShardGroupConnector.isLink(exchange));
             return true;
         }
         HttpRoute route = entry.route();
@@ -331,6 +332,7 @@ final class HttpRequestDispatcher {
      * route, but none may read the response.
      */
     private @Nullable String checkOrigin(HttpServerExchange exchange, boolean isPublic, boolean isWrite) {
+        // The cluster member that forwarded the request has already checked the origin.
         if (exchange.connection.isFromMember()) {
             return isPublic ? null : exchange.header(HeaderNames.ORIGIN);
         }
@@ -382,6 +384,7 @@ final class HttpRequestDispatcher {
             exchange.fail(ErrorCode.UPGRADE_REQUIRED, ErrorCode.UPGRADE_REQUIRED.message());
             return;
         }
+        // An OTLP/gRPC exporter has connected to the HTTP port, so point it to the gRPC port.
         if (exchange.path().startsWith("/opentelemetry.proto.")) {
             String hint = GrpcPortHint.report(exchange.connection.address());
             exchange.fail(ErrorCode.ROUTE_NOT_FOUND, hint);
@@ -453,14 +456,14 @@ final class HttpRequestDispatcher {
         exchange.connection.enter(HttpConnectionState.Phase.BUSY, System.nanoTime());
         exchange.body.setContent(body);
         if (body.length <= PARSED_INLINE_BYTES_MAX || !isReadAsJson(exchange)) {
-            run(exchange);
+            runHandler(exchange);
             return;
         }
         vertx.executeBlocking(() -> BoundedJsonParser.read(body), false)
                 .onComplete(
                         parsed -> {
                             exchange.body.setJson(parsed);
-                            run(exchange);
+                            runHandler(exchange);
                         },
                         error -> {
                             out.clear();
@@ -468,7 +471,7 @@ final class HttpRequestDispatcher {
                         });
     }
 
-    private void run(HttpServerExchange exchange) {
+    private void runHandler(HttpServerExchange exchange) {
         commands.replyScheduler().run(exchange);
     }
 
@@ -481,6 +484,8 @@ final class HttpRequestDispatcher {
      * is 0.
      */
     void send(HttpServerExchange exchange, long position) {
+        // The handler's result may first need converting: by the route's own transformation, or to the canonical field
+        // names of the REST API.
         ResultTransformingCall call = exchange.transformingCall;
         if (call != null) {
             call.finish(vertx, () -> sendWhenDurable(exchange, position));
@@ -496,7 +501,7 @@ final class HttpRequestDispatcher {
             reply(exchange);
             return;
         }
-        Runnable releaseBudget = responseWriter.prepare(exchange);
+        Runnable releaseBudget = responseWriter.detachResponse(exchange);
         commands.syncBarrier().await(position, () -> {
             releaseBudget.run();
             reply(exchange);
@@ -511,11 +516,18 @@ final class HttpRequestDispatcher {
         }
     }
 
-    /** See {@link HttpLeaderForwarder#forward(HttpServerExchange, int, Consumer)}. */
+    /**
+     * Forwards a request to the Raft group that serves the shard. Returns false if the request has reached the hop
+     * limit, or if a part of its response was sent.
+     */
     boolean forward(HttpServerExchange exchange, int shard) {
-        return forwarder.forward(exchange, shard, this::run);
+        return forwarder.forward(exchange, shard, this::runHandler);
     }
 
+    /**
+     * Creates the handle for a WebSocket upgrade. In a cluster, it keeps the client's scheme and credentials for
+     * forwarding its commands.
+     */
     ProtocolUpgrade upgrade(HttpServerExchange exchange) {
         ShardGroupConnector.ForwardedClient forwardedClient = node.leadership() == null
                 ? null

@@ -39,6 +39,9 @@ import org.slf4j.LoggerFactory;
  * the request's metrics, span and access record. Confined to one event loop.
  */
 final class HttpResponseWriter {
+    /** The HTTP status of a successful WebSocket upgrade. */
+    private static final int SWITCHING_PROTOCOLS = 101;
+
     private static final Logger LOG = LoggerFactory.getLogger(HttpResponseWriter.class);
 
     private static final Cleaner CLEANER = Cleaner.create();
@@ -60,7 +63,7 @@ final class HttpResponseWriter {
 
     private final Context context;
     private final int gzipBytesMin;
-    private final HttpRouteMetrics unrouted;
+    private final HttpRouteMetrics unmatchedRouteMetrics;
 
     /** Writes the access records; null if the server does not record its requests. */
     final @Nullable HttpAccessRecorder recorder;
@@ -73,7 +76,7 @@ final class HttpResponseWriter {
         this.recorder = records == null ? null : new HttpAccessRecorder(records);
         this.context = context;
         this.gzipBytesMin = gzipBytesMin;
-        this.unrouted = metrics.route("ANY", PendingReply.UNKNOWN);
+        this.unmatchedRouteMetrics = metrics.route("ANY", PendingReply.UNKNOWN);
     }
 
     /**
@@ -82,7 +85,7 @@ final class HttpResponseWriter {
      *
      * @return a callback that releases the response's budget; run it before sending
      */
-    Runnable prepare(HttpServerExchange exchange) {
+    Runnable detachResponse(HttpServerExchange exchange) {
         exchange.body.release();
         // Cleared because it references the parsed body.
         exchange.transformingCall = null;
@@ -127,7 +130,7 @@ final class HttpResponseWriter {
         // Compression is slower than reading, so bodies can pile up. If the heap budget is exhausted, they are sent
         // uncompressed.
         if (Gzip.shouldCompress(exchange, body.length(), gzipBytesMin)
-                && RequestHeapBudget.GLOBAL.tryReserveMore(heldBytes(body))) {
+                && RequestHeapBudget.GLOBAL.tryReserveMore(estimateHeapBytes(body))) {
             sendCompressed(exchange, body, response);
         } else {
             end(exchange, body, response);
@@ -173,13 +176,13 @@ final class HttpResponseWriter {
     }
 
     /** Estimates the heap used by a body and by the encoder from which it was copied. */
-    private static long heldBytes(Buffer body) {
+    private static long estimateHeapBytes(Buffer body) {
         return 3L * body.length();
     }
 
     private void sendCompressed(HttpServerExchange exchange, Buffer plain, HttpServerResponse response) {
         context.executeBlocking(() -> Gzip.compress(plain), false)
-                .andThen(_ -> RequestHeapBudget.GLOBAL.release(heldBytes(plain)))
+                .andThen(_ -> RequestHeapBudget.GLOBAL.release(estimateHeapBytes(plain)))
                 .onComplete(
                         compressed -> {
                             if (response.closed()) {
@@ -198,7 +201,8 @@ final class HttpResponseWriter {
 
     private void end(HttpServerExchange exchange, Buffer body, HttpServerResponse response) {
         boolean head = exchange.request().method().equals(HttpMethod.HEAD);
-        // The length must equal that of GET (RFC 9110, section 8.6). It is unknown if HEAD did not run the handler.
+        // The length must equal that of GET (RFC 9110, section 8.6). It is known only if the handler has run, as shown
+        // by a body or a resource version (ETag).
         if (head && mayHaveBody(exchange.status()) && (body.length() > 0 || exchange.version() >= 0)) {
             response.putHeader(HeaderNames.CONTENT_LENGTH, Integer.toString(body.length()));
         }
@@ -273,8 +277,9 @@ final class HttpResponseWriter {
         MultiMap headers = response.headers();
         List<CharSequence> common = commonHeaders(exchange);
         Http1ResponseEncoder encoder = exchange.connection.encoder;
+        // With HTTP/1, the encoder writes the common headers itself.
         if (encoder != null) {
-            encoder.defaults(common);
+            encoder.setDefaultHeaders(common);
         } else {
             setAll(common, headers);
         }
@@ -421,7 +426,7 @@ final class HttpResponseWriter {
             HttpRouter.Entry entry = exchange.entry;
             HttpMethod method = exchange.request().method();
             int status = exchange.status();
-            boolean replied = exchange.request().response().headWritten() || status == 101;
+            boolean replied = exchange.request().response().headWritten() || status == SWITCHING_PROTOCOLS;
             span.setCommand(exchange.commandName());
             span.setHttpAttributes(
                     HttpMethod.values().contains(method) ? method.name() : "",
@@ -432,12 +437,12 @@ final class HttpResponseWriter {
     }
 
     /** Releases the request's body, and records the audit event, access record, span and metrics. */
-    private void finish(HttpServerExchange exchange, long lastBytes) {
+    private void finish(HttpServerExchange exchange, long finalChunkBytes) {
         if (exchange.loginAudit != null) {
             exchange.loginAudit.run();
             exchange.loginAudit = null;
         }
-        long responseBytes = Math.max(0, exchange.streamedBytes) + lastBytes;
+        long responseBytes = Math.max(0, exchange.streamedBytes) + finalChunkBytes;
         long now = System.nanoTime();
         long nanos = now - exchange.startNanos();
         if (recorder != null) {
@@ -452,7 +457,7 @@ final class HttpResponseWriter {
             log(exchange, nanos);
         }
         if (entry == null) {
-            unrouted.record(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
+            unmatchedRouteMetrics.record(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
             return;
         }
         entry.counter().record(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());

@@ -152,10 +152,12 @@ public final class HttpRoute {
         return declared.body();
     }
 
+    /** Returns the API that the route belongs to, such as REST or the hivellm/synap-compatible API. */
     public ApiDialect dialect() {
         return declared.dialect();
     }
 
+    /** Returns the media types that the route produces. */
     public List<String> media() {
         return declared.mediaTypes();
     }
@@ -164,6 +166,7 @@ public final class HttpRoute {
         return declared.status();
     }
 
+    /** Returns whether the route supports conditional requests, such as {@code If-Match}. */
     public boolean conditional() {
         return declared.conditional();
     }
@@ -178,12 +181,12 @@ public final class HttpRoute {
 
     /** The handler of the route on an event loop. It first checks whether the client may execute the command. */
     RouteHandler handler(CommandExecutor commands) {
-        RouteHandler result = status() == 200 ? handler : withStatus(handler, status());
+        RouteHandler statusHandler = status() == 200 ? handler : withStatus(handler, status());
         CommandMetricsRecorder.Counter counter = commands.registry().counter(command());
         RouteHandler checked = exchange -> {
             if (gate == null || gate.test(exchange)) {
                 commands.admit(exchange, spec, counter, null);
-                result.handle(exchange);
+                statusHandler.handle(exchange);
             }
         };
         if (alternative == null) {

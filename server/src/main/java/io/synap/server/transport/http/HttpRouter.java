@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * first request. A small table in front serves the hot data routes without allocation.
  */
 final class HttpRouter {
-    private static final String API = "/api";
+    private static final String UNVERSIONED_PREFIX = "/api";
 
     /** The routes that bypass the router, which would add more than 5 % to their CPU time. */
     private static final List<String> HOT_ROUTES = List.of(
@@ -40,7 +40,7 @@ final class HttpRouter {
     private final Vertx vertx;
     private final Map<String, List<Entry>> byResource = new HashMap<>();
     private final Map<String, Router> routers = new HashMap<>();
-    private final Entry[] hot;
+    private final Entry[] hotEntries;
 
     /** The result of the last call of a router, whose handlers run before it returns. */
     private @Nullable Entry matched;
@@ -72,7 +72,7 @@ final class HttpRouter {
                     .computeIfAbsent(PathTemplate.resource(route.template()), _ -> new ArrayList<>())
                     .add(entry);
         }
-        hot = HOT_ROUTES.stream().flatMap(this::withSiblings).toArray(Entry[]::new);
+        hotEntries = HOT_ROUTES.stream().flatMap(this::withSiblings).toArray(Entry[]::new);
     }
 
     /**
@@ -116,16 +116,16 @@ final class HttpRouter {
         if (path.equals("/mcp/")) {
             return "/mcp";
         }
-        return path.startsWith(CommandRoute.PREFIX) || !path.startsWith(API + "/")
+        return path.startsWith(CommandRoute.PREFIX) || !path.startsWith(UNVERSIONED_PREFIX + "/")
                 ? path
-                : CommandRoute.PREFIX + path.substring(API.length());
+                : CommandRoute.PREFIX + path.substring(UNVERSIONED_PREFIX.length());
     }
 
     /** The route for this method at the path of a request; null if there is none. */
     @Nullable
     Entry find(HttpMethod method, HttpServerExchange exchange) {
         String path = exchange.path();
-        for (Entry entry : hot) {
+        for (Entry entry : hotEntries) {
             if (entry.route().method().equals(method) && entry.route().matches(path)) {
                 return entry;
             }

@@ -50,7 +50,7 @@ public final class HttpServerExchange extends PendingReply {
     private final String path;
     final HttpConnectionState connection;
 
-    // The request.
+    // The matched route; null before routing, or if no route matches.
     HttpRouter.@Nullable Entry entry;
     /** The sequence number of this request on its connection. */
     long requestNumber;
@@ -71,7 +71,10 @@ public final class HttpServerExchange extends PendingReply {
     /** Whether this is the retry of a deduplicated write whose first response was lost. */
     boolean isRetry;
 
-    /** Audits a failed login at the end of the request; null if there is none, or if the leader has decided. */
+    /**
+     * Audits a failed login at the end of the request; null if there is none, or if the request was forwarded and the
+     * leader audits it.
+     */
     @Nullable
     Runnable loginAudit;
 
@@ -82,7 +85,7 @@ public final class HttpServerExchange extends PendingReply {
 
     private ClientIdentity identity;
 
-    // The reply.
+    // The encoder of the response body: the event loop's shared one, or a private one after {@link #detach}.
     private JsonResultEncoder out;
     private int status = 200;
     private CharSequence contentType = HeaderNames.JSON;
@@ -98,6 +101,10 @@ public final class HttpServerExchange extends PendingReply {
     /** The request ID to echo in the command envelope; null if the request is not an envelope. */
     private @Nullable String envelopeId;
 
+    /**
+     * Set once the response must not be sent when the handler returns, because it completes later or the connection was
+     * taken over.
+     */
     boolean deferred;
 
     /** The total size of the chunks sent so far; -1 if the response is not streamed. */
@@ -106,6 +113,7 @@ public final class HttpServerExchange extends PendingReply {
     @Nullable
     LargeValueBody largeBody;
 
+    /** Rewrites the command's result before it is sent, as for an MCP tool; null for other requests. */
     @Nullable
     ResultTransformingCall transformingCall;
     /** The response body, if it was translated or copied out of the shared buffer. */
@@ -127,13 +135,17 @@ public final class HttpServerExchange extends PendingReply {
         this.out = out;
     }
 
-    // The request.
+    // Returns the request's normalized path, still percent-encoded.
 
     public String path() {
         return path;
     }
 
-    /** Decodes a variable part of the path. The result can be any bytes. */
+    /**
+     * Decodes a path variable into {@code target}. The result can be any bytes.
+     *
+     * @param parameter the index of the variable in the path template
+     */
     public void path(int parameter, NativeByteString target) {
         route().path().decode(path, parameter, target);
     }
@@ -195,7 +207,10 @@ public final class HttpServerExchange extends PendingReply {
         return body.json();
     }
 
-    /** The fields of the body. Routes of REST refuse unknown fields, and add the options of the query. */
+    /**
+     * Returns the fields of the JSON body, under the names that the handler uses. REST routes refuse unknown fields,
+     * and also accept options from the query.
+     */
     public JsonObjectReader fields() {
         JsonObjectReader fields = JsonObjectReader.of(
                 body.size() == 0 ? null : route().canonical().body(json()));
@@ -233,8 +248,6 @@ public final class HttpServerExchange extends PendingReply {
     private HttpRouter.Entry routeEntry() {
         return Objects.requireNonNull(entry, "no route");
     }
-
-    // The reply.
 
     /** Returns the encoder for the response body. */
     @Override
@@ -289,7 +302,7 @@ public final class HttpServerExchange extends PendingReply {
         }
     }
 
-    /** Sends a large value instead of what was written, see {@link LargeValueBody}. */
+    /** Streams a large stored value as the response body, instead of the content of {@link #out}. */
     public void stream(LargeValueBody large) {
         largeBody = large;
     }
@@ -310,6 +323,7 @@ public final class HttpServerExchange extends PendingReply {
      */
     public void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
         detach();
+        // Time that the request has already waited, here or on other nodes, counts towards its timeout.
         dispatcher
                 .commands()
                 .replyScheduler()
@@ -343,7 +357,7 @@ public final class HttpServerExchange extends PendingReply {
         connection.close();
     }
 
-    // The methods that the dispatcher uses.
+    // Returns the underlying Vert.x request.
 
     public HttpServerRequest request() {
         return request;
@@ -382,6 +396,7 @@ public final class HttpServerExchange extends PendingReply {
         return durability;
     }
 
+    /** Defers the response, and copies its output from the shared buffer into a private one. */
     @Override
     protected void detach() {
         if (!deferred) {
@@ -390,6 +405,7 @@ public final class HttpServerExchange extends PendingReply {
         }
     }
 
+    /** Reports to the client how many replicas have acknowledged its write. */
     @Override
     protected void addReplicaAcks(int count) {
         replyHeader(HeaderNames.REPLICAS, Integer.toString(count));
@@ -419,11 +435,16 @@ public final class HttpServerExchange extends PendingReply {
         return request.response().closed();
     }
 
+    /** Returns whether another cluster member has forwarded this request. */
     @Override
     protected boolean isFromMember() {
         return connection.isFromMember();
     }
 
+    /**
+     * Runs an action if the client disconnects. Also marks the request as a long poll, so that a half-close counts as a
+     * disconnect.
+     */
     @Override
     public void onDisconnect(Runnable action) {
         // With HTTP/2, this handler also runs after each complete response, which is not a disconnect.
@@ -435,6 +456,7 @@ public final class HttpServerExchange extends PendingReply {
         HttpMemberRouting.markLongPoll(this);
     }
 
+    /** Sends the response once the write-ahead log is durable up to this position; 0 sends it immediately. */
     @Override
     protected void send(long position) {
         dispatcher.send(this, position);
@@ -442,9 +464,11 @@ public final class HttpServerExchange extends PendingReply {
 
     @Override
     protected RequestRoute route(CommandSpec command) {
+        // Decide whether a follower executes the command itself or forwards it to the leader.
         return dispatcher.routing.route(this, command);
     }
 
+    /** Forwards the request to the Raft group that serves the shard. Returns false if it cannot be forwarded. */
     @Override
     protected boolean forward(int shard) {
         return dispatcher.forward(this, shard);
@@ -504,7 +528,7 @@ public final class HttpServerExchange extends PendingReply {
         resetStatus();
     }
 
-    /** Turns the reply into an error in the form of its route. */
+    /** Replaces the response with an error, in the format of the command envelope or of the route. */
     @Override
     protected void fail(ErrorCode code, String detail) {
         // This retry failed before deduplication, so the first attempt may have been executed. LEADER_LOST reports that

@@ -29,15 +29,21 @@ import org.jspecify.annotations.Nullable;
 /** The verticle of the HTTP server on one event loop. Confined to it. */
 final class HttpVerticle extends VerticleBase {
     private static final long SWEEP_MILLIS = 250;
+
     /** Requests that a client can send at the same time on one connection with HTTP/2. */
-    private static final int STREAMS_MAX = 100;
+    private static final int HTTP2_STREAMS_MAX = 100;
+
     /** The flow control window of one request body. It limits the throughput of distant clients. */
-    private static final int WINDOW_BYTES = 512 * 1024;
+    private static final int HTTP2_WINDOW_BYTES = 512 * 1024;
 
     private final HttpApiServer.Setup setup;
     private final int port;
     private final AtomicInteger actualPort;
+
+    /** The result of the first {@link #stop} call; null before it. */
     private @Nullable Future<?> stopped;
+
+    /** The endpoints that add their own routes, such as SSE, WebSocket and MCP. */
     private List<SubscriptionTransport> transports = List.of();
 
     HttpVerticle(HttpApiServer.Setup setup, int port, AtomicInteger actualPort) {
@@ -151,6 +157,8 @@ final class HttpVerticle extends VerticleBase {
      * connections.
      */
     private void watchLeadership(DataNode node, CommandExecutor commands) {
+        // A role change affects every shard, so watching shard 0 suffices. A leader that steps down has the role
+        // LOADING.
         node.onServingChange(0, () -> {
             if (node.role() == ReplicationRole.LOADING && LeaderForwardingPolicy.servesOwnClients(node)) {
                 context.runOnContext(_ -> {
@@ -165,10 +173,11 @@ final class HttpVerticle extends VerticleBase {
         transports.forEach(transport -> transport.sweep(now));
         LeaderTracker leadership = setup.services().node().leadership();
         if (leadership != null && leadership.links().isReloading()) {
-            // This member is reloading, and the Raft library (Ratis) takes seconds to close. Subscribers are
-            // disconnected first, so that they can use another member meanwhile.
+            // This member is restarting to reload its data, and the Raft library (Ratis) takes seconds to close.
+            // Subscribers are disconnected first, so that they can use another member meanwhile.
             var _ = stop();
         } else if (leadership != null && leadership.links().isCutOff()) {
+            // This member has lost the leader or lags far behind it, so its subscribers would get stale data.
             transports.forEach(SubscriptionTransport::cutOff);
         }
     }
@@ -190,11 +199,11 @@ final class HttpVerticle extends VerticleBase {
         // upstream servers.
         options.setAlpnVersions(List.of(HttpVersion.HTTP_2, HttpVersion.HTTP_1_1, HttpVersion.HTTP_1_0));
         options.setInitialSettings(new Http2Settings()
-                .setMaxConcurrentStreams(STREAMS_MAX)
-                .setInitialWindowSize(WINDOW_BYTES)
+                .setMaxConcurrentStreams(HTTP2_STREAMS_MAX)
+                .setInitialWindowSize(HTTP2_WINDOW_BYTES)
                 // Twice the limits, so that InvalidRequestClassifier can refuse a request before Netty does.
                 .setMaxHeaderListSize(2L * (limits.headerBytesMax() + limits.uriBytesMax())));
-        options.setHttp2ConnectionWindowSize(2 * WINDOW_BYTES);
+        options.setHttp2ConnectionWindowSize(2 * HTTP2_WINDOW_BYTES);
         // Limits the time from the end of the handshake to the client's first frame. HttpConnectionTracker enforces the
         // later timeouts.
         options.setWriteIdleTimeout((int) limits.headerTimeoutMillis());

@@ -63,7 +63,7 @@ public final class ProtocolUpgrade {
         return authState;
     }
 
-    /** Returns the client's hook session; null on a server without namespaces and hooks. */
+    /** Returns the client's hook session; null if the server has neither hooks nor namespace policies. */
     public @Nullable HookSession hookSession() {
         return hookSession;
     }
@@ -137,12 +137,13 @@ public final class ProtocolUpgrade {
     public void complete(
             HttpServerExchange exchange, ChannelHandler handler, byte[] handshakeResponse, ClientListEntry listEntry) {
         ChannelPipeline pipeline = pipeline(exchange);
-        List<ChannelHandler> others = new ArrayList<>(pipeline.toMap().values());
-        others.remove(handler);
-        others.removeIf(SslHandler.class::isInstance);
-        Collections.reverse(others);
-        ChannelHandler decoder = others.removeLast();
-        others.forEach(pipeline::remove);
+        List<ChannelHandler> httpHandlers = new ArrayList<>(pipeline.toMap().values());
+        httpHandlers.remove(handler);
+        httpHandlers.removeIf(SslHandler.class::isInstance);
+        Collections.reverse(httpHandlers);
+        // The HTTP decoder is first in the pipeline, and therefore last in the reversed list.
+        ChannelHandler decoder = httpHandlers.removeLast();
+        httpHandlers.forEach(pipeline::remove);
         ChannelHandlerContext context = pipeline.context(handler);
         var _ = context.writeAndFlush(Unpooled.wrappedBuffer(handshakeResponse), context.voidPromise());
         connections.upgraded(exchange.connection, listEntry);

@@ -74,6 +74,8 @@ final class RequestBodyReader {
 
     private byte[] content = EMPTY;
     private int size;
+
+    /** The size of the buffer, which is charged to both the event loop's and the process-wide budget. */
     private long reservedBytes;
     /** The memory that the parsed JSON takes. */
     private long parsedBytes;
@@ -81,6 +83,10 @@ final class RequestBodyReader {
     /** The memory reserved for JSON that is embedded in the body's strings. */
     private long embeddedBytes;
 
+    /**
+     * Set when the body's memory is returned, after a refusal, a disconnect or the response. Further chunks are
+     * discarded.
+     */
     private boolean released;
 
     RequestBodyReader(
@@ -102,7 +108,7 @@ final class RequestBodyReader {
 
     void start() {
         request.exceptionHandler(this::onFailure);
-        request.endHandler(ended -> finish());
+        request.endHandler(ended -> onBodyEnd());
         request.handler(this::onChunk);
         String contentLength = request.getHeader(HeaderNames.CONTENT_LENGTH);
         if (contentLength != null) {
@@ -180,6 +186,7 @@ final class RequestBodyReader {
         }
     }
 
+    /** Reserves bytes in both budgets, or refuses the request and returns false. */
     private boolean reserve(long bytes) {
         if (!loopBudget.tryReserve(bytes)) {
             refuse(LimitHitCounter.ARRIVING_BODIES.recordRefusal(
@@ -202,19 +209,19 @@ final class RequestBodyReader {
     }
 
     /** Called at the end of the body. Reserves heap for parsing it, and waits if other requests hold that memory. */
-    private void finish() {
+    private void onBodyEnd() {
         if (released) {
             exchange.closeConnection();
             return;
         }
         long needed = jsonEstimate == null ? 0 : jsonEstimate.bytes();
         if (heapBudget.tryReserveForParsing(needed, reservedBytes)) {
-            onAdmitted(needed);
+            onParseMemoryReserved(needed);
             return;
         }
         heapBudget.await(needed, reservedBytes, loopBudget.timers, loopBudget.loop, refusal -> {
             if (refusal == null) {
-                onAdmitted(needed);
+                onParseMemoryReserved(needed);
             } else if (!released) {
                 refuse(refusal);
                 exchange.closeConnection();
@@ -222,7 +229,7 @@ final class RequestBodyReader {
         });
     }
 
-    private void onAdmitted(long bytes) {
+    private void onParseMemoryReserved(long bytes) {
         if (released) {
             heapBudget.release(bytes);
             return;
@@ -231,7 +238,12 @@ final class RequestBodyReader {
         onComplete.accept(size == content.length ? content : Arrays.copyOf(content, size));
     }
 
-    /** See {@link ResultTransformingCall#reserveEmbeddedJson}. */
+    /**
+     * Raises the heap reservation for parsing JSON that is embedded in the body's strings.
+     *
+     * @param bytes the total that is needed, not an increment
+     * @throws SynapException if the request has ended or the heap budget does not suffice
+     */
     void reserveEmbedded(long bytes) {
         if (bytes <= embeddedBytes) {
             return;

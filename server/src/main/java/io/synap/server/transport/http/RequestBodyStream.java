@@ -27,14 +27,22 @@ final class RequestBodyStream extends InputStream {
     private final HttpServerRequest request;
     private final long stallMillis;
 
-    // Guarded by this.
+    // The chunks that the reader has not consumed. Guarded by this, like the following fields.
     private final Queue<Buffer> chunks = new ArrayDeque<>();
+
+    /** The read position in the first chunk. */
     private int position;
+
     private long queuedBytes;
     private long receivedBytes;
+
+    /** Whether reading from the client is paused: before the first read, and while the queue is too full. */
     private boolean paused = true;
+
     private boolean ended;
     private boolean released;
+
+    /** The reason why the body cannot be read; null if there is none. */
     private @Nullable String failure;
 
     /**

@@ -57,6 +57,7 @@ public final class ShardGroupConnector {
          * names no mode.
          */
         LEGACY,
+        /** A node of another shard group whose link survives a failover. */
         GROUP,
         /** A node of the same group, whose requests the leader forwards to other groups. */
         MEMBER;
@@ -125,10 +126,12 @@ public final class ShardGroupConnector {
         target.headers().forEach(options::putHeader);
         options.putHeader(HeaderNames.LINK_MODE, mode.name());
         HookSession hookSession = upgrade.hookSession();
-        CharSequence hooks = hookSession == null ? HeaderNames.TRUE : hookSession.toForwardingHeader();
-        boolean sendsHooksAsMessage =
-                hooks.length() > HOOK_HEADER_CHARS_MAX && mode == Mode.MEMBER && target.equals(Target.COMMANDS);
-        options.putHeader(HeaderNames.LINK, sendsHooksAsMessage ? HookSession.EMPTY_HEADER : hooks);
+        // The header value "true" marks a link without a hook session.
+        CharSequence encodedHookSession = hookSession == null ? HeaderNames.TRUE : hookSession.toForwardingHeader();
+        boolean sendsHooksAsMessage = encodedHookSession.length() > HOOK_HEADER_CHARS_MAX
+                && mode == Mode.MEMBER
+                && target.equals(Target.COMMANDS);
+        options.putHeader(HeaderNames.LINK, sendsHooksAsMessage ? HookSession.EMPTY_HEADER : encodedHookSession);
         options.putHeader(HeaderNames.MEMBER, leader.token());
         EndToEndHeaders.putTicket(options, ticket);
         options.putHeader(HeaderNames.FORWARDED_FOR, upgrade.authState().host());
@@ -141,7 +144,7 @@ public final class ShardGroupConnector {
         }
         return client().connect(options).map(socket -> {
             if (sendsHooksAsMessage) {
-                var _ = socket.writeTextMessage(HOOK_SESSION_MARK + hooks.toString());
+                var _ = socket.writeTextMessage(HOOK_SESSION_MARK + encodedHookSession.toString());
             }
             return socket;
         });

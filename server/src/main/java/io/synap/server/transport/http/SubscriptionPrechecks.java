@@ -55,7 +55,7 @@ public final class SubscriptionPrechecks {
             return;
         }
         if (exchange.hookSession() == null) {
-            exchange.hookSession(HookSession.of(
+            exchange.setHookSession(HookSession.of(
                     hookClient,
                     "sse",
                     exchange.clientAddress(),

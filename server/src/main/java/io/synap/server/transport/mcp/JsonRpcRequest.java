@@ -25,14 +25,14 @@ import org.jspecify.annotations.Nullable;
  * @param server the server's name and version
  */
 record JsonRpcRequest(JsonNode id, String method, JsonNode params, boolean stateless, JsonNode server) {
-    static final String STATELESS = "2026-07-28";
+    static final String STATELESS_REVISION = "2026-07-28";
 
     /** The supported MCP revisions, newest first. */
-    static final List<String> REVISIONS = List.of(STATELESS, "2025-11-25", "2025-06-18", "2025-03-26");
+    static final List<String> REVISIONS = List.of(STATELESS_REVISION, "2025-11-25", "2025-06-18", "2025-03-26");
 
-    static final List<String> WITH_HANDSHAKE = REVISIONS.subList(1, REVISIONS.size());
+    static final List<String> HANDSHAKE_REVISIONS = REVISIONS.subList(1, REVISIONS.size());
 
-    private static final String META = "io.modelcontextprotocol/";
+    private static final String META_KEY_PREFIX = "io.modelcontextprotocol/";
     private static final String VERSION_HEADER = "MCP-Protocol-Version";
     private static final String ENCODED_START = "=?base64?";
     private static final String ENCODED_END = "?=";
@@ -70,10 +70,11 @@ record JsonRpcRequest(JsonNode id, String method, JsonNode params, boolean state
         String method = message.path("method").textValue();
         String headerVersion = headers.apply(VERSION_HEADER);
         JsonNode meta = params.path("_meta");
-        JsonNode metaVersion = meta.path(META + "protocolVersion");
-        boolean stateless = STATELESS.equals(headerVersion)
+        JsonNode metaVersion = meta.path(META_KEY_PREFIX + "protocolVersion");
+        // An unknown revision in _meta also counts as stateless, so that checkStateless rejects it.
+        boolean stateless = STATELESS_REVISION.equals(headerVersion)
                 || method.equals("server/discover")
-                || !(metaVersion.isMissingNode() || WITH_HANDSHAKE.contains(metaVersion.asText()));
+                || !(metaVersion.isMissingNode() || HANDSHAKE_REVISIONS.contains(metaVersion.asText()));
         JsonRpcRequest request = new JsonRpcRequest(idOf(message), method, params, stateless, server);
         if (stateless && !request.isNotification()) {
             request.checkStateless(meta, headers);
@@ -84,12 +85,14 @@ record JsonRpcRequest(JsonNode id, String method, JsonNode params, boolean state
     }
 
     private void checkStateless(JsonNode meta, Function<String, @Nullable String> headers) {
-        JsonNode version = meta.path(META + "protocolVersion");
-        if (!version.isTextual() || !meta.path(META + "clientCapabilities").isObject()) {
+        JsonNode version = meta.path(META_KEY_PREFIX + "protocolVersion");
+        if (!version.isTextual()
+                || !meta.path(META_KEY_PREFIX + "clientCapabilities").isObject()) {
             throw new JsonRpcException(
                     400,
                     INVALID_PARAMS,
-                    "params._meta needs " + META + "protocolVersion and " + META + "clientCapabilities");
+                    "params._meta needs " + META_KEY_PREFIX + "protocolVersion and " + META_KEY_PREFIX
+                            + "clientCapabilities");
         }
         requireHeader(VERSION_HEADER, headers.apply(VERSION_HEADER), version.textValue());
         if (!REVISIONS.contains(version.textValue())) {
@@ -171,7 +174,9 @@ record JsonRpcRequest(JsonNode id, String method, JsonNode params, boolean state
 
     byte[] response(ObjectNode result) {
         if (stateless) {
-            result.put("resultType", "complete").withObjectProperty("_meta").set(META + "serverInfo", server);
+            result.put("resultType", "complete")
+                    .withObjectProperty("_meta")
+                    .set(META_KEY_PREFIX + "serverInfo", server);
         }
         ObjectNode response = JsonNodeFactory.instance.objectNode().put("jsonrpc", "2.0");
         response.set("id", id);

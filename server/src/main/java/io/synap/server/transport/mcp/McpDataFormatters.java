@@ -70,7 +70,12 @@ final class McpDataFormatters {
                 : value(message, "payload", input, "Before queue_ack, call queue_get_message with this message_id and");
     }
 
-    /** Formats a key, message or event with its value. The value gets at least a third of the budget. */
+    /**
+     * Formats a key, message or event with its value. The value gets at least a third of the budget.
+     *
+     * @param field the result field that holds the value
+     * @param continuationHint the start of the sentence that tells the model how to fetch the next chunk
+     */
     static ObjectNode value(JsonNode result, String field, McpToolInput input, String continuationHint) {
         McpValueChunk chunk = new McpValueChunk((ObjectNode) result, field, input);
         ObjectNode metadata = input.fitToBudget(
@@ -119,6 +124,10 @@ final class McpDataFormatters {
         return page.json().put("next_from", next).put("more", "Repeat the call with from " + next + " for the rest.");
     }
 
+    /**
+     * Returns as many rows as fit the token budget, with the console link. The result's {@code isWhole()} tells whether
+     * all rows fit.
+     */
     private static TokenBudget fitPage(String name, JsonNode rows, String cursor, McpToolInput input) {
         ObjectNode result = JsonNodeFactory.instance.objectNode();
         // A row with an "encoding" field is the encoded form of a binary name, so all its fields are kept.

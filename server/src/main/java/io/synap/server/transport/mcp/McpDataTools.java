@@ -19,15 +19,15 @@ import java.util.stream.Stream;
  * detail level that limits the rows and tokens of its result. Immutable.
  */
 final class McpDataTools {
-    private static final String OFFSET = "The first byte to return, from next_offset.";
-    private static final String TEXT = "Text, which can be JSON.";
-    private static final String BYTES = "Binary data, instead of the text.";
-    private static final String RECEIPT = "From queue_receive.";
-    private static final String REPEAT = "Repeat the call with";
+    private static final String OFFSET_DESCRIPTION = "The first byte to return, from next_offset.";
+    private static final String TEXT_DESCRIPTION = "Text, which can be JSON.";
+    private static final String BASE64_DESCRIPTION = "Binary data, instead of the text.";
+    private static final String RECEIPT_DESCRIPTION = "From queue_receive.";
+    private static final String CONTINUATION_HINT = "Repeat the call with";
 
     private static final McpTool KEY_GET = keyTool(
                     "key_get", "kv.get", "Returns the value and the version of a key. A long value comes in parts.")
-            .accepts(integer("offset", OFFSET))
+            .accepts(integer("offset", OFFSET_DESCRIPTION))
             .withPayloadMapper((payload, _) -> payload.put("version", true))
             .withFormatter(McpDataFormatters::key);
 
@@ -74,8 +74,8 @@ final class McpDataTools {
                                 "kv.set",
                                 "Sets a key, and replaces its value and its expiry if it exists. The result's written"
                                         + " is false if nx has found the key.")
-                        .accepts("value", TEXT)
-                        .accepts("value_base64", BYTES)
+                        .accepts("value", TEXT_DESCRIPTION)
+                        .accepts("value_base64", BASE64_DESCRIPTION)
                         .accepts("ttl", "Seconds until the key expires. By default it never does.")
                         .accepts("nx", "Sets the key only if it does not exist.")
                         .accepts("if_version", "Sets the key only if it has this version, from key_get.")
@@ -108,16 +108,17 @@ final class McpDataTools {
                                 "queue.peek",
                                 "Returns one message without receiving it. A long payload comes in parts.")
                         .requires("message_id", "From queue_messages or queue_receive.")
-                        .accepts(integer("offset", OFFSET))
-                        .withFormatter((result, input) -> McpDataFormatters.value(result, "payload", input, REPEAT)),
+                        .accepts(integer("offset", OFFSET_DESCRIPTION))
+                        .withFormatter((result, input) ->
+                                McpDataFormatters.value(result, "payload", input, CONTINUATION_HINT)),
                 queueTool("queue_publish", "queue.publish", "Adds a message to a queue.")
-                        .accepts("payload", TEXT)
-                        .accepts("payload_base64", BYTES)
+                        .accepts("payload", TEXT_DESCRIPTION)
+                        .accepts("payload_base64", BASE64_DESCRIPTION)
                         .accepts("priority", "From 0 to 9. A higher one is delivered first.")
                         .accepts("delay_ms", "Milliseconds until the message can be received.")
                         .accepts("dedup_id", "A second message with this id is dropped, so that a retry is safe.")
                         .withPayloadMapper((payload, _) -> dropUnused(payload, "payload", "payload_base64"))
-                        .withPayloadMapper((payload, _) -> asText(payload)));
+                        .withPayloadMapper((payload, _) -> stringifyArrayPayload(payload)));
     }
 
     private static List<McpTool> deliveries() {
@@ -133,13 +134,13 @@ final class McpDataTools {
                         .withPayloadMapper((payload, _) -> payload.put("consumer", "mcp"))
                         .withFormatter(McpDataFormatters::delivery),
                 queueTool("queue_ack", "queue.ack", "Acknowledges a received message, which removes it from the queue.")
-                        .requires("receipt", RECEIPT)
+                        .requires("receipt", RECEIPT_DESCRIPTION)
                         .withHints(DESTRUCTIVE, IDEMPOTENT),
                 queueTool(
                                 "queue_release",
                                 "queue.nack",
                                 "Returns a received message to the queue. The delivery does not count as an attempt.")
-                        .requires("receipt", RECEIPT)
+                        .requires("receipt", RECEIPT_DESCRIPTION)
                         .withPayloadMapper((payload, _) -> payload.put("release", true))
                         .withHints(IDEMPOTENT));
     }
@@ -159,9 +160,10 @@ final class McpDataTools {
                 ROOM_READ,
                 roomTool("room_get_event", "stream.get", "Returns one event. Long data comes in parts.")
                         .requires(integer("event_offset", "The offset of the event in its room, from room_read."))
-                        .accepts(integer("offset", OFFSET))
+                        .accepts(integer("offset", OFFSET_DESCRIPTION))
                         .withPayloadMapper((payload, _) -> payload.set("offset", payload.remove("event_offset")))
-                        .withFormatter((result, input) -> McpDataFormatters.value(result, "data", input, REPEAT)),
+                        .withFormatter(
+                                (result, input) -> McpDataFormatters.value(result, "data", input, CONTINUATION_HINT)),
                 roomTool("room_publish", "stream.publish", "Appends an event to a room.")
                         .requires("event", "The type of the event, such as order.created.")
                         .accepts(map("data", ANY, "The data of the event."))
@@ -197,6 +199,11 @@ final class McpDataTools {
                 .withFormatter(McpDataFormatters::outcome);
     }
 
+    /**
+     * Adds the arguments {@code limit} and {@code cursor}.
+     *
+     * @param rowLimitFactor multiplies the tier's row limit; 2 if the rows are only names
+     */
     private static McpTool paged(McpTool tool, int rowLimitFactor) {
         return withLimit(tool, rowLimitFactor).accepts("cursor", "The previous cursor.");
     }
@@ -233,7 +240,7 @@ final class McpDataTools {
     }
 
     /** Sends an array payload as JSON text, because the command would read an array of small numbers as bytes. */
-    private static void asText(ObjectNode payload) {
+    private static void stringifyArrayPayload(ObjectNode payload) {
         if (payload.path("payload").isArray()) {
             payload.put("payload", payload.path("payload").toString());
         }

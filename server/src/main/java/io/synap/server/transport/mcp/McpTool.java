@@ -35,11 +35,11 @@ public record McpTool(
 
     /** A tool annotation, for clients to check before a model's call. */
     public enum Hint {
-        /** It can overwrite or remove data. */
+        /** The tool can overwrite or remove data. */
         DESTRUCTIVE,
         /** A second call with the same arguments changes nothing more. */
         IDEMPOTENT,
-        /** It can send data to another system, such as a provider of a model. */
+        /** The tool can send data to another system, such as an AI provider. */
         OPEN_WORLD
     }
 
@@ -61,7 +61,7 @@ public record McpTool(
 
     /** Requires an argument of the command, with its type and its choices. The description is written for a model. */
     public McpTool requires(String argument, String argumentDescription) {
-        return requires(declared(argument, argumentDescription));
+        return requires(commandArgument(argument, argumentDescription));
     }
 
     /** Requires an argument that the command does not declare in this form. See {@link McpToolArgument} for the types. */
@@ -76,14 +76,14 @@ public record McpTool(
 
     /** Like {@link #requires(String, String)}, for an optional argument. */
     public McpTool accepts(String argument, String argumentDescription) {
-        return accepts(declared(argument, argumentDescription));
+        return accepts(commandArgument(argument, argumentDescription));
     }
 
     public McpTool accepts(Field field) {
         return requires(field.optional());
     }
 
-    private Field declared(String argument, String argumentDescription) {
+    private Field commandArgument(String argument, String argumentDescription) {
         for (Field field : command.arguments("").fields()) {
             if (field.name().equals(argument)) {
                 return Field.field(argument, field.type(), argumentDescription);

@@ -113,7 +113,7 @@ record McpToolArgument(String name, String type, boolean required, String descri
     /** The JSON in a string; the string itself if it has none. */
     private static JsonNode parseEmbeddedJson(JsonNode text) {
         try {
-            return McpToolCall.RESULTS
+            return McpToolCall.RESULT_PARSER
                     .reader()
                     .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .readTree(text.textValue());

@@ -29,14 +29,14 @@ import java.util.stream.Collectors;
  * of the requested detail level (tier). Confined to its event loop, except for {@link #rewrite}.
  */
 final class McpToolCall extends ResultTransformingCall {
-    private static final String META = "io.synap/";
+    private static final String META_KEY_PREFIX = "io.synap/";
     private static final int ERROR_TOKENS_MAX = 500;
 
     /** The page size limit. It exceeds what any tier can show without truncating rows. */
     private static final int PAGE_BYTES_MAX = 256 * 1024;
 
     /** The parser of results. It accepts any value that clients can store, and preserves the digits of numbers. */
-    static final ObjectMapper RESULTS = JsonMapper.builder(JsonFactory.builder()
+    static final ObjectMapper RESULT_PARSER = JsonMapper.builder(JsonFactory.builder()
                     .streamReadConstraints(StreamReadConstraints.builder()
                             .maxNameLength(Integer.MAX_VALUE)
                             .maxStringLength(Integer.MAX_VALUE)
@@ -92,6 +92,7 @@ final class McpToolCall extends ResultTransformingCall {
     private ObjectNode validate(JsonNode rawArguments) {
         JsonObjectReader.of(rawArguments)
                 .allowOnly(tool.arguments().stream().map(McpToolArgument::name).collect(Collectors.toSet()));
+        // Reserve heap for parsing the arguments that were sent as JSON inside a string.
         reserveEmbeddedJson(tool.arguments().stream()
                 .mapToLong(argument -> argument.embeddedJsonBytes(rawArguments.path(argument.name())))
                 .sum());
@@ -126,6 +127,7 @@ final class McpToolCall extends ResultTransformingCall {
             int count = Math.min(length - from, McpValueChunk.bytesMax(input.tier()));
             NativeByteString part = new NativeByteString();
             body.value().copy(from, count, part.reserve(count));
+            // The frame writes the result's other fields before and after the value.
             body.frame().before(out(), /* text= */ false);
             out().base64(part.toArray()).name(McpValueChunk.WHOLE_LENGTH).number(length);
             body.frame().after(out(), /* text= */ false);
@@ -134,6 +136,7 @@ final class McpToolCall extends ResultTransformingCall {
         }
     }
 
+    /** Converts the command's JSON result to the JSON-RPC response. Runs on a worker thread. */
     @Override
     protected byte[] rewrite(byte[] result) {
         ObjectNode formatted = tool.formatter().apply(parse(result), input);
@@ -151,7 +154,7 @@ final class McpToolCall extends ResultTransformingCall {
 
     private static JsonNode parse(byte[] result) {
         try {
-            return RESULTS.readTree(result);
+            return RESULT_PARSER.readTree(result);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -196,9 +199,9 @@ final class McpToolCall extends ResultTransformingCall {
             result.put("isError", failed);
         }
         result.putObject("_meta")
-                .put(META + "tokens", recordTokens(text, failed))
-                .put(META + "tier", input.tier().text())
-                .put(META + "budget", input.tier().tokensMax());
+                .put(META_KEY_PREFIX + "tokens", recordTokens(text, failed))
+                .put(META_KEY_PREFIX + "tier", input.tier().text())
+                .put(META_KEY_PREFIX + "budget", input.tier().tokensMax());
         return request.response(result);
     }
 

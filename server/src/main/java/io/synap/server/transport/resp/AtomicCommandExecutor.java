@@ -48,9 +48,9 @@ public final class AtomicCommandExecutor {
     private final ShardAccessor access;
     private final RespReplyEncoder reply;
     /** One context per nesting level, because a transaction can contain a script. */
-    private final List<RespCommandContext> calls = new ArrayList<>();
+    private final List<RespCommandContext> contextsByDepth = new ArrayList<>();
 
-    private final NativeBuffer captured = NativeBuffer.uncounted(1024);
+    private final NativeBuffer capturedReply = NativeBuffer.uncounted(1024);
     private int depth;
     private int capturedLength;
     private boolean isCapturing;
@@ -75,11 +75,11 @@ public final class AtomicCommandExecutor {
 
     /**
      * Executes a command and appends its reply, which can be an error. The client's permissions are checked; quotas and
-     * pauses apply only to the enclosing command.
+     * CLIENT PAUSE apply only to the enclosing command.
      *
      * @return false if the command was refused because its reply is too large
-     * @throws ShardBusyException if a script holds one of its shards, or history must be loaded; the command has then
-     *     changed and written nothing
+     * @throws ShardBusyException if a script holds one of its shards, or old stream events must be loaded from
+     *     disk; the command has then changed and written nothing
      */
     boolean execute(RespCaller caller, RespArguments arguments) {
         reply.enterNested();
@@ -103,11 +103,13 @@ public final class AtomicCommandExecutor {
         isCapturing = true;
         try {
             var _ = run(caller, command, arguments);
+            // The mark is the start of this command's reply. Copy the reply, which rewind() then removes from the
+            // client's output.
             long bytes = reply.bytesSinceMark();
             capturedLength = Math.toIntExact(bytes);
-            captured.shrinkTo(Math.max(RETAINED_BYTES_MAX, capturedLength));
-            reply.copySinceMark(captured.ensure(bytes, 0));
-            return captured.address();
+            capturedReply.shrinkTo(Math.max(RETAINED_BYTES_MAX, capturedLength));
+            reply.copySinceMark(capturedReply.ensure(bytes, 0));
+            return capturedReply.address();
         } finally {
             reply.rewind();
             reply.leaveNested();
@@ -117,13 +119,15 @@ public final class AtomicCommandExecutor {
     }
 
     /**
-     * Passes a queued command to a dry run. It leaves no reply, and is not counted, tracked or monitored. SELECT takes effect.
+     * Passes a queued command to a dry run. It leaves no reply, and is not counted, tracked or monitored. SELECT takes
+     * effect.
      *
-     * @throws SynapException as {@link TransactionDryRun#check}
+     * @throws SynapException if the dry run rejects the command
      */
     void check(RespCaller caller, RespArguments arguments, TransactionDryRun dryRun) {
         RespCommandEntry command = Objects.requireNonNull(loop.commands().find(arguments));
         CommandSpec spec = command.spec();
+        // Record each key of the command in the dry run. The fold's accumulator is unused.
         var _ = RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (none, words, key) -> {
             dryRun.recordName(spec, words.address(key), words.length(key));
             return none;
@@ -151,7 +155,7 @@ public final class AtomicCommandExecutor {
     }
 
     private void runWithoutReply(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
-        RespCommandContext call = enter();
+        RespCommandContext call = pushContext();
         String enclosingCommand = caller.client().lastCommand();
         int errorsBefore = reply.errorCount();
         reply.enterNested();
@@ -164,7 +168,7 @@ public final class AtomicCommandExecutor {
             reply.rewind();
             reply.leaveNested();
             reply.restoreErrorCount(errorsBefore);
-            leave(call, caller.client(), enclosingCommand);
+            popContext(call, caller.client(), enclosingCommand);
         }
     }
 
@@ -175,7 +179,7 @@ public final class AtomicCommandExecutor {
 
     /** Passes an error reply to the innermost command. */
     void noteError(SynapException error) {
-        (depth == 0 ? loop.call() : calls.get(depth - 1)).recordError(error);
+        (depth == 0 ? loop.call() : contextsByDepth.get(depth - 1)).recordError(error);
     }
 
     /** Whether the reply of the command is for a script. */
@@ -185,16 +189,19 @@ public final class AtomicCommandExecutor {
 
     /** Frees the last captured reply. */
     public void endScript() {
-        captured.shrinkTo(RETAINED_BYTES_MAX);
+        capturedReply.shrinkTo(RETAINED_BYTES_MAX);
     }
 
     public int capturedLength() {
         return capturedLength;
     }
 
+    /**
+     * Executes a command, and converts a failure to an error reply. Returns false if the reply exceeded the size limit.
+     */
     private boolean run(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
         boolean replyFits = true;
-        RespCommandContext call = enter();
+        RespCommandContext call = pushContext();
         RespClientState client = caller.client();
         String enclosingCommand = client.lastCommand();
         int errorsBefore = reply.errorCount();
@@ -202,7 +209,7 @@ public final class AtomicCommandExecutor {
         access.transaction().beginCommand();
         try {
             call.begin(caller, arguments, command);
-            handle(call, command);
+            checkAndExecute(call, command);
             // A script's reply is copied, including large values that a client would get by reference, so its whole
             // size must be within the limit.
             if (isCapturing && reply.bytesSinceMark() > reply.limit()) {
@@ -234,7 +241,7 @@ public final class AtomicCommandExecutor {
             reply.rewind();
             reply.error(ErrorCode.INTERNAL);
         } finally {
-            leave(call, client, enclosingCommand);
+            popContext(call, client, enclosingCommand);
         }
         call.recordMetrics(command, reply.errorCount() != errorsBefore);
         reply.restoreErrorCount(errorsBefore);
@@ -251,16 +258,17 @@ public final class AtomicCommandExecutor {
                 || ((readsOnly || spec.returnsData()) && ShardTransaction.stopsWrites(error, !readsOnly));
     }
 
-    private RespCommandContext enter() {
-        if (depth == calls.size()) {
-            calls.add(loop.call().nested());
+    private RespCommandContext pushContext() {
+        if (depth == contextsByDepth.size()) {
+            contextsByDepth.add(loop.call().nested());
         }
-        return calls.get(depth++);
+        return contextsByDepth.get(depth++);
     }
 
-    private void leave(RespCommandContext call, RespClientState client, String enclosingCommand) {
+    private void popContext(RespCommandContext call, RespClientState client, String enclosingCommand) {
         depth--;
         client.setLastCommand(enclosingCommand);
+        // Release the state that a long command keeps between its time slices.
         SlicedCommandProgress progress = call.takeProgress();
         if (progress != null) {
             progress.end();
@@ -274,7 +282,7 @@ public final class AtomicCommandExecutor {
                 && !WITHOUT_SHARDS.contains(spec.redisName());
     }
 
-    private void handle(RespCommandContext call, RespCommandEntry command) {
+    private void checkAndExecute(RespCommandContext call, RespCommandEntry command) {
         if (!command.acceptsArgumentCount(call.count())) {
             throw call.arityError();
         }
@@ -288,9 +296,12 @@ public final class AtomicCommandExecutor {
                 access.transaction().ensureNoFailedScriptRead();
             }
             if (isCapturing && !access.transaction().hasWritten()) {
+                // A script passes admission control at its first write. As in Redis, DENYOOM marks commands that are
+                // refused when memory is full.
                 access.admitScript(command.spec().has(RedisCommandFlag.DENYOOM));
             }
         }
+        // This begin and commit nest inside the caller's transaction.
         access.begin(shardsOf(command.spec(), call.arguments()));
         try {
             if (hasEffectsOutsideShards(command.spec())) {

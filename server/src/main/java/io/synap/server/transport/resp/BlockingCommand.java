@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BlockingCommand {
     /** The free space that the write-ahead log must have before an attempt, since most attempts write. */
-    private static final int ATTEMPT_BYTES = 1024 * 1024;
+    private static final int ATTEMPT_LOG_BYTES = 1024 * 1024;
 
     /** An attempt to complete the command. */
     public interface Attempt {
@@ -40,8 +40,12 @@ public final class BlockingCommand {
     private final EventExecutor eventLoop;
     private final Attempt attempt;
     private final BlockedClientRegistry.Waiter waiter;
-    private final List<SuspendedCommand.AwaitedResource> awaited;
+    private final List<SuspendedCommand.AwaitedResource> awaitedResources;
+
+    /** The connection's suspended command; null until {@link #suspend}. */
     private @Nullable SuspendedCommand suspension;
+
+    /** True while the next attempt waits for the shared connection buffer budget. */
     private boolean awaitsMemory;
 
     /** The encoded command, for forwarding to the next leader after a failover; null if the command needs no leader. */
@@ -82,7 +86,7 @@ public final class BlockingCommand {
         int retainedBytes = request == null ? 0 : request.length;
         this.waiter =
                 access.waiters().add(kind, access.database(), isSortedSet, names, retainedBytes, eventLoop, this::wake);
-        this.awaited = names.stream()
+        this.awaitedResources = names.stream()
                 .map(name -> new SuspendedCommand.AwaitedResource(database, Bytes.of(name)))
                 .toList();
     }
@@ -116,7 +120,11 @@ public final class BlockingCommand {
         blocking.suspend(timeoutMillis);
     }
 
-    /** Blocks the connection on keys, after the caller has found them empty. */
+    /**
+     * Blocks the connection on keys, after the caller has found them empty.
+     *
+     * @param isSortedSet whether the command waits for a sorted set instead of a list
+     */
     static BlockedClientRegistry.Waiter awaitKeys(
             RespCommandContext call, boolean isSortedSet, List<byte[]> keys, long timeoutMillis, Attempt attempt) {
         BlockingCommand blocking = new BlockingCommand(call, DataTypeStore.Kind.KEY, isSortedSet, keys, attempt);
@@ -128,7 +136,7 @@ public final class BlockingCommand {
 
     private void suspend(long timeoutMillis) {
         SuspendedCommand suspended = connection.suspend();
-        suspended.awaitedResources = awaited;
+        suspended.awaitedResources = awaitedResources;
         suspended.request = request;
         suspended.onEnd(waiter::cancel);
         suspended.allowUnblock(reply -> replyOnTimeout(attempt, reply));
@@ -157,7 +165,7 @@ public final class BlockingCommand {
         if (suspended == null) {
             return false;
         }
-        if (!access.hasLogSpace(ATTEMPT_BYTES)) {
+        if (!access.hasLogSpace(ATTEMPT_LOG_BYTES)) {
             access.whenLogSpace(() -> eventLoop.execute(() -> {
                 var _ = waiter.tryNow();
             }));
@@ -166,6 +174,7 @@ public final class BlockingCommand {
         if (awaitsMemory) {
             return false;
         }
+        // There is no buffer memory for a reply, so retry when some is free.
         if (!connection.buffers().mayGrow()) {
             awaitsMemory = true;
             connection.blockReasons().whenMemoryAvailable(() -> {

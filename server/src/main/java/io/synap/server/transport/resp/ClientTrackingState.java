@@ -76,6 +76,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
 
     /** CLIENT CACHING: reverses the default of OPTIN or OPTOUT for the next command or transaction. */
     public void applyCachingOverride() {
+        // Count CLIENT CACHING itself and the next command.
         cachingCommands = 2;
     }
 
@@ -92,6 +93,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
     /** Remembers the keys of a command before it reads them. */
     void beforeCommand(RespCommandContext call, RespCommandEntry command) {
         Mode mode = options.mode;
+        // OPTIN tracks only after CLIENT CACHING, and OPTOUT only without it.
         boolean tracks = mode == Mode.READ || mode == (isCaching() ? Mode.OPTIN : Mode.OPTOUT);
         // Scripts are skipped, because their commands are tracked individually.
         if (!tracks
@@ -131,6 +133,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         }
     }
 
+    /** Sends an invalidation in BCAST mode for each prefix that matches, if the client may read the name. */
     @Override
     public void broadcast(Bytes name, boolean isRoom) {
         RespConnection owner = connection;
@@ -155,7 +158,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
     }
 
     private void sendInvalidation(RespConnection owner, Bytes name, @Nullable Bytes prefix) {
-        TrackingInvalidationQueue target = target(owner);
+        TrackingInvalidationQueue target = invalidationQueue(owner);
         if (target != null) {
             target.add(name, prefix);
         }
@@ -168,7 +171,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
     @Override
     public void allChanged() {
         RespConnection owner = connection;
-        TrackingInvalidationQueue target = owner == null ? null : target(owner);
+        TrackingInvalidationQueue target = owner == null ? null : invalidationQueue(owner);
         if (target != null) {
             target.addInvalidateAll();
         }
@@ -189,7 +192,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
      * Returns the queue for invalidations, or null if the redirect is broken: its target has closed, or either
      * connection has authenticated as another user.
      */
-    private @Nullable TrackingInvalidationQueue target(RespConnection owner) {
+    private @Nullable TrackingInvalidationQueue invalidationQueue(RespConnection owner) {
         long redirect = options.redirect;
         RespConnection target = redirect == 0 ? owner : connectionRegistry.byId(redirect);
         if (target != null && (redirect == 0 || mayRedirect(owner.client(), target.client()))) {

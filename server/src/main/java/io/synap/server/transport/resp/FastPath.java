@@ -56,8 +56,8 @@ final class FastPath {
      */
     private static final long NAME_MASK = 0xff_ff_df_df_dfL;
 
-    private static final long SET = CaseInsensitiveNameTable.packWord("SET\r\n", 0);
-    private static final long GET = CaseInsensitiveNameTable.packWord("GET\r\n", 0);
+    private static final long SET_NAME = CaseInsensitiveNameTable.packWord("SET\r\n", 0);
+    private static final long GET_NAME = CaseInsensitiveNameTable.packWord("GET\r\n", 0);
     /**
      * The first eight bytes of an XADD with one to three fields. The second byte, the argument count, is masked out.
      */
@@ -68,7 +68,7 @@ final class FastPath {
     /** Like {@link #NAME_MASK}, for a four-letter name. */
     private static final long XADD_NAME_MASK = 0xff_ff_df_df_df_dfL;
 
-    private static final long XADD = CaseInsensitiveNameTable.packWord("XADD\r\n", 0);
+    private static final long XADD_NAME = CaseInsensitiveNameTable.packWord("XADD\r\n", 0);
     private static final int XADD_PREFIX_BYTES = 14;
 
     /** The encoded argument {@code *}, which asks XADD to generate the entry ID. */
@@ -103,8 +103,13 @@ final class FastPath {
     private final int valueBytesMax;
     private final StreamService streamService;
     private final OperationResultSink appendResultSink = this::recordAppendedId;
+
+    /** The timestamp part of the ID that the last XADD generated. */
     private long appendedIdMillis;
+
+    /** The sequence part of the ID that the last XADD generated. */
     private long appendedIdNumber;
+
     private @Nullable RespClientState client;
     private boolean checksAccess;
     private EffectivePermissions permissions = EffectivePermissions.NONE;
@@ -170,17 +175,19 @@ final class FastPath {
      * Returns whether access control allows a command, and charges the rate limit. The general path sends the error for
      * a refused command.
      */
-    private boolean isAllowed(int command) {
+    private boolean authorizeAndCharge(int command) {
         if (!checksAccess) {
             return true;
         }
         if (client == null || accessControl.refusal(CommandCatalogue.ALL.get(command), client) != null) {
             return false;
         }
+        // If the request falls back to the general path, this mark prevents a second charge.
         client.rateLimitCharged(true);
         return true;
     }
 
+    /** Records the last command, and clears the mark that the request was charged to the rate limit. */
     private void recordExecuted(String command) {
         lastCommand = command;
         if (checksAccess && client != null) {
@@ -218,27 +225,30 @@ final class FastPath {
      */
     private long addPrefetchKey(long start, long end) {
         if (isGet(start)) {
-            return addPrefetchKey(
+            return prefetchFromArguments(
                     start + PREFIX_BYTES, end, /* arguments= */ 1, /* keyIndex= */ 0, /* memberIndex= */ -1);
         }
         if (isSet(start)) {
-            return addPrefetchKey(
+            return prefetchFromArguments(
                     start + PREFIX_BYTES, end, /* arguments= */ 2, /* keyIndex= */ 0, /* memberIndex= */ -1);
         }
-        long head = isXadd(start) ? 0 : parseHeader('*', start, end);
+        // XADD has no key to prefetch. In the following steps, an address of 0 means failure.
+        long afterArrayHeader = isXadd(start) ? 0 : parseHeader('*', start, end);
         int count = parsedLength;
-        long name = head == 0 || count > PREFETCH_ARGUMENTS_MAX ? 0 : parseBulkLength(head, end);
-        long arguments = name + parsedLength + CRLF_BYTES;
-        RespCommandEntry command = name == 0 || arguments > end ? null : commands.find(name, parsedLength);
+        long nameAddress =
+                afterArrayHeader == 0 || count > PREFETCH_ARGUMENTS_MAX ? 0 : parseBulkLength(afterArrayHeader, end);
+        long arguments = nameAddress + parsedLength + CRLF_BYTES;
+        RespCommandEntry command =
+                nameAddress == 0 || arguments > end ? null : commands.find(nameAddress, parsedLength);
         if (command == null || command.spec().domain() != PermissionDomain.KV) {
             return 0;
         }
         KeySpec keys = command.spec().keys();
         // In a command with a numkeys argument and no fixed key position, the first key follows numkeys.
-        int key = keys.first() == 0 && keys.countAt() > 0 ? keys.countAt() + 1 : keys.first();
-        return key == 0 || key >= count
+        int keyPosition = keys.first() == 0 && keys.countAt() > 0 ? keys.countAt() + 1 : keys.first();
+        return keyPosition == 0 || keyPosition >= count
                 ? 0
-                : addPrefetchKey(arguments, end, count - 1, key - 1, command.memberIndex() - 1);
+                : prefetchFromArguments(arguments, end, count - 1, keyPosition - 1, command.memberIndex() - 1);
     }
 
     /**
@@ -246,7 +256,7 @@ final class FastPath {
      * count from the first argument after the command name; {@code memberIndex} is -1 if there is no member. Returns
      * the address after the last argument, or 0 if the arguments are incomplete.
      */
-    private long addPrefetchKey(long start, long end, int arguments, int keyIndex, int memberIndex) {
+    private long prefetchFromArguments(long start, long end, int arguments, int keyIndex, int memberIndex) {
         long position = start;
         for (int i = 0; i < arguments; i++) {
             long argument = parseBulkLength(position, end);
@@ -267,16 +277,16 @@ final class FastPath {
     }
 
     private static boolean isGet(long position) {
-        return RawMemory.getLong(position) == GET_HEADER && (RawMemory.getLong(position + 8) & NAME_MASK) == GET;
+        return RawMemory.getLong(position) == GET_HEADER && (RawMemory.getLong(position + 8) & NAME_MASK) == GET_NAME;
     }
 
     private static boolean isSet(long position) {
-        return RawMemory.getLong(position) == SET_HEADER && (RawMemory.getLong(position + 8) & NAME_MASK) == SET;
+        return RawMemory.getLong(position) == SET_HEADER && (RawMemory.getLong(position + 8) & NAME_MASK) == SET_NAME;
     }
 
     private static boolean isXadd(long position) {
         int count = RawMemory.getByte(position + 1);
-        return (RawMemory.getLong(position + 8) & XADD_NAME_MASK) == XADD
+        return (RawMemory.getLong(position + 8) & XADD_NAME_MASK) == XADD_NAME
                 && (RawMemory.getLong(position) & COUNT_MASK) == (XADD_HEADER & COUNT_MASK)
                 && (count == '5' || count == '7' || count == '9');
     }
@@ -318,9 +328,10 @@ final class FastPath {
         if (!canReadAllKeys && !permissions.allows(PermissionDomain.KV, Permission.READ, keyAddress, keyLength)) {
             return NOT_FAST;
         }
-        if (!isAllowed(GET_INDEX)) {
+        if (!authorizeAndCharge(GET_INDEX)) {
             return NOT_FAST;
         }
+        // This locks the key's shard until access.close(). The address is 0 if the key does not exist.
         long entryAddress = access.openEntry(keyAddress, keyLength);
         try {
             if (entryAddress == 0) {
@@ -365,9 +376,10 @@ final class FastPath {
         if (!access.hasLogSpace(bytes)) {
             return LOG_FULL;
         }
-        if (!isAllowed(SET_INDEX)) {
+        if (!authorizeAndCharge(SET_INDEX)) {
             return NOT_FAST;
         }
+        // Encode the SET as a log operation (header, key, value), which write() applies and logs.
         long operationAddress = access.scratch(bytes);
         long bodyAddress = EncodedOperation.putPrefix(
                 operationAddress,
@@ -423,7 +435,8 @@ final class FastPath {
         if (!access.hasLogSpace(EncodedOperation.HEADER_BYTES + roomLength + streamService.encodedBytes())) {
             return LOG_FULL;
         }
-        if (!isAllowed(XADD_INDEX) || streamService.append(appendResultSink).rejection() != null) {
+        if (!authorizeAndCharge(XADD_INDEX)
+                || streamService.append(appendResultSink).rejection() != null) {
             // Nothing has changed: the general path creates the room or replies with the error.
             return NOT_FAST;
         }
@@ -438,21 +451,21 @@ final class FastPath {
 
     /** Reads a field of an event. Returns the address after it, 0 if it is incomplete or too large. */
     private long readField(long position, long end) {
-        long name = parseBulkLength(position, end);
+        long nameAddress = parseBulkLength(position, end);
         int nameLength = parsedLength;
-        long value = name == 0 ? 0 : parseBulkLength(name + nameLength + CRLF_BYTES, end);
+        long valueAddress = nameAddress == 0 ? 0 : parseBulkLength(nameAddress + nameLength + CRLF_BYTES, end);
         int valueLength = parsedLength;
-        long next = value + valueLength + CRLF_BYTES;
-        if (value == 0 || nameLength > valueBytesMax || valueLength > valueBytesMax || next > end) {
+        long next = valueAddress + valueLength + CRLF_BYTES;
+        if (valueAddress == 0 || nameLength > valueBytesMax || valueLength > valueBytesMax || next > end) {
             return 0;
         }
-        streamService.field(name, nameLength, value, valueLength);
+        streamService.field(nameAddress, nameLength, valueAddress, valueLength);
         return next;
     }
 
-    private void recordAppendedId(long event) {
-        appendedIdMillis = StoredStreamEvent.idMillis(event);
-        appendedIdNumber = StoredStreamEvent.idNumber(event);
+    private void recordAppendedId(long eventAddress) {
+        appendedIdMillis = StoredStreamEvent.idMillis(eventAddress);
+        appendedIdNumber = StoredStreamEvent.idNumber(eventAddress);
     }
 
     /**
@@ -462,6 +475,10 @@ final class FastPath {
         return parseHeader('$', from, end);
     }
 
+    /**
+     * Parses a RESP type character, digits and CR LF into {@link #parsedLength}. Returns the address after them, or 0
+     * for any other text.
+     */
     private long parseHeader(char type, long from, long end) {
         // The shortest form: the type, a digit, CR, LF.
         if (end - from < 4 || RawMemory.getByte(from) != type) {

@@ -35,8 +35,14 @@ final class InProcessRespCall implements RespCaller {
     private final Consumer<byte[]> replyReservation;
 
     private final CompletableFuture<byte[]> result = new CompletableFuture<>();
+
+    /** The command's saved state between time slices; null if there is none. */
     private @Nullable SlicedCommandProgress progress;
+
+    /** Set while the command waits for an asynchronous result, which arrives through {@link #tryReply}. */
     private @Nullable SuspendedCommand suspension;
+
+    /** Whether any slice so far has changed data, so that the command must not be retried from its start. */
     private boolean hasChangedData;
     /**
      * Whether the command is a script that has written or published, or a long-running script that may have done so.
@@ -101,7 +107,7 @@ final class InProcessRespCall implements RespCaller {
             reply.discard();
         }
         if (result.isDone()) {
-            end();
+            releaseResources();
         } else if (suspension == null) {
             postpone();
         }
@@ -150,11 +156,13 @@ final class InProcessRespCall implements RespCaller {
 
     /** Runs a step from its own event loop task, in the scope of the client. Retries the step if a shard is busy. */
     private void runDeferred(Runnable step) {
+        // Refresh the cached time that commands see.
         access.tick();
         access.beginCommand();
         try (var _ = loop.scope().enter(client)) {
             step.run();
         } catch (ShardBusyException e) {
+            // Fail if the shard has been busy for too long, unless a partial change must be completed.
             if (e.isOverdue() && !hasChangedData) {
                 failed(e);
             } else {
@@ -171,7 +179,7 @@ final class InProcessRespCall implements RespCaller {
      * Checks that a large reply can be delivered, before the command deletes the returned data; see
      * {@link RespCommandContext#reserveReply}.
      */
-    void reserve(RespReplyEncoder reply) {
+    void reserveReplyMemory(RespReplyEncoder reply) {
         if (reply.bytes() > RedisCommandBridge.UNCOUNTED_BYTES) {
             replyReservation.accept(toArray(reply));
         }
@@ -201,7 +209,7 @@ final class InProcessRespCall implements RespCaller {
         return reply.toArray();
     }
 
-    private void end() {
+    private void releaseResources() {
         SlicedCommandProgress ended = progress;
         SuspendedCommand waiting = suspension;
         progress = null;
@@ -249,6 +257,7 @@ final class InProcessRespCall implements RespCaller {
         awaitsLogSpace = true;
     }
 
+    /** Makes {@link #postpone} schedule the next slice without waiting for log space. */
     @Override
     public void awaitTimeSlice() {
         awaitsLogSpace = false;
@@ -262,8 +271,8 @@ final class InProcessRespCall implements RespCaller {
     }
 
     /**
-     * The attempt must write a reply. It runs as a separate task, because another command may be using the reply
-     * encoder.
+     * Schedules the final reply of a suspended command, and always returns true. The attempt is told that it has timed
+     * out, so that it must reply. It runs as a separate task, because another command may be using the reply encoder.
      */
     @Override
     public boolean tryReply(SuspendedCommand command, long syncPosition, BlockingCommand.Attempt attempt) {
@@ -276,7 +285,7 @@ final class InProcessRespCall implements RespCaller {
                     } finally {
                         reply.discard();
                     }
-                    end();
+                    releaseResources();
                 }));
         return true;
     }
@@ -299,10 +308,11 @@ final class InProcessRespCall implements RespCaller {
         EventLoopTimeSlices.scheduleNext(loop.eventLoop(), slice);
     }
 
+    /** Fails the result. A refused command that has changed nothing and can be retried is reported as unexecuted. */
     @Override
     public void failed(Throwable cause) {
         boolean isRepeatable = progress != null && progress.isRetryable() && !hasChangedData;
-        end();
+        releaseResources();
         if (isRepeatable && cause instanceof SynapException refusal) {
             result.completeExceptionally(new UnexecutedCommandException(refusal));
         } else {

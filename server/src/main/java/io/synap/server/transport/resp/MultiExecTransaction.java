@@ -53,11 +53,12 @@ public final class MultiExecTransaction {
      */
     private final List<ByteBuf> chunks = new ArrayList<>();
 
+    /** Sums the queued commands' sizes and key counts, for the admission check at EXEC. */
     private final TransactionAdmission admission = new TransactionAdmission();
 
     private int count;
-    private long bytes;
-    private long capacity;
+    private long queuedBytes;
+    private long allocatedBytes;
 
     /** The write-ahead log space that the queued writes need; 0 if no command writes. */
     private long logBytes;
@@ -69,9 +70,15 @@ public final class MultiExecTransaction {
     private int firstSlot = -1;
 
     private int slot = CrossSlotCheck.NONE;
+
+    /** Whether EXEC must lock all local shards, because a command can access undeclared keys. */
     private boolean usesAllShards;
+
     private boolean publishes;
+
+    /** Whether a queued command can change something other than data, such as its connection. */
     private boolean hasEffectsOutsideShards;
+
     private boolean failed;
 
     /** Whether a command can be refused after another one has changed something. */
@@ -83,7 +90,7 @@ public final class MultiExecTransaction {
 
     /** Returns the off-heap bytes allocated for the queued commands. */
     long capacity() {
-        return capacity;
+        return allocatedBytes;
     }
 
     /** Returns whether a queued command writes or publishes, in which case CLIENT PAUSE WRITE delays EXEC. */
@@ -134,14 +141,19 @@ public final class MultiExecTransaction {
         }
         long size = Integer.BYTES * (1L + arguments.count()) + arguments.bytesFrom(0);
         if (spec.has(RedisCommandFlag.DENYOOM)) {
+            // As in Redis, a command that can grow the data is refused already when it is queued, if memory is full.
             call.access().admitEntry(size, 0, 0);
         }
-        call.access().transactionLimit().check(QUEUED_BYTES_FACTOR * bytes, "the queued commands, which count twice,");
+        call.access()
+                .transactionLimit()
+                .check(QUEUED_BYTES_FACTOR * queuedBytes, "the queued commands, which count twice,");
         if (failed) {
             return;
         }
-        copy(arguments, Math.toIntExact(size), call.reply().allocator);
+        appendToQueue(arguments, Math.toIntExact(size), call.reply().allocator);
+        // The fold counts the command's keys.
         admission.add(spec, size, RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (keys, _, _) -> keys + 1));
+        // A dry run is needed if an earlier command has effects, and this command could be refused at execution.
         needsDryRun = needsDryRun
                 || ((writesOrPublishes() || hasEffectsOutsideShards)
                         && (TransactionDryRun.needsCheck(call.access(), spec, size)
@@ -162,30 +174,31 @@ public final class MultiExecTransaction {
         }
     }
 
-    private void copy(RespArguments arguments, int size, ByteBufAllocator allocator) {
+    private void appendToQueue(RespArguments arguments, int size, ByteBufAllocator allocator) {
         if (chunks.isEmpty() || chunks.getLast().writableBytes() < size) {
-            int chunkBytes = Math.max(size, Math.clamp(capacity, CHUNK_BYTES_MIN, CHUNK_BYTES_MAX));
-            chunks.add(MallocBuffer.allocate(allocator, chunkBytes, capacity));
-            capacity += chunkBytes;
+            int chunkBytes = Math.max(size, Math.clamp(allocatedBytes, CHUNK_BYTES_MIN, CHUNK_BYTES_MAX));
+            chunks.add(MallocBuffer.allocate(allocator, chunkBytes, allocatedBytes));
+            allocatedBytes += chunkBytes;
         }
         ByteBuf chunk = chunks.getLast();
-        long at = DirectBufferAddresses.of(chunk) + chunk.writerIndex();
-        RawMemory.putInt(at, arguments.count());
-        at += Integer.BYTES;
+        long writeAddress = DirectBufferAddresses.of(chunk) + chunk.writerIndex();
+        RawMemory.putInt(writeAddress, arguments.count());
+        writeAddress += Integer.BYTES;
         for (int i = 0; i < arguments.count(); i++) {
-            RawMemory.putInt(at, arguments.length(i));
-            RawMemory.copy(arguments.address(i), at + Integer.BYTES, arguments.length(i));
-            at += Integer.BYTES + arguments.length(i);
+            RawMemory.putInt(writeAddress, arguments.length(i));
+            RawMemory.copy(arguments.address(i), writeAddress + Integer.BYTES, arguments.length(i));
+            writeAddress += Integer.BYTES + arguments.length(i);
         }
         chunk.writerIndex(chunk.writerIndex() + size);
-        bytes += size;
+        queuedBytes += size;
         count++;
     }
 
     /**
-     * Executes the commands and replies with the array of their replies, or with null if a watched key has changed. Does nothing if
-     * the call {@link RespCommandContext#isPostponed}.
+     * Executes the commands and replies with the array of their replies, or with null if a watched key has changed. If
+     * the write-ahead log has no space, it executes nothing and postpones the call.
      *
+     * @param watch null if no key is watched
      * @throws SynapException if nothing was executed
      */
     public void execute(RespCommandContext call, @Nullable WatchedKeys watch) {
@@ -232,9 +245,9 @@ public final class MultiExecTransaction {
         call.reply().limit(replyBytesMax(call));
         try (var dryRun = new TransactionDryRun(call.access())) {
             for (ByteBuf chunk : chunks) {
-                long at = DirectBufferAddresses.of(chunk);
-                for (long end = at + chunk.writerIndex(); at < end; ) {
-                    at = readCommand(at, arguments);
+                long commandAddress = DirectBufferAddresses.of(chunk);
+                for (long end = commandAddress + chunk.writerIndex(); commandAddress < end; ) {
+                    commandAddress = readCommand(commandAddress, arguments);
                     call.loop().atomicExecutor().check(call.caller(), arguments, dryRun);
                 }
             }
@@ -245,6 +258,10 @@ public final class MultiExecTransaction {
         }
     }
 
+    /**
+     * Returns the limit for all replies together. For a transaction that writes or publishes, it is at least the
+     * transaction size limit.
+     */
     private long replyBytesMax(RespCommandContext call) {
         long limit = call.reply().limit();
         return writesOrPublishes()
@@ -266,9 +283,9 @@ public final class MultiExecTransaction {
         reply.disableLimit();
         reply.array(count);
         for (ByteBuf chunk : chunks) {
-            long at = DirectBufferAddresses.of(chunk);
-            for (long end = at + chunk.writerIndex(); at < end; ) {
-                at = readCommand(at, arguments);
+            long commandAddress = DirectBufferAddresses.of(chunk);
+            for (long end = commandAddress + chunk.writerIndex(); commandAddress < end; ) {
+                commandAddress = readCommand(commandAddress, arguments);
                 reply.limit(allowedBytes - (reply.memoryBytes() - memoryBefore));
                 if (refusal != null) {
                     reply.error(refusal);
@@ -301,19 +318,19 @@ public final class MultiExecTransaction {
     private static long readCommand(long start, RespArguments arguments) {
         arguments.clear();
         arguments.setBaseAddress(start);
-        long at = start + Integer.BYTES;
+        long readAddress = start + Integer.BYTES;
         for (int left = RawMemory.getInt(start); left > 0; left--) {
-            int length = RawMemory.getInt(at);
-            arguments.add(at + Integer.BYTES - start, length);
-            at += Integer.BYTES + length;
+            int length = RawMemory.getInt(readAddress);
+            arguments.add(readAddress + Integer.BYTES - start, length);
+            readAddress += Integer.BYTES + length;
         }
-        return at;
+        return readAddress;
     }
 
     void release() {
         chunks.forEach(ByteBuf::release);
         chunks.clear();
-        capacity = 0;
+        allocatedBytes = 0;
     }
 
     /** Replies to a refused EXEC, which ends the transaction. */

@@ -19,18 +19,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class RelayFrameEncoder extends ChannelDuplexHandler {
     private final RespConnection connection;
+
+    /** The client's CLIENT REPLY mode from the handshake, which takes effect at the first request. */
     private final RespClientState.ReplyMode replyMode;
 
     /** The channel context; null before the first request and after the channel is closed. */
     private @Nullable ChannelHandlerContext context;
 
-    private RelayCheckpoint.Session session;
-    private ClientIdentity identity;
+    private RelayCheckpoint.Session reportedSession;
+    private ClientIdentity reportedIdentity;
     private long receivedBytes;
     /** The number of request bytes that the last checkpoint reported as replied to. */
     private long repliedBytes;
 
-    private int flags;
+    private int reportedFlags;
 
     /** Whether output was written since the last checkpoint. */
     private boolean hasWritten;
@@ -40,8 +42,8 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
     RelayFrameEncoder(RespConnection connection, RespClientState.ReplyMode replyMode) {
         this.connection = connection;
         this.replyMode = replyMode;
-        this.session = connection.client().session();
-        this.identity = connection.client().identity();
+        this.reportedSession = connection.client().session();
+        this.reportedIdentity = connection.client().identity();
     }
 
     /**
@@ -83,6 +85,7 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
     boolean writeCheckpoint() {
         ChannelHandlerContext ctx = context;
         RespBlockReasons blockReasons = connection.blockReasons();
+        // No checkpoint is written during a command, unless it is blocked waiting for other clients, like BLPOP.
         boolean isRunning = connection.isInBatch()
                 || connection.progress() != null
                 || (blockReasons.suspension() != null && !blockReasons.awaitsOtherClients());
@@ -94,23 +97,26 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
         long newRepliedBytes = (newFlags & RelayCheckpoint.BLOCKED) != 0
                 ? repliedBytes
                 : receivedBytes - connection.input().length();
-        if (!hasWritten && newRepliedBytes == repliedBytes && newFlags == flags) {
+        if (!hasWritten && newRepliedBytes == repliedBytes && newFlags == reportedFlags) {
             return false;
         }
-        RelayCheckpoint.Session previousSession = session;
-        session = connection.client().session();
-        boolean loggedIn = !identity.equals(connection.client().identity());
-        identity = connection.client().identity();
+        RelayCheckpoint.Session previousSession = reportedSession;
+        reportedSession = connection.client().session();
+        boolean loggedIn = !reportedIdentity.equals(connection.client().identity());
+        reportedIdentity = connection.client().identity();
         hasWritten = false;
         repliedBytes = newRepliedBytes;
-        flags = newFlags;
+        reportedFlags = newFlags;
+        // The session (protocol, database, names and login) is included only after a login or a change.
         RelayCheckpoint checkpoint = loggedIn
-                ? new RelayCheckpoint(newRepliedBytes, newFlags | RelayCheckpoint.LOGGED_IN, session)
-                : new RelayCheckpoint(newRepliedBytes, newFlags, session.equals(previousSession) ? null : session);
+                ? new RelayCheckpoint(newRepliedBytes, newFlags | RelayCheckpoint.LOGGED_IN, reportedSession)
+                : new RelayCheckpoint(
+                        newRepliedBytes, newFlags, reportedSession.equals(previousSession) ? null : reportedSession);
         var _ = ctx.write(checkpoint.encodeFrame(ctx.alloc()), ctx.voidPromise());
         return true;
     }
 
+    /** Returns the checkpoint flags for the connection's state. Local state means MULTI, WATCH or client tracking. */
     private int currentFlags() {
         RespClientState client = connection.client();
         boolean isMonitoring = connection.loop().shared().monitors().contains(connection);

@@ -91,12 +91,18 @@ public final class RespBlockReasons {
         connection.loop().access().whenLogSpace(() -> eventLoop.execute(() -> resumeAfter(AWAITING_LOG)));
     }
 
+    /** Blocks the connection for one poll interval, after which the command is tried again. */
     void awaitShard() {
         add(AWAITING_SHARD);
         var _ = eventLoop.schedule(
                 () -> resumeAfter(AWAITING_SHARD), LeaderTracker.LEADER_POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
+    /**
+     * Blocks the connection until a busy shard can be tried again.
+     *
+     * @param mustComplete whether the command has already changed data, and so must not give up
+     */
     void awaitScript(ShardBusyException busy, boolean mustComplete) {
         add(AWAITING_SHARD);
         busy.retry(eventLoop, mustComplete, () -> resumeAfter(AWAITING_SHARD));
@@ -136,7 +142,7 @@ public final class RespBlockReasons {
         var _ = eventLoop.schedule(check, ConnectionBufferBudget.POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** See {@link RespCaller#nextSlice}. */
+    /** Schedules the next time slice of a long command, as soon as the connection's buffers may grow. */
     void nextSlice(Runnable slice) {
         if (connection.buffers().mayGrow()) {
             EventLoopTimeSlices.scheduleNext(eventLoop, slice);
@@ -191,7 +197,10 @@ public final class RespBlockReasons {
         }
     }
 
-    /** Whether the connection waits for other clients, not for the server. */
+    /**
+     * Returns whether the connection waits for an action of other clients: during CLIENT PAUSE, or in a blocking
+     * command here or on the leader.
+     */
     boolean awaitsOtherClients() {
         SuspendedCommand waiting = suspension;
         return has(PAUSED)

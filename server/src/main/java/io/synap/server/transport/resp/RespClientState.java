@@ -39,11 +39,19 @@ public final class RespClientState implements AccessControl.Client {
     private final ConnectionAuthState authState;
     private ReplyMode replyMode = ReplyMode.ON;
     private List<String> login = List.of();
+
+    /**
+     * Whether the client is a Redis Cluster client, which gets MOVED redirects instead of having its requests
+     * forwarded.
+     */
     private boolean isClusterAware;
+
+    /** Whether the client accepts a follower's possibly stale data. */
     private boolean allowsStaleReads;
-    private int channels;
-    private int patterns;
-    private int shardChannels;
+
+    private int channelSubscriptions;
+    private int patternSubscriptions;
+    private int shardChannelSubscriptions;
     private boolean forwarded;
     private @Nullable Origin origin;
     /** The commands that the forwarding member can still send to restore the client's state; null outside its handshake. */
@@ -76,7 +84,7 @@ public final class RespClientState implements AccessControl.Client {
         /** The current command gets no reply. */
         SKIP;
 
-        /** The argument of CLIENT REPLY that has the same effect on the next command; empty if none is needed. */
+        /** Returns the argument of CLIENT REPLY that recreates this mode on another server; empty for ON. */
         String forNextCommand() {
             return switch (this) {
                 case OFF -> "OFF";
@@ -257,25 +265,25 @@ public final class RespClientState implements AccessControl.Client {
 
     /** Sets the numbers of subscriptions. */
     public void setSubscriptionCounts(int channelCount, int patternCount, int shardChannelCount) {
-        channels = channelCount;
-        patterns = patternCount;
-        shardChannels = shardChannelCount;
+        channelSubscriptions = channelCount;
+        patternSubscriptions = patternCount;
+        shardChannelSubscriptions = shardChannelCount;
     }
 
     int channels() {
-        return channels;
+        return channelSubscriptions;
     }
 
     int patterns() {
-        return patterns;
+        return patternSubscriptions;
     }
 
     int shardChannels() {
-        return shardChannels;
+        return shardChannelSubscriptions;
     }
 
     public boolean isSubscriber() {
-        return (channels | patterns | shardChannels) != 0;
+        return (channelSubscriptions | patternSubscriptions | shardChannelSubscriptions) != 0;
     }
 
     /**
@@ -331,6 +339,7 @@ public final class RespClientState implements AccessControl.Client {
             rateLimitCharged = false;
             return false;
         }
+        // Each handshake command is free once. Any other command ends the handshake.
         if (handshakeCommands != null && !handshakeCommands.remove(command.redisName())) {
             handshakeCommands = null;
         }
@@ -391,6 +400,7 @@ public final class RespClientState implements AccessControl.Client {
         return true;
     }
 
+    /** Returns the connection state that the leader reports to a forwarding follower. */
     RelayCheckpoint.Session session() {
         return new RelayCheckpoint.Session(resp3, database, name, libraryName, libraryVersion, login);
     }

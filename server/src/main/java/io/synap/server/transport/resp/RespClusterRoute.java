@@ -84,7 +84,10 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     private final RespClientState client;
     private final DataNode node;
 
-    /** The links between the members and the leader; null outside a cluster. */
+    /**
+     * This node's shared connections to the leader, which carry read fences and pub/sub traffic; null outside a
+     * cluster.
+     */
     private final @Nullable MemberLinks links;
 
     private @Nullable RespUpstream upstream;
@@ -95,13 +98,19 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     /** Whether the last forwarded request was CLIENT REPLY SKIP, so that the leader drops its next reply. */
     private boolean leaderSkipsReply;
 
-    /** Whether the current request has timed out waiting for a leader. */
-    private boolean leaderMissing;
+    /**
+     * Whether the current request has timed out waiting for a leader. {@link #decide} sets it, and the dispatcher
+     * consumes it to reply NO_LEADER.
+     */
+    private boolean leaderWaitTimedOut;
 
-    private int retries;
+    private int consecutiveRetries;
 
-    /** Whether this follower has tried the current read locally and found that it needs to write. */
-    private boolean refusedLocally;
+    /**
+     * Whether this follower has tried the current read locally and found that it needs to write. Set by {@link #retry};
+     * cleared when the request is forwarded, times out, or can run on this node.
+     */
+    private boolean readNeedsLeader;
 
     /** The input up to this offset had arrived before the last fence, and nothing was forwarded since. */
     private long fencedInputOffset = NOT_FENCED;
@@ -139,9 +148,12 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return links != null && links.isEnabled();
     }
 
-    // Requests
+    // Routing of individual requests.
 
-    /** Returns whether the {@link FastPath} may execute the next request without a routing decision. */
+    /**
+     * Returns whether the {@link FastPath} may execute the next request without a routing decision. Also resets the
+     * previous request's follower-read state.
+     */
     boolean allowsFastPath() {
         if (links == null) {
             return true;
@@ -152,6 +164,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
                 && (!node.isNonLeaderMember() || client.allowsStaleReads());
     }
 
+    /** Revokes the previous request's permission to run on this follower, which {@link #serveLocally} granted. */
     private void beginRequest() {
         if (client.runsOnMember()) {
             client.runsOnMember(false);
@@ -171,6 +184,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
      * buffered input.
      */
     Decision decide(RespParser request, long start, long end, long inputEnd) {
+        // Nothing is routed on a standalone server, or for a command that is continuing in a later time slice.
         if (links == null || connection.progress() != null) {
             return Decision.DISPATCH;
         }
@@ -182,14 +196,16 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             return frameEncoder.isReleasing() ? awaitUpstream() : Decision.DISPATCH;
         }
         // All received bytes minus those after this request give the request's end offset in the client's input stream.
-        leaderMissing = client.bytesIn() - (inputEnd - end) <= timedOutInputOffset;
+        leaderWaitTimedOut = client.bytesIn() - (inputEnd - end) <= timedOutInputOffset;
+        // This node is the leader, or a follower that cannot serve reads. The dispatcher forwards the request if
+        // necessary.
         if (upstream == null && !(node.isNonLeaderMember() && links.isEnabled())) {
-            leaderMissing &= node.isNonLeaderMember();
-            refusedLocally = false;
+            leaderWaitTimedOut &= node.isNonLeaderMember();
+            readNeedsLeader = false;
             return Decision.DISPATCH;
         }
         RespCommandEntry command = connection.loop().commands().find(request.arguments());
-        Kind kind = refusedLocally ? Kind.OTHER : classify(command, request.arguments());
+        Kind kind = readNeedsLeader ? Kind.OTHER : classify(command, request.arguments());
         // The output is paused until the leader has registered a subscription change. Only further subscriber commands
         // may run meanwhile.
         if (connection.output().isPaused() && kind != Kind.SUBSCRIBE && kind != Kind.UNFENCED) {
@@ -217,7 +233,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             case NODE, CLUSTER_READ, CLUSTER_OTHER, OTHER -> Decision.DISPATCH;
             case UNFENCED, RESET -> serveLocally(kind, client.bytesIn() - (inputEnd - end), links);
             case SUBSCRIBE, BLOCKING_READ, READ ->
-                leaderMissing ? Decision.DISPATCH : serveLocally(kind, client.bytesIn() - (inputEnd - end), links);
+                leaderWaitTimedOut ? Decision.DISPATCH : serveLocally(kind, client.bytesIn() - (inputEnd - end), links);
         };
     }
 
@@ -239,12 +255,13 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             connection.loop().shared().monitors().publish(connection, command, request.arguments());
         }
         fencedInputOffset = NOT_FENCED;
-        refusedLocally = false;
+        readNeedsLeader = false;
         if (hasSkippedReplyLocally()) {
             // A local command has consumed CLIENT REPLY SKIP, but the leader still has it pending. This PING consumes
             // it there, so that the leader does not drop a reply that the client expects.
             currentUpstream.send(RespRequestEncoder.encode(List.of("PING")));
         }
+        // A command that has already blocked on a former leader is sent with only its remaining timeout.
         if (command != null && blockedSinceNanos.isPresent()) {
             currentUpstream.sendNonRetryable(
                     BlockingTimeoutRewriter.encode(command.lowerName(), request.arguments(), blockedMillis()));
@@ -275,6 +292,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         blockedSinceNanos = OptionalLong.empty();
     }
 
+    /** Returns whether a local command has consumed a CLIENT REPLY SKIP that is still pending on the leader. */
     private boolean hasSkippedReplyLocally() {
         return leaderSkipsReply && client.replyMode() != RespClientState.ReplyMode.SKIP;
     }
@@ -311,6 +329,10 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return LeaderForwardingPolicy.isMemberRead(node, command.spec()) ? Kind.READ : Kind.OTHER;
     }
 
+    /**
+     * Returns whether a request must use the existing upstream. The upstream's flags are current only when it is
+     * settled, so most kinds wait for that first.
+     */
     private boolean isForUpstream(RespUpstream currentUpstream, Kind kind) {
         boolean pinned = currentUpstream.hasFlag(RelayCheckpoint.PINNED);
         return switch (kind) {
@@ -332,6 +354,11 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         };
     }
 
+    /**
+     * Lets a request run on this follower, after a read fence if it needs one.
+     *
+     * @param requestEnd the request's end offset in the client's input stream
+     */
     private Decision serveLocally(Kind kind, long requestEnd, MemberLinks memberLinks) {
         if (kind != Kind.UNFENCED && kind != Kind.RESET && client.identity().isValid()) {
             if (requestEnd > fencedInputOffset || node.role() == ReplicationRole.LOADING) {
@@ -394,7 +421,10 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return target != null && target.route().isForwarding() && relaysClientIds();
     }
 
-    /** Whether the handshake of an upstream has the {@link RespClientState.Origin}. */
+    /**
+     * Returns whether the cluster's feature level lets the handshake carry the client's ID on this node, which CLIENT
+     * UNBLOCK needs on the leader.
+     */
     boolean relaysClientIds() {
         return node.featureLevel().allows(FeatureLevel.RELAYED_CLIENT_IDS);
     }
@@ -426,11 +456,13 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         }
     }
 
-    // The upstream
+    // The follower's side: the life cycle of the upstream.
 
     /**
-     * Blocks the connection while a leader is found; see {@link RespLeaderForwarder#open}. A former leader returns a
-     * relayed request to its follower instead.
+     * Blocks the connection while a leader is found and an upstream is opened. A former leader returns a relayed
+     * request to its follower instead.
+     *
+     * @param waitOnly true to open no upstream, because the client will get a MOVED redirect
      */
     void findLeader(boolean waitOnly) {
         if (frameEncoder != null) {
@@ -444,7 +476,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     /** Routes the current request again after a short delay, because this node has refused it in its current role. */
     void retry(ErrorCode refusal) {
-        refusedLocally = client.runsOnMember() && refusal == ErrorCode.READ_ONLY;
+        readNeedsLeader = client.runsOnMember() && refusal == ErrorCode.READ_ONLY;
+        // awaitShard() serves only as a short delay here.
         connection.blockReasons().awaitShard();
     }
 
@@ -454,11 +487,11 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         connection.blockReasons().resumeAfter(RespBlockReasons.AWAITING_LEADER);
     }
 
-    /** Whether the current request has waited for a leader without success. */
-    boolean takeLeaderMissing() {
-        boolean missing = leaderMissing;
-        refusedLocally &= !missing;
-        leaderMissing = false;
+    /** Returns whether the current request has timed out waiting for a leader, and clears that flag. */
+    boolean takeLeaderWaitTimedOut() {
+        boolean missing = leaderWaitTimedOut;
+        readNeedsLeader &= !missing;
+        leaderWaitTimedOut = false;
         return missing;
     }
 
@@ -469,7 +502,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         resumeRouting(false);
     }
 
-    void readReplies(boolean enabled) {
+    void setUpstreamReading(boolean enabled) {
         if (upstream != null) {
             // Reading also pauses while a local command is suspended, so that its reply cannot land inside a partly
             // relayed push message.
@@ -509,14 +542,18 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         connection.failed(cause);
     }
 
+    /**
+     * Adopts the connection state that the leader reports, and sends the push messages or protocol error that waited
+     * for the leader's replies.
+     */
     @Override
     public void onCheckpoint(RelayCheckpoint checkpoint) {
-        retries = 0;
+        consecutiveRetries = 0;
         RelayCheckpoint.Session session = checkpoint.session();
         if (session != null) {
             client.restore(session);
             if (hasUpstreamFlag(RelayCheckpoint.LOGGED_IN) || !session.login().equals(client.login())) {
-                login(session.login().getFirst(), session.login().getLast());
+                repeatLoginLocally(session.login().getFirst(), session.login().getLast());
             }
         }
         if (!isForwarding() && !hasUpstreamFlag(RelayCheckpoint.PINNED | RelayCheckpoint.RELEASED)) {
@@ -538,11 +575,12 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     }
 
     /** Repeats a login that the leader has accepted, for the requests that are executed here. */
-    private void login(String user, String password) {
+    private void repeatLoginLocally(String user, String password) {
         RespEventLoop loop = connection.loop();
         client.login(user, password);
         connection.blockReasons().add(RespBlockReasons.LOGGING_IN);
         MemberLinks memberLinks = Objects.requireNonNull(links);
+        // Wait until this follower has the leader's account changes, then verify the password.
         var _ = (memberLinks.isEnabled() ? memberLinks.fence() : memberLinks.accountsCaughtUp())
                 .thenComposeAsync(
                         _ -> loop.shared()
@@ -562,6 +600,11 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
                         loop.eventLoop());
     }
 
+    /**
+     * Restores the CLIENT REPLY mode from the last checkpoint, and requeues the unanswered requests.
+     *
+     * @param requests null if they cannot safely be retried, which closes the connection
+     */
     @Override
     public void onUpstreamEnded(@Nullable Collection<ByteBuf> requests) {
         if (hasUpstreamFlag(RelayCheckpoint.REPLY_OFF)) {
@@ -575,7 +618,9 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             blockedSinceNanos = upstream.blockedSinceNanos();
         }
         upstream = null;
-        if (requests == null || pendingProtocolError != null || (!requests.isEmpty() && ++retries > RETRIES_MAX)) {
+        if (requests == null
+                || pendingProtocolError != null
+                || (!requests.isEmpty() && ++consecutiveRetries > RETRIES_MAX)) {
             connection.closeWhenSent();
             return;
         }
@@ -592,7 +637,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         }
     }
 
-    // The leader
+    // The leader's side of a relayed connection.
 
     /** Accepts the connection as the upstream of a member. */
     public void acceptRelay(RespClientState.ReplyMode replyMode) {
@@ -606,6 +651,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     /** Called when this node steps down. A blocked command continues on the next leader with its remaining timeout. */
     void onStepDown() {
+        // MULTI, WATCH, tracking state and plain TCP tunnels cannot move to the next leader.
         if (client.hasLocalState() || (client.isForwarded() && frameEncoder == null)) {
             connection.closeWhenSent();
             return;

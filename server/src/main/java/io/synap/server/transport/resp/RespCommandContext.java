@@ -47,11 +47,19 @@ public final class RespCommandContext {
     private @Nullable RespCaller caller;
     private String name = "";
     private boolean atomic;
+
+    /** Whether the command receives queue or stream messages inside a transaction or script. */
     private boolean receivesMessages;
+
+    /**
+     * Whether the handler must be called again. Cleared by {@link #begin}, and overwritten by {@link #hasLogSpace} and
+     * {@link #isSliceOver}.
+     */
     private boolean postponed;
+
     private @Nullable SlicedCommandProgress progress;
     private BlockedClientRegistry.@Nullable Waiter waiter;
-    private boolean missed;
+    private boolean keyMissed;
     private int metricNameIndex;
     private ResourceAccessFilter accessFilter = ResourceAccessFilter.ALL;
 
@@ -81,6 +89,7 @@ public final class RespCommandContext {
         }
     }
 
+    /** Resets this context for a command, or for the next time slice of one. */
     void begin(RespCaller commandCaller, RespArguments commandArguments, RespCommandEntry command) {
         accessFilter = ResourceAccessFilter.of(
                 command.spec(), commandCaller.client().identity().permissions());
@@ -94,7 +103,7 @@ public final class RespCommandContext {
         receivesMessages = atomic && command.spec().receives();
         waiter = null;
         progress = atomic ? null : commandCaller.progress();
-        missed = false;
+        keyMissed = false;
         metricNameIndex = 0;
         commandCaller.client().setLastCommand(commandName);
         loop.scope().refresh(commandCaller.client());
@@ -327,7 +336,7 @@ public final class RespCommandContext {
         return length(left) == length(right) && RawMemory.same(address(left), address(right), length(left));
     }
 
-    /** The progress of a command that is executed in slices. */
+    /** Returns the state that a command keeps between time slices, and creates it on first use. */
     public SlicedCommandProgress progress() {
         SlicedCommandProgress current = progress;
         if (current == null) {
@@ -349,7 +358,10 @@ public final class RespCommandContext {
         return taken;
     }
 
-    /** Whether the log has space for this size. If not, the handler must return, and is called again. */
+    /**
+     * Returns whether the write-ahead log has this much free space. If not, the command is postponed: the handler must
+     * return, and is called again when there is space.
+     */
     public boolean hasLogSpace(long bytes) {
         // A blocked command has already checked the log space before this attempt.
         postponed = waiter == null && !access().hasLogSpace(bytes);
@@ -376,14 +388,14 @@ public final class RespCommandContext {
      * unless the command is atomic.
      */
     public void run(ResumableCommand resumableCommand) {
-        boolean continues = false;
+        boolean continuesLater = false;
         try {
-            while (!continues && !resumableCommand.step(this)) {
+            while (!continuesLater && !resumableCommand.step(this)) {
                 // For the time slice, four items count as about one microsecond of work.
-                continues = postponed || (!atomic && isSliceOver(ResumableCommand.ITEMS_PER_STEP / 4));
+                continuesLater = postponed || (!atomic && isSliceOver(ResumableCommand.ITEMS_PER_STEP / 4));
             }
         } finally {
-            if (continues) {
+            if (continuesLater) {
                 progress().saveCommand(resumableCommand);
             } else {
                 resumableCommand.close();
@@ -425,13 +437,13 @@ public final class RespCommandContext {
     public void reserveReply() {
         if (caller instanceof InProcessRespCall inProcessCall
                 && !loop.atomicExecutor().isCapturing()) {
-            inProcessCall.reserve(reply);
+            inProcessCall.reserveReplyMemory(reply);
         }
     }
 
     /**
-     * Waits until one of the keys between two arguments has this type, and then calls the handler again. The reply is a null array at the
-     * timeout, and at once if the command cannot wait.
+     * Blocks until one of the keys in the arguments {@code firstKey} to {@code lastKey} holds this type, and then calls
+     * the handler again. The reply is a null array at the timeout, and at once if the command cannot wait.
      *
      * @param timeoutMillis 0 for none
      */
@@ -462,7 +474,7 @@ public final class RespCommandContext {
 
     /** Counts the command as a read of a key that does not exist. */
     public void recordMiss() {
-        missed = true;
+        keyMissed = true;
     }
 
     /** Counts the command in the metrics when it has ended. */
@@ -476,7 +488,7 @@ public final class RespCommandContext {
         }
         if (failed) {
             metrics.recordFailure(command.index());
-        } else if (missed) {
+        } else if (keyMissed) {
             metrics.recordMiss(command.index());
         } else {
             metrics.recordSuccess(command.index());

@@ -81,6 +81,8 @@ final class RespCommandDispatcher {
         reply.mark();
         RespCommandEntry command = commands.find(arguments);
         slowTimer.beginCommand(connection, command);
+        // Clear the shared context of the previous command's progress, the state that a long command keeps between time
+        // slices.
         var _ = call.takeProgress();
         access.beginCommand();
         try {
@@ -93,7 +95,7 @@ final class RespCommandDispatcher {
                 CrossSlotCheck.check(connection.client(), command, arguments);
             }
             if (mustRunOnLeader(connection, command, arguments)) {
-                forward(connection, command);
+                findLeaderOrClose(connection, command);
                 return false;
             }
             if (mustRestartAtNextLeader(connection, command)) {
@@ -101,7 +103,7 @@ final class RespCommandDispatcher {
                 throw new SynapException(ErrorCode.READ_ONLY);
             }
             checkAllowed(connection, command, arguments);
-            if (mustWait(connection, command, arguments)) {
+            if (blockIfMustWait(connection, command, arguments)) {
                 return false;
             }
             if (!invokeHandler(connection, command, arguments)) {
@@ -148,6 +150,7 @@ final class RespCommandDispatcher {
                 slowTimer.endCommand(connection, command, arguments);
             }
         }
+        // CLIENT CACHING applies to one command, or to a whole transaction.
         ClientTrackingState tracking = client.tracking();
         if (tracking != null && client.transaction() == null) {
             tracking.endCommand();
@@ -192,7 +195,7 @@ final class RespCommandDispatcher {
         }
     }
 
-    private static void forward(RespConnection connection, RespCommandEntry command) {
+    private static void findLeaderOrClose(RespConnection connection, RespCommandEntry command) {
         boolean redirected = isRedirected(connection, command);
         // MULTI, WATCH and tracking state cannot move to the leader, so such a connection is closed.
         if (!redirected && connection.client().hasLocalState()) {
@@ -216,6 +219,10 @@ final class RespCommandDispatcher {
                 && node.isNonLeaderMember();
     }
 
+    /**
+     * Routes the command again. Closes the connection instead if the command may have had effects, or if this node
+     * cannot serve clients as a follower.
+     */
     private void retryAtNextLeader(RespConnection connection, ErrorCode refusal) {
         SlicedCommandProgress progress = connection.progress();
         boolean hasSideEffects = access.hasChanged()
@@ -229,6 +236,7 @@ final class RespCommandDispatcher {
         }
     }
 
+    /** Returns whether this is an error that a node gives while it changes role or after it has stepped down. */
     static boolean isRoleChange(ErrorCode refusal) {
         return refusal == ErrorCode.STARTING || refusal == ErrorCode.READ_ONLY;
     }
@@ -238,6 +246,7 @@ final class RespCommandDispatcher {
         MultiExecTransaction transaction = connection.client().transaction();
         try {
             if (node.leadership() != null && !call.hasProgress() && command.needsSubscribers()) {
+                // A newly elected leader delays pub/sub commands until it knows the other members' subscribers.
                 connection.loop().pushBuffers().ensureSubscribersKnown();
             }
             if (transaction != null && command.isQueued(connection.client())) {
@@ -311,6 +320,8 @@ final class RespCommandDispatcher {
      */
     private boolean mustRunOnLeader(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
         RespClientState client = connection.client();
+        // The command stays here if this node is not a follower, it has already started, it will fail for its arity or
+        // a missing login, routing has allowed it on this follower, or it needs no leader.
         if (!node.isNonLeaderMember()
                 || connection.input().progress() != null
                 || !command.acceptsArgumentCount(arguments.count())
@@ -320,7 +331,7 @@ final class RespCommandDispatcher {
                         || connection.route().needsUpstream(command, arguments))) {
             return false;
         }
-        if (connection.route().takeLeaderMissing()) {
+        if (connection.route().takeLeaderWaitTimedOut()) {
             if (command.lowerName().equals("multi")) {
                 // MULTI must not fail, or the commands that follow could be executed outside a transaction.
                 return false;
@@ -361,6 +372,10 @@ final class RespCommandDispatcher {
                 || (isRoleChange(refusal) && (client.runsOnMember() || needsLeader(client, command, arguments)));
     }
 
+    /**
+     * Returns whether a follower must not execute the command. Besides data commands, that covers MULTI, CLIENT
+     * TRACKING ON, WAIT and the ACL user commands.
+     */
     private boolean needsLeader(RespClientState client, RespCommandEntry command, RespArguments arguments) {
         if (command.lowerName().equals("multi") || command.turnsTrackingOn(arguments) || command.awaitsReplicas()) {
             return !client.isClusterAware() && LeaderForwardingPolicy.forwards(node, client);
@@ -403,7 +418,7 @@ final class RespCommandDispatcher {
      * Blocks the connection and returns true if the command must wait for CLIENT PAUSE, a shard migration, blocked
      * clients, reply memory or log space.
      */
-    private boolean mustWait(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
+    private boolean blockIfMustWait(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
         if (connection.input().progress() == null && pauseGate.blockIfPaused(connection, command)) {
             return true;
         }
@@ -428,6 +443,7 @@ final class RespCommandDispatcher {
         return false;
     }
 
+    /** Releases the state of a time-sliced command, and carries over its log position and elapsed time. */
     private void endProgress(RespConnection connection) {
         SlicedCommandProgress ended = call.takeProgress();
         if (ended != null) {

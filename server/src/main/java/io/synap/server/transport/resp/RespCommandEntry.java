@@ -78,12 +78,13 @@ public record RespCommandEntry(
      */
     boolean writesAndReturnsData(RespArguments arguments) {
         if (lowerName.equals("set")) {
+            // SET returns data only with its GET option. The options follow the name, key and value.
             return IntStream.range(3, arguments.count()).anyMatch(i -> arguments.is(i, "GET"));
         }
         return spec.returnsData();
     }
 
-    /** Whether it publishes a message. Redis also sends these commands to replicas, as it does writes. */
+    /** Returns whether the command is PUBLISH or SPUBLISH. */
     public boolean publishes() {
         return lowerName.equals("publish") || lowerName.equals("spublish");
     }
@@ -178,7 +179,7 @@ public record RespCommandEntry(
         return (spec.has(RedisCommandFlag.READONLY) && !spec.mayWrite()) || IDEMPOTENT_COMMANDS.contains(lowerName);
     }
 
-    /** Whether it is XREAD with BLOCK. Each of its options has one value. */
+    /** Returns whether the request is XREAD with BLOCK. The options before STREAMS are name-value pairs. */
     boolean isBlockingRead(RespArguments arguments) {
         for (int i = 1; lowerName.equals("xread") && i < arguments.count() && !arguments.is(i, "STREAMS"); i += 2) {
             if (arguments.is(i, "BLOCK")) {
@@ -188,7 +189,10 @@ public record RespCommandEntry(
         return false;
     }
 
-    /** Whether it can publish, or counts subscribers. */
+    /**
+     * Returns whether the command needs the cluster's complete subscriber list, because it can publish or counts
+     * subscribers.
+     */
     boolean needsSubscribers() {
         return publishes() || lowerName.equals("pubsub") || spec.isScriptThatMayWrite();
     }

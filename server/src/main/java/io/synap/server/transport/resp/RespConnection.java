@@ -39,7 +39,14 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     private final RespBlockReasons blockReasons;
     private final RespConnectionInput input;
     private final RespConnectionOutput output;
+
+    /** Decides in a cluster whether a request runs here or is forwarded to the leader. */
     private final RespClusterRoute route;
+
+    /**
+     * True while this connection's requests are being executed. Closing, resuming and push messages wait until the
+     * batch ends.
+     */
     private boolean inBatch;
     /** Created when first needed, since most clients never subscribe. */
     private @Nullable RespPushBuffer pushBuffer;
@@ -163,6 +170,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ignored) {
+        // Queue the flush, so that the event loop can flush several connections together.
         if (output.isUnflushed() && context.channel().isWritable()) {
             loop.queueFlush(this);
         } else {
@@ -234,7 +242,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         if (context.channel().config().isAutoRead() != read) {
             context.channel().config().setAutoRead(read);
         }
-        route.readReplies(!isOutputFull());
+        route.setUpstreamReading(!isOutputFull());
     }
 
     // Execution
@@ -262,6 +270,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         return inBatch;
     }
 
+    /** Performs a close that was requested during the batch. */
     void afterBatch() {
         if (isClosing()) {
             inBatch = false;
@@ -290,7 +299,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
             return;
         }
         try {
-            drain();
+            drainHeldOutput();
             flush();
             input.executePending();
             flush();
@@ -301,6 +310,11 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         updateAutoRead();
     }
 
+    /**
+     * Attempts the reply of a suspended command. Returns true if the command has replied or no longer waits.
+     *
+     * @param syncPosition the log position that must be synced before the reply is sent; 0 for none
+     */
     @Override
     public boolean tryReply(SuspendedCommand command, long syncPosition, BlockingCommand.Attempt attempt) {
         if (isClosing() || blockReasons.suspension() != command) {
@@ -344,13 +358,14 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
 
     /** Sends a reply after all earlier output, once this log position is synced. */
     void deliver(RespReplyEncoder reply, long syncPosition) {
+        // False means that no output was held back, so there is nothing to wait for.
         if (!output.deliver(reply, syncPosition)) {
             return;
         }
         if (syncPosition != 0) {
             loop.whenSynced(syncPosition, this::resume);
         }
-        drain();
+        drainHeldOutput();
     }
 
     private long unsentBytes() {
@@ -367,7 +382,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         return buffer;
     }
 
-    /** Appends received messages to a reply. */
+    /** Appends the pending pub/sub messages and tracking invalidations to a reply. */
     public void appendMessages(RespReplyEncoder reply) {
         if (pushBuffer != null) {
             pushBuffer.writeTo(reply);
@@ -379,7 +394,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     void push(RespPushBuffer buffer) {
         try {
             buffer.writeTo(output);
-            drain();
+            drainHeldOutput();
             flush();
             buffer.checkUnread(unsentBytes(), loop.now());
             buffers.checkLimitsAfterPush();
@@ -389,6 +404,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     }
 
     void flush() {
+        // Skip the accounting in the common case that the connection holds no memory.
         if (output.flush()
                 || buffers.bytes() != 0
                 || !input.isEmpty()
@@ -399,7 +415,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     }
 
     /** Writes held output that may be sent; called when a position is synced or the socket is writable. */
-    private void drain() {
+    private void drainHeldOutput() {
         if (output.drain() && isClosing()) {
             closeWhenSent();
         }
@@ -429,6 +445,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
                 pushBuffer.checkUnread(unsentBytes(), nowMillis);
             }
             releaseUnusedPermits();
+            // Buffered input counts towards a stall only while the server is not the one blocking the connection.
             if (buffers.isStalled(
                     nowMillis, client.bytesOut(), isBlocked() ? 0 : input.length() + client.queuedBytes())) {
                 throw new BufferLimitException("resp.output_stall_seconds");
@@ -518,6 +535,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         if (pushBuffer != null) {
             pushBuffer.end();
         }
+        // A partly executed write keeps its input, and continues in further time slices without the client.
         if (loop.isStopped() || !input.mustComplete()) {
             release();
         } else if (!blockReasons.has(RespBlockReasons.AWAITING_LOG | RespBlockReasons.AWAITING_TIME_SLICE)) {

@@ -81,8 +81,8 @@ final class RespConnectionInput {
     }
 
     /**
-     * Whether to read input that cannot be executed yet. Some transports only notice by reading that a client has
-     * disconnected.
+     * Returns whether to read input that cannot be executed yet. Some Netty transports notice a disconnect only by
+     * reading.
      */
     boolean shouldReadAhead() {
         return !ended && pending.length() < READ_AHEAD_BYTES;
@@ -121,9 +121,9 @@ final class RespConnectionInput {
     void executeOrBuffer(ByteBuf in) {
         long start = DirectBufferAddresses.of(in) + in.readerIndex();
         long end = start + in.readableBytes();
-        long stop = connection.execute(start, end);
-        if (stop < end && !connection.isClosing()) {
-            pending.copyFrom(stop, (int) (end - stop), parser);
+        long unexecutedAddress = connection.execute(start, end);
+        if (unexecutedAddress < end && !connection.isClosing()) {
+            pending.copyFrom(unexecutedAddress, (int) (end - unexecutedAddress), parser);
         }
     }
 
@@ -138,8 +138,8 @@ final class RespConnectionInput {
             return;
         }
         long start = pending.address();
-        long stop = connection.execute(start, start + length);
-        pending.skip((int) (stop - start), parser);
+        long unexecutedAddress = connection.execute(start, start + length);
+        pending.skip((int) (unexecutedAddress - start), parser);
     }
 
     /**

@@ -50,7 +50,10 @@ public final class RespEventLoop {
     private final RespSettings settings;
     private final EventExecutor eventLoop;
     private final ShardAccessor access;
+
+    /** Applies the current client's database and permissions to {@link #access} while its commands run. */
     private final RespClientScope scope;
+
     private final WalSyncBarrier syncBarrier;
     private final ReplicaAckBarrier replicaAckBarrier;
     private final RespCommandMetrics metrics;
@@ -58,7 +61,7 @@ public final class RespEventLoop {
     private final RespReplyEncoder reply;
     private final FastPath fastPath;
     private final RespCommandDispatcher dispatcher;
-    private final ConnectionTimeoutSweeper connections;
+    private final ConnectionTimeoutSweeper timeoutSweeper;
     private final ReplyFlushQueue<RespConnection> flushQueue;
     private final RespParserPool parsers;
     private final SlowCommandTimer slowTimer;
@@ -112,7 +115,7 @@ public final class RespEventLoop {
         this.dispatcher = new RespCommandDispatcher(this, commands, call);
         shared.handlers().register(this);
         commands.requireComplete();
-        this.connections = new ConnectionTimeoutSweeper(this);
+        this.timeoutSweeper = new ConnectionTimeoutSweeper(this);
         this.flushQueue = new ReplyFlushQueue<>(eventLoop, RespConnection::flushAfterRead);
     }
 
@@ -123,12 +126,12 @@ public final class RespEventLoop {
     /** Closes all connections. */
     void stop() {
         pauseGate.stop();
-        connections.stop();
+        timeoutSweeper.stop();
     }
 
     /** Whether nothing may be executed any more, not even commands that are partly executed. */
     boolean isStopped() {
-        return connections.isStopped();
+        return timeoutSweeper.isStopped();
     }
 
     public RespSharedState shared() {
@@ -206,7 +209,7 @@ public final class RespEventLoop {
         executing = value;
     }
 
-    /** The time of the current or last batch. */
+    /** Returns the time of the current or last batch, in milliseconds. */
     long now() {
         return access.now();
     }
@@ -222,7 +225,7 @@ public final class RespEventLoop {
     }
 
     void onConnectionOpened(RespConnection connection) {
-        connections.add(connection);
+        timeoutSweeper.add(connection);
         shared.connectionRegistry().add(connection);
         metrics.connectionOpened();
     }
@@ -231,7 +234,7 @@ public final class RespEventLoop {
         pauseGate.remove(connection);
         shared.monitors().remove(connection);
         connection.client().release();
-        if (connections.remove(connection)) {
+        if (timeoutSweeper.remove(connection)) {
             shared.connectionRegistry().remove(connection);
             metrics.connectionClosed();
         }
@@ -306,6 +309,7 @@ public final class RespEventLoop {
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
         fastPath.beginBatch(connection.client());
         RespBlockReasons blockReasons = connection.blockReasons();
+        // Flush earlier while the shared buffer budget is nearly used up.
         int flushThresholdBytes = shared.buffers().isNearlyFull()
                 ? ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES
                 : OUTPUT_FLUSH_BYTES;
@@ -322,7 +326,7 @@ public final class RespEventLoop {
                 connection.appendMessages(reply);
                 if (reply.bytes() >= flushThresholdBytes) {
                     slowTimer.endRun(connection, System.nanoTime());
-                    endBatch(connection);
+                    deliverReplies(connection);
                     connection.flush();
                     blockReasons.throttle();
                     if (connection.isBlocked()) {
@@ -342,7 +346,7 @@ public final class RespEventLoop {
             if (connection.isClosing()) {
                 requestAddress = end;
             }
-            endBatch(connection);
+            deliverReplies(connection);
         } catch (Throwable e) {
             reply.discard();
             throw e;
@@ -375,7 +379,8 @@ public final class RespEventLoop {
         span.end();
     }
 
-    private void endBatch(RespConnection connection) {
+    /** Passes the replies so far to the connection, with the log position that must be synced before they are sent. */
+    private void deliverReplies(RespConnection connection) {
         recordWrites(connection);
         access.endBatch();
         long syncPosition = dispatcher.takeSyncPosition();
@@ -452,6 +457,7 @@ public final class RespEventLoop {
     private long executeNext(RespConnection connection, long requestAddress, long end) {
         RespParser parser = connection.input().parser();
         if (parser == null) {
+            // The fast path is off during CLIENT PAUSE, and when MONITOR or the slow log must see every command.
             if (connection.client().allowsFastPath()
                     && pauseGate.isOpen()
                     && slowTimer.allowsRuns()
@@ -463,6 +469,8 @@ public final class RespEventLoop {
             }
             parser = parsers.shared();
         }
+        // Connections share one parser. If the request is incomplete or must wait, assign() gives the parser to this
+        // connection, and hold() keeps the parsed request for the retry.
         long next = parse(parser, connection, requestAddress, end);
         if (next == 0) {
             parsers.assign(parser, connection);
@@ -471,7 +479,7 @@ public final class RespEventLoop {
         slowTimer.beginRequest(parser, requestAddress, next);
         if (!connection.isClosing()
                 && parser.arguments().count() > 0
-                && !route(connection, parser, requestAddress, next, end)) {
+                && !routeAndDispatch(connection, parser, requestAddress, next, end)) {
             parser.hold();
             parsers.assign(parser, connection);
             return 0;
@@ -497,6 +505,10 @@ public final class RespEventLoop {
         }
     }
 
+    /**
+     * Returns the address after the request, or 0 if it is incomplete. Malformed input is refused, and all remaining
+     * input is skipped.
+     */
     private long parse(RespParser parser, RespConnection connection, long requestAddress, long end) {
         try {
             return parser.parse(requestAddress, end);
@@ -507,9 +519,10 @@ public final class RespEventLoop {
         }
     }
 
-    /** Returns false if the request must wait. */
-    private boolean route(RespConnection connection, RespParser request, long requestAddress, long next, long end) {
-        return switch (connection.route().decide(request, requestAddress, next, end)) {
+    /** Executes a request locally or forwards it to the leader. Returns false if it must wait. */
+    private boolean routeAndDispatch(
+            RespConnection connection, RespParser request, long requestAddress, long requestEnd, long inputEnd) {
+        return switch (connection.route().decide(request, requestAddress, requestEnd, inputEnd)) {
             case DISPATCH -> dispatch(connection, request.arguments());
             case FORWARDED -> true;
             case WAIT -> false;

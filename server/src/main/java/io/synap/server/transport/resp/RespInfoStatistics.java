@@ -51,22 +51,22 @@ public final class RespInfoStatistics {
         }
     }
 
-    /** The highest use of memory among the samples and this value. */
+    /** Updates the memory peak with the current usage, and returns the peak. */
     public synchronized long peakBytes(long usedBytes) {
         peakBytes = Math.max(peakBytes, usedBytes);
         return peakBytes;
     }
 
     public synchronized void addTotals(Map<String, Object> lines) {
-        put(lines, "total_connections_received", connectionRegistry.acceptedCount());
-        put(lines, "total_commands_processed", commandCount());
+        putSinceReset(lines, "total_connections_received", connectionRegistry.acceptedCount());
+        putSinceReset(lines, "total_commands_processed", commandCount());
         lines.put("instantaneous_ops_per_sec", Math.round(perSecond[0]));
-        put(lines, "total_net_input_bytes", sum(counters -> counters.receivedBytes));
-        put(lines, "total_net_output_bytes", sum(counters -> counters.sentBytes));
+        putSinceReset(lines, "total_net_input_bytes", sum(counters -> counters.receivedBytes));
+        putSinceReset(lines, "total_net_output_bytes", sum(counters -> counters.sentBytes));
         lines.put("instantaneous_input_kbps", formatTwoDecimals(perSecond[1] / 1024));
         lines.put("instantaneous_output_kbps", formatTwoDecimals(perSecond[2] / 1024));
-        put(lines, "rejected_connections", connectionRegistry.refusedCount());
-        put(
+        putSinceReset(lines, "rejected_connections", connectionRegistry.refusedCount());
+        putSinceReset(
                 lines,
                 "total_error_replies",
                 errorCounts().values().stream().mapToLong(Long::longValue).sum());
@@ -80,7 +80,7 @@ public final class RespInfoStatistics {
         long fastCalls = FAST_PATH_COMMANDS.stream()
                 .mapToLong(name -> sum(counters -> counters.calls[CommandCatalogue.indexOf(name)]))
                 .sum();
-        double fastNanos = sum(counters -> counters.fastPathNanos) / (double) Math.max(1, fastCalls);
+        double nanosPerFastCall = sum(counters -> counters.fastPathNanos) / (double) Math.max(1, fastCalls);
         for (int i = 0; i < CommandCatalogue.ALL.size(); i++) {
             int index = i;
             String command = CommandCatalogue.ALL.get(i).redisName();
@@ -90,7 +90,7 @@ public final class RespInfoStatistics {
             }
             String name = "cmdstat_" + command.toLowerCase(Locale.ROOT);
             long nanos = sum(counters -> counters.nanos[index])
-                    + (FAST_PATH_COMMANDS.contains(command) ? (long) (fastNanos * totalCalls) : 0);
+                    + (FAST_PATH_COMMANDS.contains(command) ? (long) (nanosPerFastCall * totalCalls) : 0);
             long calls = sinceReset(name, totalCalls);
             long micros = Math.max(0, sinceReset(name + " nanos", nanos)) / 1000;
             long failures = sinceReset(name + " failures", sum(counters -> counters.failures[index]));
@@ -123,10 +123,11 @@ public final class RespInfoStatistics {
         peakBytes = 0;
     }
 
-    private void put(Map<String, Object> lines, String name, long total) {
+    private void putSinceReset(Map<String, Object> lines, String name, long total) {
         lines.put(name, sinceReset(name, total));
     }
 
+    /** Returns a counter's increase since the last reset, and records its total in {@link #latest}. */
     private long sinceReset(String name, long total) {
         latest.put(name, total);
         return total - atReset.getOrDefault(name, 0L);

@@ -114,42 +114,47 @@ public final class RespLeaderForwarder {
                 retry);
     }
 
-    private static List<String> relayCommand(RespClientState state, Server leader, Ticket ticket) {
+    private static List<String> relayCommand(RespClientState client, Server leader, Ticket ticket) {
         List<String> command = new ArrayList<>(List.of(
                 "REPLCONF",
                 FORWARDED,
                 leader.token(),
-                state.address(),
-                state.isResp3() ? "3" : "2",
-                state.name(),
-                state.libraryName(),
-                state.libraryVersion()));
-        String text = ticket.text();
-        if (text != null) {
-            command.add(text);
+                client.address(),
+                client.isResp3() ? "3" : "2",
+                client.name(),
+                client.libraryName(),
+                client.libraryVersion()));
+        String ticketText = ticket.text();
+        if (ticketText != null) {
+            command.add(ticketText);
         }
         return command;
     }
 
+    /**
+     * Pipelines the handshake commands, and starts forwarding once each has been answered with OK.
+     *
+     * @param retry looks for the leader again after a failure
+     */
     private void handshake(RespConnection connection, Server leader, Ticket ticket, NetSocket socket, Runnable retry) {
-        RespClientState state = connection.client();
+        RespClientState client = connection.client();
         List<List<String>> commands = new ArrayList<>();
-        commands.add(relayCommand(state, leader, ticket));
-        List<String> login = state.login();
+        commands.add(relayCommand(client, leader, ticket));
+        List<String> login = client.login();
         if (!login.isEmpty()) {
             commands.add(List.of("AUTH", login.getFirst(), login.getLast()));
         }
-        if (state.database() != 0) {
-            commands.add(List.of("SELECT", Integer.toString(state.database())));
+        if (client.database() != 0) {
+            commands.add(List.of("SELECT", Integer.toString(client.database())));
         }
         if (connection.route().relaysClientIds()) {
             String runId = connection.loop().shared().connectionRegistry().runId();
-            commands.add(List.of("REPLCONF", ORIGIN, leader.token(), runId, Long.toString(state.id())));
+            commands.add(List.of("REPLCONF", ORIGIN, leader.token(), runId, Long.toString(client.id())));
         }
         boolean framed = connection.route().relaysRequests();
         if (framed) {
             commands.add(List.of(
-                    "REPLCONF", FRAMED, leader.token(), state.replyMode().name()));
+                    "REPLCONF", FRAMED, leader.token(), client.replyMode().name()));
         }
         String expected = OK.repeat(commands.size());
         Buffer replies = Buffer.buffer();
@@ -170,6 +175,7 @@ public final class RespLeaderForwarder {
                 socket.pause();
                 socket.closeHandler(null);
                 vertx.cancelTimer(timer);
+                // If the handshake is no longer registered, the router has abandoned it because the leader was lost.
                 if (!router.removeInFlight(abandon)) {
                     retry.run();
                 } else if (connection.isClosing()) {
@@ -202,6 +208,7 @@ public final class RespLeaderForwarder {
         router.addInFlight(onLeaderLost, leader, ticket);
         var _ = vertxHandler.channel().closeFuture().addListener(_ -> {
             router.removeInFlight(onLeaderLost);
+            // Some requests have no reply, so keep the leader from executing them later.
             if (!upstream.isSettled()) {
                 ticket.revoke();
             }

@@ -53,6 +53,7 @@ public abstract class RespPushBuffer {
     /** The size of the last batch. */
     private int lastBatchBytes = BUFFER_BYTES_MIN;
 
+    /** The time since which the unread output has exceeded a quarter of the limit; 0 while it does not. */
     private long laggingSinceMillis;
 
     /**
@@ -77,11 +78,11 @@ public abstract class RespPushBuffer {
     }
 
     /** Copies an encoded message. */
-    protected final void append(long message, int length) {
+    protected final void append(long messageAddress, int length) {
         if (capacity - usedBytes < length) {
             grow(length);
         }
-        RawMemory.copy(message, bufferAddress + usedBytes, length);
+        RawMemory.copy(messageAddress, bufferAddress + usedBytes, length);
         usedBytes += length;
         if (usedBytes >= FLUSH_THRESHOLD_BYTES) {
             flush();
@@ -135,6 +136,7 @@ public abstract class RespPushBuffer {
 
     /** Moves the collected messages to the output, after all earlier output. */
     void writeTo(RespConnectionOutput output) {
+        // Messages wait while a reply relayed from the leader is only partly written.
         ByteBuf messages = connection.route().isInReply() ? null : take();
         if (messages != null) {
             output.push(messages);

@@ -36,7 +36,8 @@ public final class RespSharedState {
     private final WrongProtocolLogger wrongProtocolLog = new WrongProtocolLogger();
     private final ConnectionBufferBudget buffers;
 
-    // Requests and replies have separate permits, so that a slow upload does not delay replies.
+    // A permit lets one connection at a time grow its buffers while memory is low. Requests and replies have separate
+    // permits, so that a slow upload does not delay replies.
     private final BufferOvercommitPermit requestOvercommit = new BufferOvercommitPermit();
     final BufferOvercommitPermit replyOvercommit = new BufferOvercommitPermit();
 
@@ -47,6 +48,7 @@ public final class RespSharedState {
     /** The last role of the node. */
     private volatile ReplicationRole role;
 
+    /** Whether the role before the last change was PRIMARY. */
     private volatile boolean steppingDown;
 
     RespSharedState(RespSettings settings, DataNode node, AccessControl accessControl, RespHandlerProvider handlers) {
@@ -77,8 +79,12 @@ public final class RespSharedState {
         }
     }
 
-    /** Whether the node has stopped leading its cluster, and does not follow yet. */
+    /**
+     * Returns whether this cluster node is, or was before its last role change, the leader. After a refusal for
+     * loading, that indicates a step-down.
+     */
     boolean isSteppingDown() {
+        // The recorded role is still PRIMARY if the role change callback has not run yet.
         return node.leadership() != null && (steppingDown || role == ReplicationRole.PRIMARY);
     }
 
@@ -124,7 +130,7 @@ public final class RespSharedState {
         return wrongProtocolLog;
     }
 
-    /** The pause at this time; null if there is none. */
+    /** Returns the CLIENT PAUSE that is in effect at this time; null if there is none. */
     @Nullable
     ClientPause pauseAt(long nowMillis) {
         ClientPause current = pause;

@@ -99,17 +99,17 @@ public final class SlowCommandTimer {
     }
 
     /** Ends the current run, at the end of a batch or before a command that is measured alone. */
-    void endRun(RespConnection connection, long nanos) {
+    void endRun(RespConnection connection, long nowNanos) {
         if (runLength > 0 && runCommand == FAST_PATH) {
-            counters.fastPathNanos += nanos - startNanos;
+            counters.fastPathNanos += nowNanos - startNanos;
         } else if (runLength > 0) {
-            counters.nanos[runCommand] += nanos - startNanos;
+            counters.nanos[runCommand] += nowNanos - startNanos;
         }
-        if (runLength > 0 && isSlow(nanos - startNanos)) {
-            logRun(connection, nanos - startNanos);
+        if (runLength > 0 && isSlow(nowNanos - startNanos)) {
+            logRun(connection, nowNanos - startNanos);
         }
         runLength = 0;
-        startNanos = nanos;
+        startNanos = nowNanos;
     }
 
     /** Starts timing a command of the general path; {@code command} is null if it is unknown. */
@@ -117,13 +117,14 @@ public final class SlowCommandTimer {
         if (command == null || !command.isFast() || connection.progress() != null) {
             requestAddress = 0;
         }
-        boolean continues =
+        boolean extendsRun =
                 command != null && requestAddress != 0 && command.index() == runCommand && runLength < RUN_COMMANDS_MAX;
-        if (runLength > 0 && !continues && thresholdNanos >= 0) {
+        if (runLength > 0 && !extendsRun && thresholdNanos >= 0) {
             endRun(connection, System.nanoTime());
         }
     }
 
+    /** Adds an executed command to the run if it qualifies; otherwise records its own duration. */
     void endCommand(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
         if (thresholdNanos < 0) {
             return;
@@ -135,16 +136,16 @@ public final class SlowCommandTimer {
             runLength++;
             return;
         }
-        long nanos = System.nanoTime();
+        long nowNanos = System.nanoTime();
         runLength = 0;
-        counters.nanos[command.index()] += nanos - startNanos;
+        counters.nanos[command.index()] += nowNanos - startNanos;
         // A suspended command has not ended yet; it calls recordSlicedCommand later.
-        if (isSlow(nanos - startNanos)
+        if (isSlow(nowNanos - startNanos)
                 && !command.spec().hasSecrets()
                 && !connection.blockReasons().has(RespBlockReasons.SUSPENDED)) {
-            log(connection, nanos - startNanos, SlowLog.truncateArguments(arguments));
+            log(connection, nowNanos - startNanos, SlowLog.truncateArguments(arguments));
         }
-        startNanos = nanos;
+        startNanos = nowNanos;
     }
 
     /** Reports the total time of a command that was executed in slices. */
@@ -160,7 +161,7 @@ public final class SlowCommandTimer {
         return thresholdNanos >= 0 && nanos >= thresholdNanos;
     }
 
-    private void logRun(RespConnection connection, long nanos) {
+    private void logRun(RespConnection connection, long elapsedNanos) {
         parser.reset();
         List<byte[]> arguments = new ArrayList<>();
         try {
@@ -172,14 +173,14 @@ public final class SlowCommandTimer {
         if (runLength > 1) {
             arguments.add(SlowLog.bytes("... (the last of " + runLength + " commands timed together)"));
         }
-        log(connection, nanos, arguments);
+        log(connection, elapsedNanos, arguments);
     }
 
-    private void log(RespCaller connection, long nanos, List<byte[]> arguments) {
+    private void log(RespCaller connection, long elapsedNanos, List<byte[]> arguments) {
         shared.slowLog()
                 .add(
                         shared.node().clock().millis(),
-                        nanos,
+                        elapsedNanos,
                         arguments,
                         connection.client().address(),
                         connection.client().name(),

@@ -55,13 +55,17 @@ final class SseStream implements SubscriptionSink {
     private @Nullable HookSession hookSession;
     private @Nullable Buffer batch;
     private long heldBytes;
+
+    /** The bytes that this stream last reported to the shared budget. */
     private long accountedBytes;
     /** Bytes written to the socket that it has not sent yet. */
     private long unsentBytes;
     /** Whether the source waits for capacity. */
-    private boolean full;
+    private boolean sourcePaused;
 
+    /** Set by {@link #end}: no further events are accepted, and the response ends once the held events are sent. */
     private boolean ending;
+
     private boolean closed;
     private long lastProgressNanos;
     private long lastWriteNanos;
@@ -81,7 +85,7 @@ final class SseStream implements SubscriptionSink {
      */
     void keepHookSession() {
         hookSession = exchange.hookSession();
-        exchange.hookSession(null);
+        exchange.setHookSession(null);
     }
 
     /** Confirms the connection to the client and starts the source. */
@@ -121,12 +125,14 @@ final class SseStream implements SubscriptionSink {
         return exchange.allowsStaleReads();
     }
 
+    /** Sends the reconnect delay and the {@code connected} event, and starts the source. */
     private void confirm(HttpServerResponse httpResponse, SubscriptionHandle handle) {
         batch().appendBytes(RETRY);
         JsonResultEncoder out = new JsonResultEncoder(256);
         out.name("type").text("connected");
         handle.describe(out);
         append("connected", handle.cursor(), out.toArray());
+        // endBatch() returns the log position that must be synced before the confirmation is sent.
         flush(streams.endBatch());
         if (httpResponse.closed()) {
             // The client disconnected while its request waited for log capacity.
@@ -157,7 +163,7 @@ final class SseStream implements SubscriptionSink {
         }
         long freeBytes = streams.limits().streamBytesMax(streams.budget()) - usedBytes();
         if (freeBytes <= 0) {
-            full = true;
+            sourcePaused = true;
             return 0;
         }
         return (int) (1 + freeBytes / EVENT_BYTES);
@@ -217,6 +223,7 @@ final class SseStream implements SubscriptionSink {
         }
         heldBytes += bytes.length();
         if (syncPosition == 0) {
+            // These events need no sync, but must not overtake the held ones.
             held.getLast().appendBuffer(bytes);
         } else {
             held.add(bytes);
@@ -256,8 +263,8 @@ final class SseStream implements SubscriptionSink {
         unsentBytes -= bytes;
         updateBudget();
         lastProgressNanos = System.nanoTime();
-        if (full && !closed && usedBytes() <= streams.limits().streamBytesMax(streams.budget()) / 2) {
-            full = false;
+        if (sourcePaused && !closed && usedBytes() <= streams.limits().streamBytesMax(streams.budget()) / 2) {
+            sourcePaused = false;
             // Resume in a separate task, because the source itself may be on the call stack.
             loop().execute(this::resume);
         }

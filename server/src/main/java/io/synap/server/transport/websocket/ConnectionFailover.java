@@ -47,23 +47,24 @@ final class ConnectionFailover {
      * The cached read fence (Raft ReadIndex), which pipelined reads share; null if there is none. It is discarded when
      * further input arrives or a forwarded request completes, because it would then be too old.
      */
-    private @Nullable CompletableFuture<Long> fence;
+    private @Nullable CompletableFuture<Long> cachedFence;
 
     ConnectionFailover(WebSocketConnection connection) {
         this.connection = connection;
     }
 
     CompletableFuture<Long> fence(MemberLinks links) {
-        if (fence == null) {
-            fence = links.fence();
+        if (cachedFence == null) {
+            cachedFence = links.fence();
         }
-        return fence;
+        return cachedFence;
     }
 
     void discardFence() {
-        fence = null;
+        cachedFence = null;
     }
 
+    /** Returns whether a transaction is open, or any pending forwarded request belongs to one. */
     private boolean isInTransaction() {
         return transactions.isAnyOpen()
                 || connection.pipeline().hasForwardedBefore(Long.MAX_VALUE, request -> request.call.isInTransaction());
@@ -88,17 +89,25 @@ final class ConnectionFailover {
             isPathForwarded = true;
             pathSubscription.detach();
             connection.closePathSubscription();
+            // Create the forwarder, which opens the link in the connection's next event loop iteration.
             var _ = connection.pipeline().forwarder();
             connection.scheduleIteration();
         }
     }
 
+    /** Returns the path subscription if it is served over a forwarding link; otherwise null. */
     @Nullable
     ForwardedPathSubscription forwardedPath() {
         return isPathForwarded ? pathSubscription : null;
     }
 
-    /** Prepares the subscription that a call has opened, if any, for a failover. Returns whether another leader can resume it. */
+    /**
+     * Prepares the subscription that a call has opened, if any, for a failover. Fails the call if it could not resume
+     * at the saved cursor.
+     *
+     * @param progress the saved cursor and flow control credit; null unless the call resumes a subscription
+     * @return whether another leader can resume the subscription
+     */
     static boolean trackSubscription(WebSocketCommandCall call, @Nullable SubscriptionProgress progress) {
         WebSocketConnection connection = call.connection;
         String name = call.subscriptionName();
@@ -114,7 +123,7 @@ final class ConnectionFailover {
         }
         sink.trackCursor();
         if (progress != null) {
-            sink.remainingCredit(progress.credit());
+            sink.setRemainingCredit(progress.credit());
             // The subscription did not reopen at the saved cursor, so the client would miss events.
             if (!progress.equals(SubscriptionProgress.of(sink))) {
                 call.fail(ErrorCode.CURSOR_EXPIRED, ErrorCode.CURSOR_EXPIRED.message());
@@ -199,6 +208,7 @@ final class ConnectionFailover {
         if (linkServer != null && header != null) {
             linkServer.send(ReplyHeader.INTERRUPTED, header.number());
         } else if (connection.pipeline().acceptsLeaderLost()) {
+            // The client has opted for errors instead of a disconnect. This temporary sink only sends the end event.
             new ConnectionSubscriptionSink(new WebSocketSubscriber(connection), name, "", 0)
                     .end(new SynapException(ErrorCode.LEADER_LOST, "the leader has changed; subscribe again"));
         } else {
@@ -237,6 +247,10 @@ final class ConnectionFailover {
         connection.close(CloseCode.of(ErrorCode.NO_LEADER), "this member reaches no leader; connect to another one");
     }
 
+    /**
+     * Returns whether an earlier attempt may have changed data: the call has an idempotency sequence number, can block
+     * for a delivery, or writes.
+     */
     private static boolean mayHaveEffects(WebSocketCommandCall call) {
         return call.hasSequenceNumber() || call.mayWait() || ForwardedRequest.writes(call);
     }
@@ -245,8 +259,8 @@ final class ConnectionFailover {
     boolean handleFailoverError(WebSocketCommandCall call, ErrorCode code) {
         boolean isInterrupted = connection.endpoint().isCausedByLeaderChange(code);
         if (isInterrupted && !connection.endpoint().servesOwnClients()) {
-            // The connection is about to close anyway. Without a reply, the client retries the command on its next
-            // connection.
+            // This node does not keep its clients as a follower, so the connection is about to close anyway. Without a
+            // reply, the client retries the command on its next connection.
             connection.close(CloseCode.GOING_AWAY, "another member leads the cluster");
             return true;
         }
@@ -270,6 +284,8 @@ final class ConnectionFailover {
             return link.survivesFailover();
         }
         connection.endpoint().count(MemberLinks.Event.LOST);
+        // Short commands of the compatible API, and clients that opted in with leader_lost=reply, get the error. Other
+        // clients are disconnected.
         if (call.dialect() == ApiDialect.SHORT || connection.pipeline().acceptsLeaderLost()) {
             return false;
         }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * requests may overtake each other, and which are safe to retry after a failover. Confined to its event loop.
  */
 final class ForwardedRequest {
-    static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
+    static final long ROUTING_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
 
     /** The retry limit, so that a request that breaks its link is not resent forever. */
     private static final int RETRIES_MAX = 3;
@@ -72,6 +72,10 @@ final class ForwardedRequest {
         }
     }
 
+    /**
+     * Returns whether the request goes to this group's leader, instead of following a shard, a subscription or the
+     * request that it cancels.
+     */
     boolean isForLeader() {
         return shard == ShardGroupTopology.LEADER && targetSubscription == null && call.cancelTarget == 0;
     }
@@ -128,18 +132,18 @@ final class ForwardedRequest {
         long laterUnsequencedWriteShards = 0;
         for (ForwardedRequest request : inFlight.reversed()) {
             long shardMask = request.argumentShards();
-            boolean numbered = request.call.hasSequenceNumber();
-            boolean overtaken = (shardMask & (numbered ? laterUnsequencedWriteShards : laterWriteShards)) != 0
+            boolean isSequenced = request.call.hasSequenceNumber();
+            boolean mayBeReordered = (shardMask & (isSequenced ? laterUnsequencedWriteShards : laterWriteShards)) != 0
                     && !request.call.mayWait();
             boolean safe = request.isAboutSubscription()
                     || request.isLeasedReceive()
-                    || ((numbered || request.isIdempotent()) && !overtaken);
+                    || ((isSequenced || request.isIdempotent()) && !mayBeReordered);
             if (!safe || request.call.failoverRetries() >= RETRIES_MAX) {
                 nonRetryable.add(request);
             }
             if (writes(request.call)) {
                 laterWriteShards |= shardMask;
-                laterUnsequencedWriteShards |= numbered ? 0 : shardMask;
+                laterUnsequencedWriteShards |= isSequenced ? 0 : shardMask;
             }
         }
         return nonRetryable.reversed();
@@ -155,6 +159,7 @@ final class ForwardedRequest {
      */
     private boolean isLeasedReceive() {
         CommandSpec command = call.command();
+        // A receive command is recognized by its no_ack argument. It uses leases unless the request sets that argument.
         JsonNode noAck = call.payload().find(DeliveryFields.NO_ACK);
         return command != null
                 && command.waits()

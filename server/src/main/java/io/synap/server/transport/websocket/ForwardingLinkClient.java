@@ -59,7 +59,7 @@ final class ForwardingLinkClient {
     private @Nullable WebSocket socket;
 
     /** The last login command that was replayed on this link. */
-    private byte @Nullable [] login;
+    private byte @Nullable [] replayedLogin;
 
     /** The number of the request whose reply arrives next. */
     private long replyNumber = NO_REPLY;
@@ -103,6 +103,8 @@ final class ForwardingLinkClient {
         }
         ticket = issued;
         Mode mode = leader.group() == ShardGroupTopology.OWN ? Mode.MEMBER : Mode.GROUP;
+        // The last argument forwards the credentials of the client's handshake. They are omitted if a later login
+        // command replaces them, unless the URL's subscription needs them.
         Future<WebSocket> opening = connection
                 .endpoint()
                 .groupConnector()
@@ -122,9 +124,14 @@ final class ForwardingLinkClient {
         });
     }
 
-    private void onUnreachable(int status) {
+    /**
+     * Reports that the link could not be opened.
+     *
+     * @param httpStatus the status of the rejected handshake; 0 without a response
+     */
+    private void onUnreachable(int httpStatus) {
         closed = true;
-        forwarder.onLinkUnreachable(this, status);
+        forwarder.onLinkUnreachable(this, httpStatus);
     }
 
     private void connected(WebSocket opened, Server leader) {
@@ -164,8 +171,8 @@ final class ForwardingLinkClient {
     @SuppressWarnings("ReferenceEquality") // Each login has its own array.
     void renewLogin() {
         byte[] latest = connection.pipeline().login();
-        if (isOpen() && latest != null && latest != login) {
-            login = latest;
+        if (isOpen() && latest != null && latest != replayedLogin) {
+            replayedLogin = latest;
             send(ForwardedRequestHeader.LOGIN, latest);
         }
     }
@@ -251,6 +258,8 @@ final class ForwardingLinkClient {
     private boolean beginMessage() {
         ForwardedPathSubscription opened = unconfirmedPathSubscription;
         unconfirmedPathSubscription = null;
+        // The first message confirms the path subscription, if there is one. Otherwise, a message without a reply
+        // header is an event, which is always delivered.
         boolean shouldDeliver =
                 opened != null ? opened.confirm() : replyNumber == NO_REPLY || forwarder.onReplyStart(replyNumber);
         if (pendingProgressHeader != null) {
@@ -268,6 +277,8 @@ final class ForwardingLinkClient {
     private void deliver(WebSocketFrame frame) {
         byte[] content = frame.binaryData().getBytes();
         if (frame.isBinary()) {
+            // A message starts here. Its fragments stay binary if the client uses the binary subprotocol or is itself a
+            // forwarding node.
             fragments = frame.isFinal()
                     ? null
                     : new ForwardedReplyFragments(connection.codec().isBinary()
@@ -326,6 +337,7 @@ final class ForwardingLinkClient {
     }
 
     void close() {
+        // Fence the requests, subscriptions and transactions that the other node may still have.
         if (!closed && forwarder.isUsed(this)) {
             ticket.revoke();
         }

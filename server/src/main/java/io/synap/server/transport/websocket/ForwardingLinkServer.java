@@ -29,7 +29,7 @@ final class ForwardingLinkServer {
     private final ArrayDeque<ForwardedRequestHeader> headers = new ArrayDeque<>(2);
 
     /** The number of the request that has opened each subscription, by subscription name. */
-    private final Map<String, Long> subscriptions = new HashMap<>();
+    private final Map<String, Long> requestNumberBySubscription = new HashMap<>();
 
     private final ShardGroupConnector.Mode mode;
     /** The shards whose requests are all returned; bit i is shard i. */
@@ -69,6 +69,7 @@ final class ForwardingLinkServer {
         draining = true;
     }
 
+    /** Receives a request header, or the client's hook session (its state for authorization callbacks). */
     void onTextMessage(byte[] text) {
         HookClient hooks = connection.endpoint().commands().hookClient();
         if (text[0] != ShardGroupConnector.HOOK_SESSION_MARK) {
@@ -104,6 +105,12 @@ final class ForwardingLinkServer {
         return forwardingHeader;
     }
 
+    /**
+     * Returns a request unexecuted, and closes its shards.
+     *
+     * @param shard the shard that is not served here, or {@link ShardGroupTopology#LEADER} if this node is not the
+     *     leader
+     */
     void returnToSender(ForwardedRequestHeader forwardingHeader, int shard) {
         closedShards |= forwardingHeader.shards();
         if (shard == ShardGroupTopology.LEADER) {
@@ -129,6 +136,7 @@ final class ForwardingLinkServer {
         }
     }
 
+    /** Ends the wait for a replayed login. @param refusal null if the login was not refused */
     void onLoginCompleted(@Nullable ErrorCode refusal) {
         loggingIn = false;
         if (refusal == ErrorCode.OVERLOADED) {
@@ -147,9 +155,10 @@ final class ForwardingLinkServer {
      */
     void announceReply(ForwardedRequestHeader forwardingHeader, @Nullable String openedSubscription) {
         if (openedSubscription != null) {
-            subscriptions.put(openedSubscription, forwardingHeader.number());
+            requestNumberBySubscription.put(openedSubscription, forwardingHeader.number());
             sendSubscriptionFields(openedSubscription, forwardingHeader.number());
         } else if (!forwardingHeader.subscription().isEmpty()) {
+            // The subscribe request has failed, so the sender must release the name that it reserved.
             send(ReplyHeader.ENDED, forwardingHeader.number());
         }
         send(ReplyHeader.ANSWER, forwardingHeader.number());
@@ -165,31 +174,31 @@ final class ForwardingLinkServer {
         }
     }
 
-    /** Announces where a subscription is after the next binary message. */
+    /** Announces the cursor and credit that a subscription will have after the next binary message. */
     void progress(String subscription, SubscriptionProgress progress) {
-        Long number = subscriptions.get(subscription);
+        Long number = requestNumberBySubscription.get(subscription);
         if (number != null && survivesFailover()) {
             send(ReplyHeader.PROGRESS.text(number, progress.text()));
         }
     }
 
-    /** Announces that the subscription of the path can be resumed. Its confirmation must be written next. */
+    /** Announces that the subscription of the handshake's URL can be resumed. Its confirmation must be written next. */
     void pathOpened(SubscriptionProgress start) {
-        subscriptions.put(ForwardedPathSubscription.NAME, ForwardedPathSubscription.NUMBER);
+        requestNumberBySubscription.put(ForwardedPathSubscription.NAME, ForwardedPathSubscription.NUMBER);
         progress(ForwardedPathSubscription.NAME, start);
     }
 
     /** Stops tracking a subscription that is being reopened, without notifying the sender. */
     void onSubscriptionSuspended(String subscription) {
-        subscriptions.remove(subscription);
+        requestNumberBySubscription.remove(subscription);
     }
 
     void onSubscriptionResumed(ForwardedRequestHeader forwardingHeader) {
-        subscriptions.put(forwardingHeader.subscription(), forwardingHeader.number());
+        requestNumberBySubscription.put(forwardingHeader.subscription(), forwardingHeader.number());
     }
 
     void onSubscriptionEnded(String subscription) {
-        Long number = subscriptions.remove(subscription);
+        Long number = requestNumberBySubscription.remove(subscription);
         if (number != null) {
             send(ReplyHeader.ENDED, number);
         }

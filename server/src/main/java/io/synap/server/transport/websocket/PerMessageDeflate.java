@@ -52,7 +52,7 @@ final class PerMessageDeflate {
             List<String> offers, WebSocketCompressor compressor, ConnectionBufferBudget budget) {
         for (String header : offers) {
             for (String offer : header.split(",", -1)) {
-                PerMessageDeflate accepted = acceptOne(offer, compressor, budget);
+                PerMessageDeflate accepted = acceptOffer(offer, compressor, budget);
                 if (accepted != null) {
                     return accepted;
                 }
@@ -61,14 +61,14 @@ final class PerMessageDeflate {
         return null;
     }
 
-    private static @Nullable PerMessageDeflate acceptOne(
+    private static @Nullable PerMessageDeflate acceptOffer(
             String offer, WebSocketCompressor compressor, ConnectionBufferBudget budget) {
         String[] parts = offer.split(";", -1);
         if (!parts[0].strip().equalsIgnoreCase(NAME)) {
             return null;
         }
         Set<String> seen = new HashSet<>();
-        int bits = WINDOW_BITS_MAX;
+        int serverBits = WINDOW_BITS_MAX;
         int clientBits = 0;
         boolean contextTakeover = true;
         for (int i = 1; i < parts.length; i++) {
@@ -86,13 +86,13 @@ final class PerMessageDeflate {
                 return null;
             }
             if (name.equals(SERVER_WINDOW)) {
-                bits = Integer.parseInt(value);
+                serverBits = Integer.parseInt(value);
             } else if (name.equals(CLIENT_WINDOW)) {
                 clientBits = equals < 0 ? WINDOW_BITS_MAX : Integer.parseInt(value);
             }
             contextTakeover &= !name.equals(CLIENT_NO_CONTEXT);
         }
-        PerMessageDeflate accepted = new PerMessageDeflate(compressor, bits, contextTakeover);
+        PerMessageDeflate accepted = new PerMessageDeflate(compressor, serverBits, contextTakeover);
         return !contextTakeover || accepted.chooseWindow(budget, clientBits) ? accepted : null;
     }
 

@@ -33,7 +33,7 @@ final class RemoteSubscriptions {
         private @Nullable SubscriptionProgress progress;
 
         /** The JSON description of the subscription from this group's leader; null until it arrives. */
-        private @Nullable String fields;
+        private @Nullable String descriptionJson;
 
         /** The link that serves the subscription; null until it is open. */
         @Nullable
@@ -46,6 +46,7 @@ final class RemoteSubscriptions {
             this.header = subscribeCall.forwardingHeader();
         }
 
+        /** Called when a command refers to this subscription. Always throws, because the subscription is remote. */
         @Override
         public void ensureLocal() {
             referencedName = name;
@@ -56,13 +57,14 @@ final class RemoteSubscriptions {
 
         @Override
         public void describe(ResultEncoder out) {
-            if (fields == null) {
+            if (descriptionJson == null) {
                 ShardGroupTopology topology =
                         connection.endpoint().commands().access().groups();
                 out.name("served_by_group")
                         .number(shard == ShardGroupTopology.LEADER ? topology.ownGroup() : topology.owner(shard));
             } else {
-                ObjectNode described = (ObjectNode) BoundedJsonParser.read(fields.getBytes(StandardCharsets.UTF_8));
+                ObjectNode described =
+                        (ObjectNode) BoundedJsonParser.read(descriptionJson.getBytes(StandardCharsets.UTF_8));
                 described.remove("credit");
                 if (progress != null && described.has("cursor")) {
                     described.put("cursor", progress.cursor());
@@ -128,6 +130,10 @@ final class RemoteSubscriptions {
         return placeholders.values().stream().anyMatch(placeholder -> placeholder.link == link);
     }
 
+    /**
+     * Binds a confirmed subscription to its link. Its request is kept only if progress was reported, which means that
+     * it can be resumed.
+     */
     void opened(ForwardedRequest request) {
         Placeholder opened = placeholders.get(request.call.number());
         if (opened != null) {
@@ -139,7 +145,7 @@ final class RemoteSubscriptions {
     void setFields(long number, String json) {
         Placeholder subscription = placeholders.get(number);
         if (subscription != null) {
-            subscription.fields = json;
+            subscription.descriptionJson = json;
         }
     }
 

@@ -39,7 +39,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ShardGroupForwarder {
 
+    /** The key in {@link #links} of the link to this group's leader. It is a marker, not the group's actual number. */
     private static final int OWN_GROUP = ShardGroupTopology.OWN;
+
     private static final int UNAUTHORIZED = 401;
     private static final int SERVER_ERROR = 500;
     private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
@@ -127,7 +129,12 @@ final class ShardGroupForwarder {
         return shards;
     }
 
-    /** Queues a request. The next call of {@link #processRequests} sends it. */
+    /**
+     * Queues a request. The next call of {@link #processRequests} sends it.
+     *
+     * @param shard the shard that determines the destination, or {@link ShardGroupTopology#LEADER}
+     * @param shards the bit mask of all shards that the request uses
+     */
     void add(WebSocketCommandCall call, int shard, long shards) {
         String targetSubscription = subscriptions.takeReferencedName();
         ForwardedRequest request =
@@ -206,6 +213,10 @@ final class ShardGroupForwarder {
         return connection.pipeline().failover();
     }
 
+    /**
+     * Adds the ordering constraints of a pending request. If it is still queued, also schedules another routing
+     * attempt.
+     */
     private void addPredecessor(ForwardedRequest request, Predecessors predecessors) {
         predecessors.anyForLeader |= request.isForLeader();
         predecessors.anySequential |= request.isSequential();
@@ -233,6 +244,8 @@ final class ShardGroupForwarder {
         } else if (request.call.cancelTarget != 0) {
             routeCancel(request, now);
         } else if (request.call.awaitsEarlierRequests()) {
+            // This is a local command that was queued only to keep its order. It runs once the earlier requests that it
+            // must not overtake are done.
             if (connection.endpoint().isFollower() ? !predecessors.anySequential : !predecessors.anyForLeader) {
                 executeLocally(request);
             }
@@ -241,6 +254,7 @@ final class ShardGroupForwarder {
         } else if (request.isForLeader()) {
             routeToLeader(request, predecessors, now);
         } else if ((request.shards & predecessors.queuedShards) == 0 && now - request.sentNanos >= 0) {
+            // No earlier request for these shards is queued, and the retry delay (which ends at sentNanos) has passed.
             routeBySubscriptionOrShard(request, now);
         }
     }
@@ -255,6 +269,8 @@ final class ShardGroupForwarder {
     }
 
     private void routeToLeader(ForwardedRequest request, Predecessors predecessors, long now) {
+        // Only a direct client's request goes to the leader link: on a follower, or if it is for the subscription of
+        // the handshake's URL. A request of an aborted transaction runs locally, where it is refused.
         boolean isRemote = connection.pipeline().linkServer() == null
                 && (connection.endpoint().isFollower() || request.call.isForPathSubscription());
         if (isRemote && !request.call.isInAbortedTransaction()) {
@@ -290,6 +306,7 @@ final class ShardGroupForwarder {
             } else if (link == null && leaderlessGroups.contains(group)) {
                 fail(request.call.number(), ErrorCode.NO_LEADER);
             } else {
+                // Report that the known leader of this group may be outdated.
                 topology.suspect(group);
             }
         }
@@ -342,6 +359,10 @@ final class ShardGroupForwarder {
                 request.call.encoded());
     }
 
+    /**
+     * Executes a queued request on this node. It stays queued while its shards have requests in flight, or while an
+     * earlier command waits for log space or a webhook.
+     */
     private void executeLocally(ForwardedRequest request) {
         if (!areInFlightElsewhere(request.shards, null)
                 && !connection.pipeline().isHeld()) {
@@ -358,11 +379,11 @@ final class ShardGroupForwarder {
         }
         int group = groupOf(request);
         ForwardingLinkClient link = links.get(group);
-        boolean unreached = group != 0 && group != topology.ownGroup() && (link == null || !link.isOpen());
-        if (unreached) {
+        boolean isGroupUnreachable = group != 0 && group != topology.ownGroup() && (link == null || !link.isOpen());
+        if (isGroupUnreachable) {
             leaderlessGroups.add(group);
         }
-        fail(request.call.number(), unreached ? ErrorCode.NO_LEADER : ErrorCode.SHARD_MOVING);
+        fail(request.call.number(), isGroupUnreachable ? ErrorCode.NO_LEADER : ErrorCode.SHARD_MOVING);
     }
 
     private void scheduleRetry() {
@@ -376,6 +397,10 @@ final class ShardGroupForwarder {
         }
     }
 
+    /**
+     * Removes a pending request. Also discards the cached read fence (ReadIndex), so that later reads see the request's
+     * effect.
+     */
     private ForwardedRequest remove(long number) {
         ForwardedRequest request = Objects.requireNonNull(requests.remove(number));
         lastUsedNanos = System.nanoTime();
@@ -405,7 +430,10 @@ final class ShardGroupForwarder {
         return drops;
     }
 
-    /** Completes a request whose reply has been written to the client's output. */
+    /**
+     * Completes a request whose reply has been written to the client's output. Its local call is abandoned, which ends
+     * it without a second reply.
+     */
     void onReplyComplete(long number) {
         ForwardedRequest request = remove(number);
         subscriptions.opened(request);
@@ -450,8 +478,9 @@ final class ShardGroupForwarder {
      * @param status the HTTP status of the handshake; 0 without a response
      */
     void onLinkUnreachable(ForwardingLinkClient link, int status) {
-        boolean hasPath = link == links.get(OWN_GROUP) && failover().forwardedPath() != null;
-        if (hasPath && status != 0 && status < SERVER_ERROR) {
+        boolean carriesUrlSubscription =
+                link == links.get(OWN_GROUP) && failover().forwardedPath() != null;
+        if (carriesUrlSubscription && status != 0 && status < SERVER_ERROR) {
             connection.close(CloseCode.ofStatus(status), "the leader has refused the subscription");
         } else if (status == UNAUTHORIZED) {
             for (ForwardedRequest pending : List.copyOf(requests.values())) {
@@ -482,8 +511,10 @@ final class ShardGroupForwarder {
         List<ForwardedRequest> inFlight = requests.values().stream()
                 .filter(pending -> pending.link == link)
                 .toList();
-        boolean hasFailed = code == CloseCode.GOING_AWAY || code == CloseCode.ABNORMAL;
-        if (code == CloseCode.DISCONNECTED || connection.closingHandshake().isLingering() || (isUsed && !hasFailed)) {
+        boolean isNodeFailure = code == CloseCode.GOING_AWAY || code == CloseCode.ABNORMAL;
+        if (code == CloseCode.DISCONNECTED
+                || connection.closingHandshake().isLingering()
+                || (isUsed && !isNodeFailure)) {
             connection.close(code, reason);
         } else if (isUsed && (link.hasTruncatedReply() || !connection.endpoint().servesOwnClients())) {
             failover().closeWithLeaderLost();

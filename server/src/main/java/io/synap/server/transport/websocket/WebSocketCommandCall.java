@@ -64,7 +64,7 @@ final class WebSocketCommandCall extends WebSocketCall {
     boolean hasCancelled;
 
     /** The remaining time to route this request to the node that executes it. All attempts share this timeout. */
-    long routingNanosLeft = ForwardedRequest.WAIT_NANOS_MAX;
+    long routingNanosLeft = ForwardedRequest.ROUTING_TIMEOUT_NANOS;
 
     private int attempts;
 
@@ -72,9 +72,12 @@ final class WebSocketCommandCall extends WebSocketCall {
     private int failoverRetries;
 
     /** The position from which the subscription resumes; null unless this call resumes one. */
-    private @Nullable SubscriptionProgress progress;
+    private @Nullable SubscriptionProgress resumePosition;
 
-    /** The result of {@link ConnectionTransactions#track}; negative until the request has been tracked. */
+    /**
+     * The epoch of the transaction that the request belongs to, which tells whether a failover has aborted it. It is
+     * {@link ConnectionTransactions#NONE} outside a transaction, and negative before {@link #checkTransaction}.
+     */
     private long transactionEpoch = -1;
 
     private boolean resubscription;
@@ -119,8 +122,9 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (forwardingHeader != null) {
             waitedMillis = forwardingHeader.waitedMillis();
             failoverRetries = forwardingHeader.retry() ? 1 : 0;
-            progress = forwardingHeader.progress();
-            opensLink(forwardingHeader.isLogin());
+            resumePosition = forwardingHeader.progress();
+            // Mark a replayed login as part of the link's setup.
+            setForwardingHandshake(forwardingHeader.isLogin());
             subscriptionName(forwardingHeader.subscription().isEmpty() ? null : forwardingHeader.subscription());
         }
     }
@@ -141,7 +145,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         next.subscriptionName(subscriptionName());
         next.failoverRetries = failoverRetries;
         next.transactionEpoch = transactionEpoch;
-        next.progress = progress;
+        next.resumePosition = resumePosition;
         next.resubscription = resubscription;
         next.hasCancelled = hasCancelled;
         return next;
@@ -152,9 +156,10 @@ final class WebSocketCommandCall extends WebSocketCall {
         WebSocketCommandCall next = nextAttempt();
         next.setCommand(Objects.requireNonNull(command()), executor().registry().counter(commandName()));
         next.attempts = 0;
-        next.routingNanosLeft = ForwardedRequest.WAIT_NANOS_MAX;
+        next.routingNanosLeft = ForwardedRequest.ROUTING_TIMEOUT_NANOS;
+        // A resubscription is the first retry after a failover.
         next.failoverRetries = 1;
-        next.progress = from;
+        next.resumePosition = from;
         next.resubscription = true;
         return next;
     }
@@ -202,7 +207,12 @@ final class WebSocketCommandCall extends WebSocketCall {
         return forwardingHeader;
     }
 
-    /** Creates the header for forwarding this request. */
+    /**
+     * Creates the header for forwarding this request.
+     *
+     * @param shards the bit mask of the request's shards
+     * @param reopened the shards for which the receiver has returned requests, and may execute them again
+     */
     ForwardedRequestHeader newForwardingHeader(long shards, long reopened, boolean toOwnLeader) {
         String openedSubscription = Objects.requireNonNullElse(subscriptionName(), "");
         List<String> subscribedNames = toOwnLeader ? WebSocketRequestRouting.subscribedNames(this) : List.of();
@@ -213,7 +223,7 @@ final class WebSocketCommandCall extends WebSocketCall {
                 ageMillis(),
                 openedSubscription,
                 isFailoverRetry(),
-                progress,
+                resumePosition,
                 subscribedNames);
     }
 
@@ -226,6 +236,10 @@ final class WebSocketCommandCall extends WebSocketCall {
                                 .contains(HexFormat.of().formatHex(name)));
     }
 
+    /**
+     * Decides whether the command runs here (LOCAL), here after a Raft ReadIndex (FENCED), or goes to the forwarder
+     * (FORWARDED). Also sets {@link #awaitsEarlierRequests}, and names a subscription that the leader will serve.
+     */
     @Override
     protected RequestRoute route(CommandSpec command) {
         RequestRoute route = WebSocketRequestRouting.route(this, command);
@@ -269,7 +283,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         return cancelled;
     }
 
-    /** The request as a message of its own. */
+    /** Returns the request encoded as a single message, without the other requests of its batch. */
     byte[] encoded() {
         return request.toSingleMessage(session);
     }
@@ -286,6 +300,10 @@ final class WebSocketCommandCall extends WebSocketCall {
         }
     }
 
+    /**
+     * Queues the request for the node that serves the shard, or returns it to the node that sent it. Returns false if
+     * it cannot be forwarded.
+     */
     @Override
     protected boolean forward(int shard) {
         boolean toLeader = shard == ShardGroupTopology.LEADER;
@@ -311,6 +329,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (forPathSubscription && link == null) {
             connection.pipeline().failover().forwardPathSubscription();
         }
+        // The mask has this shard and the other shards that the command could not access here.
         connection
                 .pipeline()
                 .forward(
@@ -339,20 +358,23 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (ConnectionCommandDescriptors.isLogin(command)) {
             checkLoginSize();
         } else if (hookSession() != null) {
+            // Let the application's backend authorize the connection, if it has not done so yet.
             callConnectHook();
         }
         CommandExecutor executor = connection.endpoint().commands();
         SubscriptionHandle pathSubscription = connection.pathSubscription();
+        // A command name that is not in the registry is taken as a command of the path subscription.
         forPathSubscription = (pathSubscription != null || connection.pipeline().isPathForwarded())
                 && executor.registry().find(command) == null;
         SubscriptionHandle.Command pathCommand =
                 pathSubscription != null && forPathSubscription ? pathSubscription.command(command) : null;
         IdempotencySequencer sequencer = request.session(session);
-        attempt(request.attempt());
+        setAttempt(request.attempt());
         durability = request.durability();
         isShortCommand = forPathSubscription && connection.dialect() == ApiDialect.SHORT;
+        // A command of the path subscription takes its arguments from the whole message.
         payload = pathCommand == null ? request.payload() : request.all();
-        payload = progress == null ? payload : progress.applyTo(payload);
+        payload = resumePosition == null ? payload : resumePosition.applyTo(payload);
         hasSequenceNumber = sequencer != null;
         // The leader serves the path subscription, so its commands must go there too.
         if (forPathSubscription && pathSubscription == null) {
@@ -372,6 +394,10 @@ final class WebSocketCommandCall extends WebSocketCall {
         }
     }
 
+    /**
+     * Associates the request with the connection's open transaction, if any, and throws if a leader change has aborted
+     * it.
+     */
     private void checkTransaction(String name) {
         if (transactionEpoch < 0) {
             boolean tracks = connection.pipeline().failoverIfUsed() != null || name.startsWith("transaction.");
@@ -456,7 +482,7 @@ final class WebSocketCommandCall extends WebSocketCall {
     protected void send(long position) {
         boolean resumable = !hasFailed()
                 && connection.endpoint().isMember()
-                && ConnectionFailover.trackSubscription(this, progress);
+                && ConnectionFailover.trackSubscription(this, resumePosition);
         recordCompletion(System.nanoTime() - startNanos());
         endSpan();
         SynapException failure = error;
@@ -506,6 +532,7 @@ final class WebSocketCommandCall extends WebSocketCall {
                 .pipeline()
                 .sendReply(this, body == null ? null : connection.codec().largeReply(request, payload, body), position);
         startSubscription();
+        // If the application's backend has refused the client, close the connection after the error reply.
         HookSession hookSession = failure == null ? null : hookSession();
         if (failure != null && hookSession != null && hookSession.isRefused()) {
             connection.close(CloseCode.of(failure.code()), String.valueOf(failure.getMessage()));

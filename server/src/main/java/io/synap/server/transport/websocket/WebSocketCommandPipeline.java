@@ -42,7 +42,7 @@ final class WebSocketCommandPipeline {
     /** Commands that wait until earlier ones finish. */
     private @Nullable ArrayDeque<QueuedRequest> queuedRequests;
     /** The heap reservations of running commands; null until a command with a reservation runs. */
-    private @Nullable RunningCommandMemory memory;
+    private @Nullable RunningCommandMemory heapReservations;
 
     /** The idempotency session that the client named last. */
     private IdempotencySessionId session = IdempotencySessionId.NONE;
@@ -68,7 +68,7 @@ final class WebSocketCommandPipeline {
     private long arrivalNanos;
 
     private long lastRequestNumber;
-    private boolean parsing;
+    private boolean decodingOnWorker;
 
     /**
      * Whether a command waits for space in the write-ahead log. {@link #onOpeningCallStarted} sets it too, to hold back
@@ -77,10 +77,10 @@ final class WebSocketCommandPipeline {
     private boolean awaitingLogCapacity;
 
     private int callsAwaitingHook;
-    private int inFlight;
+    private int runningCallCount;
 
     /** The calls that get their reply later; null while there are none. */
-    private @Nullable DeferredCalls deferred;
+    private @Nullable DeferredCalls deferredCalls;
 
     private record QueuedRequest(
             SubprotocolCodec.Request request, @Nullable WebSocketHeapReservation heapReservation) {}
@@ -94,20 +94,24 @@ final class WebSocketCommandPipeline {
         this.codec = connection.codec();
     }
 
-    /** Whether the next command must wait. */
+    /**
+     * Returns whether the next command must wait: for a message being decoded, log space, a hook, a forwarded request
+     * that must finish first, a replayed login, or the limit of concurrent commands. Some long polls do not count
+     * towards that limit.
+     */
     boolean isBlocked() {
-        return parsing
+        return decodingOnWorker
                 || isHeld()
                 || (forwarder != null && forwarder.isBlocked())
                 || (linkServer != null && linkServer.isLoggingIn())
-                || inFlight - (deferred == null ? 0 : deferred.uncountedWaits())
+                || runningCallCount - (deferredCalls == null ? 0 : deferredCalls.uncountedWaits())
                         >= connection.endpoint().settings().commandsMax();
     }
 
     /** Blocks commands while the path subscription is being opened or the connect hook is being called. */
     void onOpeningCallStarted() {
         awaitingLogCapacity = true;
-        inFlight++;
+        runningCallCount++;
     }
 
     void onOpeningCallDone(WebSocketCall call) {
@@ -117,6 +121,7 @@ final class WebSocketCommandPipeline {
 
     /** Executes the commands of a message. */
     void read(boolean binary, byte[] content) {
+        // On a forwarding link, text messages are headers and binary messages are requests.
         if (linkServer != null && !binary) {
             linkServer.onTextMessage(content);
             return;
@@ -135,12 +140,15 @@ final class WebSocketCommandPipeline {
             rejectUnreadable(error);
             return;
         }
-        execute(message, bytes);
+        executeMessage(message, bytes);
     }
 
+    /** Returns the heap bytes to reserve for a message. */
     private long countedBytes(byte[] content) {
         boolean isSmall = content.length <= UNCOUNTED_BYTES_MAX;
-        return !isSmall ? heapBytes(content) : deferred == null ? 0 : deferred.countedBytes(heapBytes(content));
+        return !isSmall
+                ? heapBytes(content)
+                : deferredCalls == null ? 0 : deferredCalls.countedBytes(heapBytes(content));
     }
 
     private long heapBytes(byte[] content) {
@@ -153,7 +161,7 @@ final class WebSocketCommandPipeline {
             rejectUnreadable(HEAP_BUDGET.overloadedError());
             return;
         }
-        parsing = true;
+        decodingOnWorker = true;
         connection
                 .endpoint()
                 .runOnWorker(
@@ -182,16 +190,16 @@ final class WebSocketCommandPipeline {
                 });
     }
 
-    private void onDecoded(SubprotocolCodec.@Nullable Message message, @Nullable Throwable error, long bytes) {
-        parsing = false;
+    private void onDecoded(SubprotocolCodec.@Nullable Message message, @Nullable Throwable error, long reservedBytes) {
+        decodingOnWorker = false;
         if (message == null || connection.isClosing()) {
-            HEAP_BUDGET.release(bytes);
+            HEAP_BUDGET.release(reservedBytes);
         }
         if (connection.isClosing()) {
             return;
         }
         if (message != null) {
-            execute(message, bytes);
+            executeMessage(message, reservedBytes);
         } else if (error instanceof SynapException synapException) {
             rejectUnreadable(synapException);
         } else {
@@ -211,7 +219,7 @@ final class WebSocketCommandPipeline {
         connection.output().writeReply(out);
     }
 
-    private void execute(SubprotocolCodec.Message message, long bytes) {
+    private void executeMessage(SubprotocolCodec.Message message, long bytes) {
         if (!message.session().isNone()) {
             session = message.session();
         }
@@ -235,6 +243,7 @@ final class WebSocketCommandPipeline {
     }
 
     private void execute(SubprotocolCodec.Request request, @Nullable WebSocketHeapReservation reservation) {
+        // On a forwarding link, admit() returns null if it has sent the request back unexecuted.
         ForwardedRequestHeader forwardingHeader = linkServer == null ? null : linkServer.admit();
         if (linkServer == null || forwardingHeader != null) {
             run(
@@ -250,18 +259,18 @@ final class WebSocketCommandPipeline {
      * Executes a request from the forwarder's queue on this node, as another attempt that keeps its heap reservation.
      */
     void retryLocally(WebSocketCommandCall call) {
-        WebSocketHeapReservation reservation = memory == null ? null : memory.remove(call);
+        WebSocketHeapReservation reservation = heapReservations == null ? null : heapReservations.remove(call);
         call.abandon();
         run(call.nextAttempt(), reservation);
     }
 
     private void run(WebSocketCommandCall call, @Nullable WebSocketHeapReservation reservation) {
-        inFlight++;
+        runningCallCount++;
         if (reservation != null) {
-            if (memory == null) {
-                memory = new RunningCommandMemory(connection);
+            if (heapReservations == null) {
+                heapReservations = new RunningCommandMemory(connection);
             }
-            memory.put(call, reservation);
+            heapReservations.put(call, reservation);
         }
         CommandExecutor commands = connection.endpoint().commands();
         commands.trace(call);
@@ -351,7 +360,10 @@ final class WebSocketCommandPipeline {
         return forwarder != null && forwarder.hasLeaderLink();
     }
 
-    /** See {@link ShardGroupForwarder#hasRequestBefore}. */
+    /**
+     * Returns whether a pending forwarded request with a lower request number matches the filter. Long.MAX_VALUE tests
+     * all of them.
+     */
     boolean hasForwardedBefore(long number, Predicate<ForwardedRequest> filter) {
         return forwarder != null && forwarder.hasRequestBefore(number, filter);
     }
@@ -368,11 +380,16 @@ final class WebSocketCommandPipeline {
     }
 
     void resubscribe(WebSocketCommandCall call) {
-        inFlight++;
+        runningCallCount++;
         forward(call, ShardGroupTopology.LEADER, 0);
     }
 
-    /** Forwards a request to another node. */
+    /**
+     * Queues a request for another node.
+     *
+     * @param shard the shard that determines the destination, or {@link ShardGroupTopology#LEADER}
+     * @param shards the bit mask of all shards that the request uses
+     */
     void forward(WebSocketCommandCall call, int shard, long shards) {
         forwarder().add(call, shard, shards);
         if (call.mayWait()) {
@@ -382,27 +399,33 @@ final class WebSocketCommandPipeline {
         }
     }
 
-    /** Ends the wait of a request that precedes the cancel, see {@link ShardGroupForwarder#cancel}. False if none waits. */
+    /**
+     * Cancels the earlier request with this ID that is waiting locally or in the forwarder. Returns whether a request
+     * was cancelled.
+     */
     boolean cancel(String id, WebSocketCommandCall cancel) {
-        WebSocketCommandCall target = deferred == null ? null : deferred.findWaiting(id, cancel.number());
+        WebSocketCommandCall target = deferredCalls == null ? null : deferredCalls.findWaiting(id, cancel.number());
         return target != null && (target.cancelWait() || (forwarder != null && forwarder.cancel(target, cancel)));
     }
 
-    /** Continues with the requests for other groups. */
+    /** Sends or executes the forwarder's queued requests, as far as their order allows. */
     void processForwardedRequests() {
         if (forwarder != null) {
             forwarder.processRequests();
         }
     }
 
-    /** See {@link ShardGroupForwarder#resume}. */
+    /** Resumes reading from the forwarding links if the client has consumed enough output. */
     void resumeLinks() {
         if (forwarder != null) {
             forwarder.resume();
         }
     }
 
-    /** See {@link ShardGroupForwarder#shardsBefore}. */
+    /**
+     * Returns the bit mask of the shards that this request must not access locally, because earlier forwarded requests
+     * for them are pending.
+     */
     long shardsBefore(long number) {
         return forwarder == null || connection.endpoint().isFollower() ? 0 : forwarder.shardsBefore(number);
     }
@@ -411,6 +434,7 @@ final class WebSocketCommandPipeline {
         return login;
     }
 
+    /** Saves a login command, and schedules its replay on the open forwarding links. */
     void loggedIn(byte[] command) {
         login = command;
         connection.scheduleIteration();
@@ -422,10 +446,10 @@ final class WebSocketCommandPipeline {
     }
 
     DeferredCalls deferred() {
-        if (deferred == null) {
-            deferred = new DeferredCalls();
+        if (deferredCalls == null) {
+            deferredCalls = new DeferredCalls();
         }
-        return deferred;
+        return deferredCalls;
     }
 
     /**
@@ -433,11 +457,11 @@ final class WebSocketCommandPipeline {
      * count.
      */
     boolean hasAuthorizedWork() {
-        return connection.subscriptionCount() > 0 || (deferred != null && deferred.hasOtherThanLogin());
+        return connection.subscriptionCount() > 0 || (deferredCalls != null && deferredCalls.hasOtherThanLogin());
     }
 
     boolean hasLocalWait() {
-        return deferred != null && deferred.hasLocalWait();
+        return deferredCalls != null && deferredCalls.hasLocalWait();
     }
 
     /**
@@ -445,17 +469,18 @@ final class WebSocketCommandPipeline {
      * client's own permissions.
      */
     boolean onlyChangesAccounts() {
-        return deferred != null && deferred.hasOnlyAccountChanges() && connection.subscriptionCount() == 0;
+        return deferredCalls != null && deferredCalls.hasOnlyAccountChanges() && connection.subscriptionCount() == 0;
     }
 
     void complete(WebSocketCall call) {
-        inFlight--;
-        WebSocketHeapReservation reservation = memory == null ? null : memory.remove(call);
+        runningCallCount--;
+        WebSocketHeapReservation reservation = heapReservations == null ? null : heapReservations.remove(call);
         if (reservation != null) {
             reservation.commandDone();
         }
-        if (deferred != null && deferred.remove(call)) {
-            deferred = null;
+        // remove() returns true when no deferred call is left.
+        if (deferredCalls != null && deferredCalls.remove(call)) {
+            deferredCalls = null;
         }
     }
 
@@ -478,24 +503,29 @@ final class WebSocketCommandPipeline {
         }
     }
 
-    /** Sends the reply of a command. */
-    void sendReply(WebSocketCall call, SubprotocolCodec.@Nullable ChunkedReply large, long position) {
+    /**
+     * Completes a call and sends its reply.
+     *
+     * @param chunkedReply null unless the reply is sent in chunks
+     * @param syncPosition the log position that must be synced first; 0 for none
+     */
+    void sendReply(WebSocketCall call, SubprotocolCodec.@Nullable ChunkedReply chunkedReply, long syncPosition) {
         complete(call);
         if (connection.isClosing()) {
-            if (large != null) {
-                large.close();
+            if (chunkedReply != null) {
+                chunkedReply.close();
             }
             return;
         }
-        if (large == null) {
+        if (chunkedReply == null) {
             connection.output().writeReply(call.out());
             if (call.out().size() > WebSocketBufferAccounting.EXEMPT_BYTES) {
                 connection.accountLargeReply();
             }
         } else {
-            connection.output().writeLargeReply(large);
+            connection.output().writeLargeReply(chunkedReply);
         }
-        connection.flush(position);
+        connection.flush(syncPosition);
     }
 
     /** Completes a command that has no reply. An error is sent as an event. */
@@ -523,20 +553,21 @@ final class WebSocketCommandPipeline {
             queuedRequests = null;
         }
         releaseMemory();
-        if (deferred != null) {
-            deferred.clientDisconnected();
+        if (deferredCalls != null) {
+            deferredCalls.clientDisconnected();
         }
     }
 
+    /** Keeps a call's heap reservation until the stage completes. */
     void countMemoryUntil(WebSocketCall call, CompletionStage<?> stage) {
-        if (memory != null) {
-            memory.reserveUntil(call, stage);
+        if (heapReservations != null) {
+            heapReservations.reserveUntil(call, stage);
         }
     }
 
     private void releaseMemory() {
-        if (memory != null) {
-            memory.releaseIfUnused();
+        if (heapReservations != null) {
+            heapReservations.releaseIfUnused();
         }
     }
 }

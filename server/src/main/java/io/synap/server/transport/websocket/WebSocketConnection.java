@@ -53,7 +53,10 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     private final WebSocketFrameReader reader;
     private final WebSocketInputQueue input;
     private final @Nullable PerMessageDeflate compression;
+
+    /** Whether each message is sent back instead of executed, for protocol conformance tests. */
     private final boolean echo;
+
     private final ProtocolUpgrade upgrade;
     private final WebSocketClientListEntry listEntry;
     private final SubscriptionRegistry subscriptionRegistry = new SubscriptionRegistry(new WebSocketSubscriber(this));
@@ -70,6 +73,8 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     private boolean inIteration;
     private boolean iterationScheduled;
+
+    /** Set once the socket has closed, any lingering has ended, and the resources are released. */
     private boolean disconnected;
 
     WebSocketConnection(
@@ -104,6 +109,8 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         if (hookClient != null) {
             upgrade.startHookSession(hookClient, exchange);
         }
+        // The opening call opens the path subscription, or else calls the connect hook (the backend's authorization
+        // callback) if one is due.
         WebSocketCall call = route == null
                 ? ConnectHookCall.ifDue(this)
                 : new WebSocketUrlSubscribeCall(this, route, query, exchange);
@@ -155,6 +162,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         return inIteration;
     }
 
+    /** Returns whether the server has started the closing handshake, or the connection has ended. */
     boolean isClosing() {
         return closingHandshake.isStarted() || disconnected;
     }
@@ -196,6 +204,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         long now = System.nanoTime();
         activity.received(now);
         pipeline.inputArrived(now);
+        // Count only bytes here; messages are counted when they are complete.
         endpoint.metrics().received(0, in.readableBytes());
         inIteration = true;
         endpoint.commands().replyScheduler().beginBatch();
@@ -267,12 +276,15 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         }
     }
 
-    /** Whether further commands must wait. */
+    /**
+     * Returns whether further commands must wait: the pipeline is blocked, or the unread output exceeds half its limit.
+     * A much smaller limit applies while the shared buffer budget is nearly full.
+     */
     boolean isBlocked() {
-        long unreadMax = endpoint.budget().isNearlyFull()
+        long unreadBytesMax = endpoint.budget().isNearlyFull()
                 ? WebSocketBufferAccounting.EXEMPT_BYTES / 2
                 : endpoint.settings().outputBytesMax() / 2;
-        return !closingHandshake.isStarted() && (pipeline.isBlocked() || output.bytes() > unreadMax);
+        return !closingHandshake.isStarted() && (pipeline.isBlocked() || output.bytes() > unreadBytesMax);
     }
 
     /** Confirms the opened path subscription to the client. */
@@ -382,6 +394,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     private void checkBuffers() {
         updateMemoryAccounting();
+        // The first argument tells whether events or echoes were written since the last check.
         String limit = buffers.exceededLimit(flowControl.takeSent() || echo, output.bytes());
         if (limit != null && !closingHandshake.isStarted()) {
             closeSlowConsumer(limit + " is exceeded");
@@ -508,6 +521,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         }
     }
 
+    /** Returns whether a disconnected client still has commands that can be forwarded to the leader. */
     private boolean mustLinger() {
         return !isClosing() && pipeline.canForwardRemaining(!input.isEmpty() && !isClosed());
     }

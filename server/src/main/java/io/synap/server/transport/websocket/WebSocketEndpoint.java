@@ -52,8 +52,9 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     private static final int SCRATCH_BYTES = 16 * 1024;
     private static final int STAGED_BYTES_MAX = 256 * 1024;
 
-    private static final Field LEADER_LOST =
-            Field.string("leader_lost", "With reply, a failover fails single requests instead of the connection.");
+    private static final Field LEADER_LOST = Field.string(
+            "leader_lost",
+            "If set to 'reply', a failover fails the affected requests instead of closing the connection.");
 
     private final Loop loop;
     private final WebSocketCounters metrics;
@@ -64,12 +65,12 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     private final Set<WebSocketConnection> connections = new LinkedHashSet<>();
     /** The memory reservations of closed connections whose commands still wait. */
-    private final Set<RunningCommandMemory> retained = new LinkedHashSet<>();
+    private final Set<RunningCommandMemory> retainedReservations = new LinkedHashSet<>();
 
     private final ArrayDeque<WebSocketConnection> scheduledConnections = new ArrayDeque<>();
     private final ReplyFlushQueue<WebSocketConnection> flushQueue;
-    private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> scratch = new IdentityHashMap<>();
-    private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> largeScratch = new IdentityHashMap<>();
+    private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> replyEncoders = new IdentityHashMap<>();
+    private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> chunkEncoders = new IdentityHashMap<>();
     private ByteBuf staging = Unpooled.buffer(SCRATCH_BYTES);
     private @Nullable WebSocketCompressor compressor;
     private boolean iterationsScheduled;
@@ -95,6 +96,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
                     .execute(() -> connections.forEach(
                             connection -> connection.pipeline().leaderChanged()));
             leaderTracker.onChange(wake);
+            // A role change affects every shard, so watching shard 0 suffices.
             loop.node().onServingChange(0, wake);
         }
     }
@@ -103,14 +105,14 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     @Override
     public List<HttpRoute> upgrades(List<SubscriptionRoute> subscriptionRoutes) {
         List<HttpRoute> routes = new ArrayList<>();
-        add(
+        addWithApiPrefixAlias(
                 routes,
                 new HttpRoute(
                         "server.connect",
                         CommandRoute.get("/ws").about("Commands and subscriptions."),
                         exchange -> upgrade(exchange, null, FieldSchema.NONE, /* echo= */ false)));
         if (settings.echo()) {
-            add(
+            addWithApiPrefixAlias(
                     routes,
                     new HttpRoute(
                             "server.connect",
@@ -121,7 +123,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
             if (subscriptionRoute.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
                 FieldSchema query =
                         subscriptionRoute.query().and(CommonCommandFields.CREDIT.optional(), LEADER_LOST.optional());
-                add(
+                addWithApiPrefixAlias(
                         routes,
                         new HttpRoute(
                                         subscriptionRoute.command(),
@@ -147,7 +149,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         return false;
     }
 
-    private static void add(List<HttpRoute> routes, HttpRoute route) {
+    private static void addWithApiPrefixAlias(List<HttpRoute> routes, HttpRoute route) {
         routes.add(route);
         if (!route.template().startsWith(CommandRoute.PREFIX)) {
             routes.add(route.at(CommandRoute.PREFIX + route.template()));
@@ -222,7 +224,10 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         return "reply".equals(handshake.query().textOrNull(LEADER_LOST));
     }
 
-    /** See {@link LeaderForwardingPolicy#servesOwnClients}. */
+    /**
+     * Returns whether cluster members keep their clients' connections as followers, and forward individual requests
+     * instead of tunneling the connection.
+     */
     boolean servesOwnClients() {
         return LeaderForwardingPolicy.servesOwnClients(loop.node());
     }
@@ -232,11 +237,12 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         return loop.node().isNonLeaderMember() && servesOwnClients();
     }
 
+    /** Returns whether a follower may serve this read itself. */
     boolean isMemberRead(CommandSpec command) {
         return LeaderForwardingPolicy.isMemberRead(loop.node(), command);
     }
 
-    /** The leader, which can be this node; null unless it is known to accept writes. */
+    /** Returns the leader if it is this node, or if this follower is connected to it; otherwise null. */
     @Nullable
     Server readyLeader() {
         LeaderTracker leaderTracker = Objects.requireNonNull(loop.node().leadership());
@@ -255,6 +261,9 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         List.copyOf(connections).forEach(connection -> connection.pipeline().leadershipEnded());
     }
 
+    /**
+     * Called when this member has lost contact with the leader. Closes all connections that do not accept stale reads.
+     */
     @Override
     public void cutOff() {
         for (WebSocketConnection connection : List.copyOf(connections)) {
@@ -293,12 +302,12 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     /** The output for the reply of the current command. */
     BufferedResultEncoder output(SubprotocolCodec codec) {
-        return scratch.computeIfAbsent(codec, key -> key.newOutput(SCRATCH_BYTES));
+        return replyEncoders.computeIfAbsent(codec, key -> key.newOutput(SCRATCH_BYTES));
     }
 
     /** An empty output for a part of a large reply. */
     BufferedResultEncoder largeOutput(SubprotocolCodec codec) {
-        BufferedResultEncoder out = largeScratch.computeIfAbsent(codec, key -> key.newOutput(SCRATCH_BYTES));
+        BufferedResultEncoder out = chunkEncoders.computeIfAbsent(codec, key -> key.newOutput(SCRATCH_BYTES));
         out.clear();
         return out;
     }
@@ -365,15 +374,17 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     }
 
     /**
-     * Returns whether the memory of a closed connection stays reserved. It does not after the endpoint has stopped,
-     * because a wait may then never end.
+     * Registers or unregisters the heap reservation of a closed connection, and returns whether it stays reserved.
+     * Nothing stays reserved after the endpoint has stopped, because a wait may then never end.
+     *
+     * @param waits whether one of the connection's commands is still waiting
      */
     boolean retain(RunningCommandMemory memory, boolean waits) {
         if (waits && stopPromise == null) {
-            retained.add(memory);
+            retainedReservations.add(memory);
             return true;
         }
-        retained.remove(memory);
+        retainedReservations.remove(memory);
         return false;
     }
 
@@ -389,7 +400,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     public Future<Void> stop() {
         Promise<Void> promise = Promise.promise();
         stopPromise = promise;
-        List.copyOf(retained).forEach(RunningCommandMemory::releaseIfUnused);
+        List.copyOf(retainedReservations).forEach(RunningCommandMemory::releaseIfUnused);
         if (connections.isEmpty()) {
             promise.complete();
         }

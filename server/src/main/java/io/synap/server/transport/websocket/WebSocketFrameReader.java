@@ -14,6 +14,12 @@ import org.jspecify.annotations.Nullable;
  * invalid UTF-8, are detected at the first bad byte. Confined to its event loop. Between messages it holds no buffer.
  */
 final class WebSocketFrameReader {
+    /** The opcode bits of the first header byte. */
+    private static final int OPCODE_MASK = 0x0f;
+
+    /** The payload length bits of the second header byte. */
+    private static final int LENGTH_MASK = 0x7f;
+
     /** The reserved bits of the first header byte that no supported extension uses. */
     private static final int RSV2_RSV3_BITS = 0x30;
 
@@ -57,7 +63,7 @@ final class WebSocketFrameReader {
     private int firstByte;
     private int payloadBytesLeft;
     private int mask;
-    private int maskedBytes;
+    private int unmaskedByteCount;
     private byte[] controlPayload = EMPTY;
 
     // The state of the current message.
@@ -115,7 +121,7 @@ final class WebSocketFrameReader {
     }
 
     private boolean readHeader(ByteBuf in) {
-        while (headerBytes < 2 || headerBytes < headerNeeded()) {
+        while (headerBytes < 2 || headerBytes < headerLength()) {
             if (!in.isReadable()) {
                 return false;
             }
@@ -131,8 +137,8 @@ final class WebSocketFrameReader {
      * Returns the header's length: 2 bytes, an extended length of 2 bytes (marker 126) or 8 bytes (marker 127), and the
      * 4-byte masking key.
      */
-    private int headerNeeded() {
-        return switch (header[1] & 0x7f) {
+    private int headerLength() {
+        return switch (header[1] & LENGTH_MASK) {
             case 126 -> 8;
             case 127 -> HEADER_BYTES_MAX;
             default -> 6;
@@ -140,11 +146,12 @@ final class WebSocketFrameReader {
     }
 
     private void validateFirstTwoBytes() {
-        int start = header[0];
-        int frameOpcode = start & 0x0f;
+        int flagsAndOpcode = header[0];
+        int frameOpcode = flagsAndOpcode & OPCODE_MASK;
         boolean startsMessage = frameOpcode == WebSocketFrameHeader.TEXT || frameOpcode == WebSocketFrameHeader.BINARY;
         boolean mayCompress = startsMessage && compression != null;
-        if ((start & RSV2_RSV3_BITS) != 0 || ((start & WebSocketFrameHeader.RSV1) != 0 && !mayCompress)) {
+        if ((flagsAndOpcode & RSV2_RSV3_BITS) != 0
+                || ((flagsAndOpcode & WebSocketFrameHeader.RSV1) != 0 && !mayCompress)) {
             throw violation("a reserved bit is set");
         }
         // The MASK flag is the sign bit of the second byte.
@@ -169,7 +176,7 @@ final class WebSocketFrameReader {
         if ((header[0] & WebSocketFrameHeader.FIN) == 0) {
             throw violation("a control frame is fragmented");
         }
-        int length = header[1] & 0x7f;
+        int length = header[1] & LENGTH_MASK;
         if (length > WebSocketFrameHeader.CONTROL_BYTES_MAX) {
             throw violation("a control frame is longer than 125 bytes");
         }
@@ -179,23 +186,23 @@ final class WebSocketFrameReader {
     }
 
     private void beginFrame(ByteBuf in, Receiver receiver) {
-        long length = length();
+        long length = payloadLength();
         // The last four header bytes are the masking key. It is stored little-endian, as unmask reads the payload.
         int offset = headerBytes - 4;
         mask = (header[offset] & 0xff)
                 | (header[offset + 1] & 0xff) << 8
                 | (header[offset + 2] & 0xff) << 16
                 | (header[offset + 3] & 0xff) << 24;
-        maskedBytes = 0;
+        unmaskedByteCount = 0;
         headerBytes = 0;
         inPayload = true;
         firstByte = header[0];
-        if ((firstByte & 0x0f) >= WebSocketFrameHeader.CLOSE) {
+        if ((firstByte & OPCODE_MASK) >= WebSocketFrameHeader.CLOSE) {
             payloadBytesLeft = (int) length;
             controlPayload = payloadBytesLeft == 0 ? EMPTY : new byte[payloadBytesLeft];
             return;
         }
-        int frameOpcode = firstByte & 0x0f;
+        int frameOpcode = firstByte & OPCODE_MASK;
         if (frameOpcode != WebSocketFrameHeader.CONTINUATION) {
             if (!receiver.supportsMessageType(frameOpcode == WebSocketFrameHeader.BINARY)) {
                 throw new WebSocketProtocolException(
@@ -216,8 +223,9 @@ final class WebSocketFrameReader {
         reserve(in.readableBytes());
     }
 
-    private long length() {
-        int shortLength = header[1] & 0x7f;
+    /** Decodes the payload length. After the marker 126 or 127, it is the big-endian number before the masking key. */
+    private long payloadLength() {
+        int shortLength = header[1] & LENGTH_MASK;
         if (shortLength < 126) {
             return shortLength;
         }
@@ -247,7 +255,7 @@ final class WebSocketFrameReader {
     /** Reads the available part of the payload. Returns true when it is complete. */
     private boolean readPayload(ByteBuf in) {
         int length = Math.min(payloadBytesLeft, in.readableBytes());
-        boolean isControl = (firstByte & 0x0f) >= WebSocketFrameHeader.CLOSE;
+        boolean isControl = (firstByte & OPCODE_MASK) >= WebSocketFrameHeader.CLOSE;
         if (length > 0) {
             if (isControl) {
                 int offset = controlPayload.length - payloadBytesLeft;
@@ -281,7 +289,7 @@ final class WebSocketFrameReader {
      * ended, and the multiplication copies it into both halves of a long.
      */
     private void unmask(byte[] bytes, int from, int to) {
-        int rotated = Integer.rotateRight(mask, 8 * (maskedBytes & 3));
+        int rotated = Integer.rotateRight(mask, 8 * (unmaskedByteCount & 3));
         long mask64 = (rotated & 0xffff_ffffL) * 0x1_0000_0001L;
         int i = from;
         for (; i + 8 <= to; i += 8) {
@@ -290,14 +298,14 @@ final class WebSocketFrameReader {
         for (int shift = 0; i < to; i++, shift += 8) {
             bytes[i] ^= (byte) (mask64 >>> shift);
         }
-        maskedBytes += to - from;
+        unmaskedByteCount += to - from;
     }
 
     private void endFrame(Receiver receiver) {
-        switch (firstByte & 0x0f) {
+        switch (firstByte & OPCODE_MASK) {
             case WebSocketFrameHeader.PING -> receiver.onPing(takeControl());
             case WebSocketFrameHeader.PONG -> controlPayload = EMPTY;
-            case WebSocketFrameHeader.CLOSE -> close(takeControl(), receiver);
+            case WebSocketFrameHeader.CLOSE -> handleCloseFrame(takeControl(), receiver);
             default -> {
                 if ((firstByte & WebSocketFrameHeader.FIN) != 0) {
                     endMessage(receiver);
@@ -312,7 +320,7 @@ final class WebSocketFrameReader {
         return payload;
     }
 
-    private static void close(byte[] payload, Receiver receiver) {
+    private static void handleCloseFrame(byte[] payload, Receiver receiver) {
         if (payload.length == 0) {
             receiver.onClose(CloseCode.NO_STATUS, "");
             return;

@@ -45,7 +45,10 @@ final class WebSocketOutput {
         ForwardedReplyFragments forwardedReply;
 
         long position = UNKNOWN_POSITION;
+
+        /** Whether the first fragment of a large reply was sent. Later fragments have the continuation opcode 0. */
         boolean started;
+
         boolean isCloseFrame;
 
         Part(@Nullable ByteBuf frames, SubprotocolCodec.@Nullable ChunkedReply large) {
@@ -78,8 +81,13 @@ final class WebSocketOutput {
     private final boolean binary;
 
     private @Nullable ByteBuf batch;
+
+    /** The output that waits for a log sync or for earlier output; null if there is none. */
     private @Nullable ArrayDeque<Part> parts;
+
+    /** The size of the frames in {@link #parts}. */
     private long heldBytes;
+
     private long written;
     private long syncPosition;
     private boolean unflushed;
@@ -129,17 +137,17 @@ final class WebSocketOutput {
     }
 
     void writeReply(BufferedResultEncoder content) {
-        ByteBuf target = begin(batchesMessages ? content.size() : content.copiedBytes(), opcode());
+        ByteBuf target = beginMessage(batchesMessages ? content.size() : content.copiedBytes(), opcode());
         content.copyTo(target);
-        end(target, opcode());
+        endMessage(target, opcode());
     }
 
     /** Writes an event. Returns its length. */
     int writeEvent(byte[] head, SubscriptionEvent event) {
         int length = codec.eventBytes(head, event);
-        ByteBuf target = begin(length, opcode());
+        ByteBuf target = beginMessage(length, opcode());
         codec.writeEvent(target, head, event);
-        end(target, opcode());
+        endMessage(target, opcode());
         return length;
     }
 
@@ -153,28 +161,31 @@ final class WebSocketOutput {
         queueBatch();
         Part part = new Part(null, null);
         part.forwardedReply = large;
-        add(part);
+        enqueuePart(part);
         endpoint.metrics().sent(1, 0);
     }
 
     /** Sends a message unchanged. */
     void writeRaw(boolean isBinary, byte[] content) {
         int opcode = isBinary ? WebSocketFrameHeader.BINARY : WebSocketFrameHeader.TEXT;
-        ByteBuf target = begin(content.length, opcode);
+        ByteBuf target = beginMessage(content.length, opcode);
         target.writeBytes(content);
-        end(target, opcode);
+        endMessage(target, opcode);
     }
 
     private int opcode() {
         return binary ? WebSocketFrameHeader.BINARY : WebSocketFrameHeader.TEXT;
     }
 
-    /** The buffer for the content of a message of this length. */
-    private ByteBuf begin(int length, int opcode) {
+    /**
+     * Starts a message, and returns the buffer for its payload: the staging buffer if it will be compressed, otherwise
+     * the batch. {@link #endMessage} must follow.
+     */
+    private ByteBuf beginMessage(int length, int opcode) {
         if (!batchesMessages) {
             endpoint.metrics().sent(1, length);
         }
-        staged = !batchesMessages && isCompressed(length);
+        staged = !batchesMessages && shouldCompress(length);
         if (staged) {
             return endpoint.staging();
         }
@@ -185,7 +196,7 @@ final class WebSocketOutput {
         return target;
     }
 
-    private void end(ByteBuf written, int opcode) {
+    private void endMessage(ByteBuf written, int opcode) {
         if (staged) {
             ByteBuf compressed = compress(written);
             ByteBuf target = batchBuffer(compressed.readableBytes());
@@ -200,7 +211,7 @@ final class WebSocketOutput {
         }
     }
 
-    private boolean isCompressed(int length) {
+    private boolean shouldCompress(int length) {
         return compression != null && length >= COMPRESSED_BYTES_MIN;
     }
 
@@ -209,6 +220,7 @@ final class WebSocketOutput {
         if (negotiated == null) {
             throw new IllegalStateException("no compression was negotiated");
         }
+        // The size is only an initial estimate; the buffer grows if needed.
         ByteBuf compressed = context.alloc().heapBuffer(content.readableBytes() / 4 + 64);
         negotiated.deflate(
                 content.array(), content.arrayOffset() + content.readerIndex(), content.readableBytes(), compressed);
@@ -238,7 +250,7 @@ final class WebSocketOutput {
         endpoint.metrics().sent(1, length);
         int firstByte = WebSocketFrameHeader.FIN | opcode();
         ByteBuf frame = buffer;
-        if (isCompressed(length)) {
+        if (shouldCompress(length)) {
             ByteBuf staged = endpoint.staging();
             staged.writeBytes(buffer);
             buffer.release();
@@ -265,7 +277,7 @@ final class WebSocketOutput {
     /** Sends a large reply in parts, as fast as the socket accepts them. Each part is a fragment of one message. */
     void writeLargeReply(SubprotocolCodec.ChunkedReply large) {
         queueBatch();
-        add(new Part(null, large));
+        enqueuePart(new Part(null, large));
         endpoint.metrics().sent(1, 0);
     }
 
@@ -274,7 +286,7 @@ final class WebSocketOutput {
         queueBatch();
         Part last = new Part(closeFrame(code, reason), null);
         last.isCloseFrame = true;
-        add(last);
+        enqueuePart(last);
     }
 
     private ByteBuf closeFrame(int code, String reason) {
@@ -305,11 +317,11 @@ final class WebSocketOutput {
     private void queueBatch() {
         ByteBuf buffer = batch;
         if (buffer != null) {
-            add(new Part(takeBatch(buffer), null));
+            enqueuePart(new Part(takeBatch(buffer), null));
         }
     }
 
-    private void add(Part part) {
+    private void enqueuePart(Part part) {
         ArrayDeque<Part> queue = parts;
         if (queue == null) {
             queue = new ArrayDeque<>(4);
@@ -334,16 +346,17 @@ final class WebSocketOutput {
             if (parts == null && position <= endpoint.syncedPosition()) {
                 write(frames);
             } else {
-                add(new Part(frames, null));
+                enqueuePart(new Part(frames, null));
             }
         }
         if (parts != null) {
             assignSyncPosition(position);
-            send();
+            sendSyncedParts();
         }
         flush();
     }
 
+    /** Assigns the log position to this iteration's parts, and schedules an iteration for when it is synced. */
     private void assignSyncPosition(long position) {
         ArrayDeque<Part> queue = parts;
         if (queue == null) {
@@ -363,7 +376,7 @@ final class WebSocketOutput {
         }
     }
 
-    private void send() {
+    private void sendSyncedParts() {
         ArrayDeque<Part> queue = parts;
         Part head = queue == null ? null : queue.peek();
         while (queue != null && head != null && head.position <= endpoint.syncedPosition()) {
@@ -376,6 +389,7 @@ final class WebSocketOutput {
             } else if (head.forwardedReply != null
                     && head.forwardedReply.isTruncated()
                     && queue.getLast().isCloseFrame) {
+                // The node that was sending this reply was lost, so the message can never be completed.
                 head = skipToClose(queue);
                 continue;
             } else if (head.forwardedReply != null && !sendForwarded(head.forwardedReply)) {

@@ -61,7 +61,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
 
     private final SubscriptionRoute subscriptionRoute;
     private final FieldSchema querySchema;
-    private final byte[][] parameters;
+    private final byte[][] pathVariables;
     private final QueryString query;
     private final MultiMap headers;
     private final String requestId;
@@ -91,13 +91,13 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         this.headers = exchange.request().headers();
         this.requestId = exchange.requestId();
         this.uri = exchange.request().uri();
-        runsOnMember(exchange.runsOnMember());
+        setRunsOnMember(exchange.runsOnMember());
         this.needsPermissionCheck = SubscriptionPrechecks.needsHook(exchange);
-        this.parameters = new byte[exchange.pathParameters()][];
+        this.pathVariables = new byte[exchange.pathParameters()][];
         NativeByteString text = new NativeByteString();
-        for (int i = 0; i < parameters.length; i++) {
+        for (int i = 0; i < pathVariables.length; i++) {
             exchange.path(i, text);
-            parameters[i] = text.toArray();
+            pathVariables[i] = text.toArray();
         }
     }
 
@@ -120,6 +120,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
             if (connection.endpoint().isFollower()) {
                 throw new LeaderRequiredException();
             }
+            // This call sends the confirmation, so a later leader's confirmation must not reach the client.
             var _ = leaderSubscription.confirm();
         }
         ConnectionSubscriptionSink newSink = new ConnectionSubscriptionSink(
@@ -138,6 +139,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
             newSink.trackCursor();
             leaderSubscription.attach(newSink);
         }
+        // Delay the confirmation until the subscription is ready.
         whenReady(subscription, () -> {});
     }
 
@@ -147,6 +149,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         return connection.endpoint().isFollower() ? RequestRoute.LOCAL : RequestRoute.UNROUTED;
     }
 
+    /** Saves the URL and the Loki tail headers, with which the subscription can be opened on another leader. */
     private ForwardedPathSubscription registerForFailover() {
         Map<String, String> lokiHeaders = new HashMap<>();
         for (String name : List.of("x-scope-orgid", "x-loki-response-encoding-flags")) {
@@ -160,6 +163,10 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         return subscription;
     }
 
+    /**
+     * Hands the subscription to the leader. Returns false for any other destination. On another node's forwarding link,
+     * tells that node to find the leader instead.
+     */
     @Override
     protected boolean forward(int shard) {
         if (shard != ShardGroupTopology.LEADER) {
@@ -183,8 +190,8 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
 
     @Override
     public void name(int index, NativeByteString target, String... names) {
-        if (index < parameters.length) {
-            target.set(parameters[index]);
+        if (index < pathVariables.length) {
+            target.set(pathVariables[index]);
             return;
         }
         for (String name : names) {
@@ -199,10 +206,10 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
 
     @Override
     public long number(int index, String name) {
-        if (index >= parameters.length) {
+        if (index >= pathVariables.length) {
             return query.integer(name);
         }
-        NativeByteString text = new NativeByteString().set(parameters[index]);
+        NativeByteString text = new NativeByteString().set(pathVariables[index]);
         return text.integer(name);
     }
 
@@ -243,6 +250,10 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         refusal = new SynapException(code, detail);
     }
 
+    /**
+     * Confirms the subscription once the log is synced to this position, or closes the connection if opening it has
+     * failed.
+     */
     @Override
     protected void send(long position) {
         recordCompletion(System.nanoTime() - startNanos());

@@ -309,8 +309,8 @@ class MemberSessionClusterTest {
         try (TestServer other = cluster.addGroupWith("far");
                 LateDeliveryProxy proxy = new LateDeliveryProxy(other.httpPort())) {
             // Each poll of the other group sets its real port again.
-            groups.onLeader(polled -> groups.leader(2, at(polled, proxy.port(), 0)));
-            groups.leader(2, null);
+            groups.onLeader(polled -> groups.setLeader(2, at(polled, proxy.port(), 0)));
+            groups.setLeader(2, null);
             JsonWebSocketClient socket;
             do {
                 socket = cluster.socketAfter(follower, "/ws?leader_lost=reply", "kv.get", "{'key':'far'}");

@@ -36,7 +36,7 @@ public record MigrationProbe(TestServer server) {
 
     /** For a small shard, the first one loads the image. */
     public void beforePiece(Action action) {
-        before(MigrationTarget.CHUNK, action);
+        before(MigrationTarget.CHUNK_RPC, action);
     }
 
     private void before(String kind, Action action) {

@@ -236,7 +236,7 @@ class RestoredGroupFenceTest {
         Shard copy = groups.node(2).engine().shard(shard);
         // Each poll sets the leader before it compares the shards, so the second one follows a complete comparison.
         for (int poll = 0; poll < 2; poll++) {
-            groups.node(2).groups().leader(1, null);
+            groups.node(2).groups().setLeader(1, null);
             Eventually.until(() -> groups.node(2).groups().leader(1) != null);
         }
         String moved = groups.tryMove("{left}", 2);

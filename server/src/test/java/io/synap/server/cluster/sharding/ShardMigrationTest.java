@@ -473,7 +473,7 @@ class ShardMigrationTest {
         node.groups().setScatterGather(present);
         office.close();
         for (int i = 0; i < 100; i++) {
-            assertThat(office.handle(ByteBuffer.allocate(0)).exceptionNow())
+            assertThat(office.decodeAndDispatch(ByteBuffer.allocate(0)).exceptionNow())
                     .isInstanceOf(RejectedExecutionException.class);
         }
     }

@@ -170,7 +170,7 @@ final class IdempotentWriteStamperTest {
     void retryOfFailedConditionalWriteRunsAgainIfDeduplicationOfNoOpsIsDisabled() {
         write("a");
         IdempotencySequencer first = new IdempotencySequencer(SESSION, 1, 1);
-        first.forgetsNoOps(true);
+        first.setForgetsNoOps(true);
         access.bindSession(first);
         assertThat(writeAll(true, "a", "b")).isFalse();
         within(1);

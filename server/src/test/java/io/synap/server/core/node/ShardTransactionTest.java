@@ -157,7 +157,7 @@ final class ShardTransactionTest {
 
     @Test
     void transactionOverItsByteLimitRejectsFurtherCommands() {
-        node.limit(new TransactionSizeLimit(8 << 20));
+        node.setTransactionLimit(new TransactionSizeLimit(8 << 20));
         client.access.begin(shard("a"));
         assertThatThrownBy(() -> {
                     for (int i = 0; i < 200; i++) {

@@ -30,7 +30,7 @@ final class Http1ResponseEncoderTest {
 
     @Test
     void defaultHeadersApplyToOneResponseAndDoNotOverrideItsHeaders() {
-        encoder.defaults(
+        encoder.setDefaultHeaders(
                 List.of(AsciiString.of("vary"), "origin", "etag", new AsciiString("x\"1\"").subSequence(1, 4, false)));
         HttpResponse first = full();
         first.headers().set("Vary", "accept");
@@ -43,7 +43,7 @@ final class Http1ResponseEncoderTest {
     @Test
     void longAndLatin1ValuesAreSentUnchanged() {
         String value = "é".repeat(5_000);
-        encoder.defaults(List.of("a", "b"));
+        encoder.setDefaultHeaders(List.of("a", "b"));
         HttpResponse response = full();
         response.headers().set("location", value);
         write(response);

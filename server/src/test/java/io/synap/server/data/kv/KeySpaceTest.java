@@ -200,7 +200,7 @@ class KeySpaceTest {
     void streamAboveTransactionSizeLimitCanBeRenamedOnlyWithinItsShardAndNotCopied() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection ours = new RawRespConnection(server.port())) {
-            server.node().limit(new TransactionSizeLimit(2 << 20));
+            server.node().setTransactionLimit(new TransactionSizeLimit(2 << 20));
             for (int i = 0; i < 3; i++) {
                 ours.call("XADD", "s", "*", "f", "v".repeat(1_000_000));
             }

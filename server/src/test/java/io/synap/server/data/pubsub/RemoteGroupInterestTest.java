@@ -87,7 +87,10 @@ class RemoteGroupInterestTest {
 
     /** Publishes one batch and returns the channels of the forwarded messages. */
     private List<String> forwardedChannels(boolean outdated, String... channels) throws Exception {
-        return copy.select(Stream.of(channels).map(each -> message(each, false)).toList(), outdated).stream()
+        return copy
+                .filterSubscribed(
+                        Stream.of(channels).map(each -> message(each, false)).toList(), outdated)
+                .stream()
                 .map(each -> new String(each.message().channel(), StandardCharsets.UTF_8))
                 .toList();
     }
@@ -127,7 +130,7 @@ class RemoteGroupInterestTest {
             Eventually.until(() -> System.nanoTime() - early.createdNanos() > 5_000_000);
             PubSubSubscription news = subscribe("news");
             ForwardedPubSubMessage late = message("news", false);
-            List<ForwardedPubSubMessage> selected = copy.select(List.of(early, late), true);
+            List<ForwardedPubSubMessage> selected = copy.filterSubscribed(List.of(early, late), true);
             leader.pubSub.unsubscribe(news);
             assertThat(selected).contains(late);
             return selected.size() == 1;
@@ -167,7 +170,7 @@ class RemoteGroupInterestTest {
         leader.log.startEpoch();
         subscribe("news");
 
-        assertThat(copy.select(List.of(waiting), false)).containsExactly(waiting);
+        assertThat(copy.filterSubscribed(List.of(waiting), false)).containsExactly(waiting);
     }
 
     @Test

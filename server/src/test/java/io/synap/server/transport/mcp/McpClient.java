@@ -56,13 +56,13 @@ public final class McpClient {
                 .put("method", method);
         ObjectNode own = SnakeCaseJson.MAPPER.valueToTree(params);
         own.putObject("_meta")
-                .put("io.modelcontextprotocol/protocolVersion", JsonRpcRequest.STATELESS)
+                .put("io.modelcontextprotocol/protocolVersion", JsonRpcRequest.STATELESS_REVISION)
                 .putObject("io.modelcontextprotocol/clientCapabilities");
         String name = own.path("name").asText(own.path("uri").asText("none"));
         return post(
                 request.set("params", own).toString(),
                 "MCP-Protocol-Version",
-                JsonRpcRequest.STATELESS,
+                JsonRpcRequest.STATELESS_REVISION,
                 "Mcp-Method",
                 method,
                 "Mcp-Name",

@@ -163,7 +163,7 @@ class MultiExecTransactionTest {
     void queuedCommandsAboveTransactionSizeLimitAbortExec() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
-            server.node().limit(new TransactionSizeLimit(32 << 20));
+            server.node().setTransactionLimit(new TransactionSizeLimit(32 << 20));
             String value = "x".repeat(8 << 20);
             client.call("MULTI");
             for (long queued = 0; queued < 16 << 20; queued += value.length()) {
@@ -191,7 +191,7 @@ class MultiExecTransactionTest {
                     .isEqualTo("*102\r\n+OK\r\n" + other.call("GET", "a").repeat(100) + "+OK\r\n");
             assertThat(other.call("EXISTS", "first", "last")).isEqualTo(":2\r\n");
 
-            server.node().limit(new TransactionSizeLimit(200_000));
+            server.node().setTransactionLimit(new TransactionSizeLimit(200_000));
             assertThat(exec(client, "MGET" + " a".repeat(100), "DEL a"))
                     .startsWith("*2\r\n-ERR the reply would exceed")
                     .endsWith("-ERR not executed: the replies exceed limits.transaction_bytes_max\r\n");

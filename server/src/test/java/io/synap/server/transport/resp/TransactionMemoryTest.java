@@ -156,7 +156,7 @@ final class TransactionMemoryTest {
 
     @Test
     void scriptWritingFarBeyondMaxmemoryGetsOomEvenWithAllkeysLru() throws IOException {
-        server.node().limit(new TransactionSizeLimit(MIB));
+        server.node().setTransactionLimit(new TransactionSizeLimit(MIB));
         budget.change(16 * MIB, EvictionPolicy.ALLKEYS_LRU);
 
         assertThat(eval("for i = 1, 16 do redis.call('SETRANGE', i, ARGV[1], 'x') end", 8 * MIB))
@@ -165,7 +165,7 @@ final class TransactionMemoryTest {
 
     @Test
     void bitfieldAboveTransactionSizeLimitChangesNothing() throws IOException {
-        server.node().limit(new TransactionSizeLimit(MIB));
+        server.node().setTransactionLimit(new TransactionSizeLimit(MIB));
         String key = "k".repeat(10_000);
 
         client.send("BITFIELD " + key + " INCRBY u8 0 1".repeat(200) + "\r\n");

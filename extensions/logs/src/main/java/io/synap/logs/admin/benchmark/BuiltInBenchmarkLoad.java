@@ -56,13 +56,13 @@ final class BuiltInBenchmarkLoad implements AutoCloseable {
      * @param loggedBytes the approximate bytes that one call appends to the operation log
      * @param clientFactory creates the load of the client with a given index
      */
-    record Operation(String name, int loggedBytes, IntFunction<ClientLoad> clientFactory) {}
+    record Operation(String resourceName, int loggedBytes, IntFunction<ClientLoad> clientFactory) {}
 
     private final SynapClient client;
     private final BlockingKv<byte[]> kv;
     private final BlockingQueues<byte[]> queues;
     private final BlockingRooms<byte[]> rooms;
-    private final String name;
+    private final String resourceName;
     private final byte[] value;
     private final List<String> keys;
     private final List<LiveItems<PubSubItem<byte[]>>> subscriptions = new ArrayList<>();
@@ -72,9 +72,9 @@ final class BuiltInBenchmarkLoad implements AutoCloseable {
         kv = client.kv(Codec.bytes()).blocking();
         queues = client.queues(Codec.bytes()).blocking();
         rooms = client.rooms(Codec.bytes()).blocking();
-        name = ReservedNames.PREFIX + "benchmark:" + run.id();
+        resourceName = ReservedNames.PREFIX + "benchmark:" + run.id();
         value = "x".repeat(run.valueBytes()).getBytes(StandardCharsets.US_ASCII);
-        keys = IntStream.range(0, KEYS).mapToObj(i -> name + ":" + i).toList();
+        keys = IntStream.range(0, KEYS).mapToObj(i -> resourceName + ":" + i).toList();
     }
 
     /**
@@ -84,6 +84,7 @@ final class BuiltInBenchmarkLoad implements AutoCloseable {
      */
     static void ensureMemory(SynapClient client) {
         Value memory = Caller.await(client.command("info", new Arguments().text("section", "memory")));
+        // Check both limits that INFO reports: maxmemory and maxmemory_messages.
         for (String suffix : List.of("", "_messages")) {
             long max = memory.get("maxmemory" + suffix).integer();
             if (max > 0 && max - memory.get("used_memory" + suffix).integer() < FREE_BYTES_MIN) {
@@ -106,20 +107,21 @@ final class BuiltInBenchmarkLoad implements AutoCloseable {
                                 "kv.get", 0, _ -> i -> expect(kv.get(key(i)).isPresent(), "a key")));
             }
             case "queue" -> {
-                var _ = queues.create(name);
+                var _ = queues.create(resourceName);
                 yield List.of(new Operation(
                         "queue.cycle", loggedBytes + 2 * RECORD_OVERHEAD_BYTES, _ -> _ -> publishReceiveAndAck()));
             }
             case "stream" -> {
-                rooms.create(name, RoomSettings.unchanged().keepBytes(ROOM_BYTES));
-                IntStream.range(0, PAGE_EVENTS).forEach(_ -> rooms.publish(name, value));
+                rooms.create(resourceName, RoomSettings.unchanged().keepBytes(ROOM_BYTES));
+                IntStream.range(0, PAGE_EVENTS).forEach(_ -> rooms.publish(resourceName, value));
                 ReadOptions page = ReadOptions.from(From.first()).limit(PAGE_EVENTS);
                 yield List.of(
-                        new Operation("stream.publish", loggedBytes, _ -> _ -> rooms.publish(name, value)),
+                        new Operation("stream.publish", loggedBytes, _ -> _ -> rooms.publish(resourceName, value)),
                         new Operation(
                                 "stream.read",
                                 0,
-                                _ -> _ -> expect(rooms.read(name, page).events().size() == PAGE_EVENTS, "an event")));
+                                _ -> _ -> expect(
+                                        rooms.read(resourceName, page).events().size() == PAGE_EVENTS, "an event")));
             }
             case "pubsub" -> List.of(new Operation("pubsub.deliver", 0, this::subscribe));
             default -> throw new IllegalArgumentException(family);
@@ -131,12 +133,12 @@ final class BuiltInBenchmarkLoad implements AutoCloseable {
     }
 
     private void publishReceiveAndAck() {
-        var _ = queues.publish(name, value);
-        queues.ack(queues.receive(name).orElseThrow(() -> missing("a message")));
+        var _ = queues.publish(resourceName, value);
+        queues.ack(queues.receive(resourceName).orElseThrow(() -> missing("a message")));
     }
 
-    private ClientLoad subscribe(int number) {
-        String channel = name + ":" + number;
+    private ClientLoad subscribe(int clientIndex) {
+        String channel = resourceName + ":" + clientIndex;
         BlockingPubSub<byte[]> channels = client.pubsub(Codec.bytes()).blocking();
         LiveItems<PubSubItem<byte[]>> messages =
                 Live.items(client.pubsub(Codec.bytes()).subscribe(channel));
@@ -168,7 +170,7 @@ final class BuiltInBenchmarkLoad implements AutoCloseable {
     public void close() {
         subscriptions.forEach(LiveItems::close);
         var _ = kv.deleteAll(keys);
-        var _ = StorageCalls.runIgnoring(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(name));
-        var _ = StorageCalls.runIgnoring(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(name));
+        var _ = StorageCalls.runIgnoring(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(resourceName));
+        var _ = StorageCalls.runIgnoring(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(resourceName));
     }
 }

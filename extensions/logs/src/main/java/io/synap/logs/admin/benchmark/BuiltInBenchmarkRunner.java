@@ -105,7 +105,7 @@ final class BuiltInBenchmarkRunner {
 
     private BuiltInBenchmarkRun measure(
             BuiltInBenchmarkRun started, BuiltInBenchmarkLoad benchmarkLoad, ActiveRun active) {
-        Runnable check = () -> {
+        Runnable abortIfCancelledOrLowOnMemory = () -> {
             if (active.cancelled) {
                 throw new CancellationException();
             }
@@ -114,9 +114,10 @@ final class BuiltInBenchmarkRunner {
         BuiltInBenchmarkRun run = started;
         try {
             for (String family : run.families()) {
-                check.run();
+                abortIfCancelledOrLowOnMemory.run();
                 for (BuiltInBenchmarkLoad.Operation operation : benchmarkLoad.prepare(family)) {
-                    run = run.withResult(new BuiltInBenchmarkTimer(operation, run).measure(check), runs());
+                    run = run.withResult(
+                            new BuiltInBenchmarkTimer(operation, run).measure(abortIfCancelledOrLowOnMemory), runs());
                     put(run);
                 }
             }
@@ -157,6 +158,7 @@ final class BuiltInBenchmarkRunner {
         }
     }
 
+    /** Stores the run. The project id is empty, because runs belong to the whole server. */
     private void put(BuiltInBenchmarkRun run) {
         store.metadata().put(KIND, "", run.id(), run);
     }

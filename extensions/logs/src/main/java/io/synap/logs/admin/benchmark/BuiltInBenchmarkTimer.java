@@ -99,7 +99,7 @@ final class BuiltInBenchmarkTimer {
             longestNanos = Math.max(longestNanos, clientResult.durationNanos);
         }
         return new BuiltInBenchmarkRun.Result(
-                operation.name(),
+                operation.resourceName(),
                 merged.count(),
                 Math.max(1, Math.round(merged.count() * 1e9 / longestNanos)),
                 rounded(merged.percentile(50)),

@@ -79,17 +79,17 @@ public final class LogFormatCommands {
 
     private ExtensionReply set(ExtensionRequest request) {
         LogFormatDefinition format = parseDefinition(request, request.text(NAME));
-        change(request.project(), formats -> formats.with(format));
+        updateFormats(request.project(), formats -> formats.with(format));
         return ExtensionReply.of(format);
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
         String name = requestedFormat(request).name();
-        change(request.project(), formats -> formats.without(name));
+        updateFormats(request.project(), formats -> formats.without(name));
         return ExtensionReply.of(SnakeCaseJson.object().put("name", name).put("deleted", true));
     }
 
-    private void change(String project, UnaryOperator<ProjectLogFormats> change) {
+    private void updateFormats(String project, UnaryOperator<ProjectLogFormats> change) {
         metadata.addToProject(project, () -> {
             if (metadata.replace(ProjectLogFormats.KIND, project, "", change).isEmpty()) {
                 metadata.put(ProjectLogFormats.KIND, project, "", change.apply(ProjectLogFormats.NONE));
@@ -124,6 +124,7 @@ public final class LogFormatCommands {
         return pairs;
     }
 
+    /** Parses sample text with the project's formats plus an optional draft format from the request. Stores nothing. */
     private ExtensionReply preview(ExtensionRequest request) throws IOException {
         String sample = ExtensionRequest.checkLength(SAMPLE.name(), request.text(SAMPLE), SAMPLE_CHARS_MAX);
         ProjectLogFormats formats = DEFINITION.fields().stream().anyMatch(request::has)

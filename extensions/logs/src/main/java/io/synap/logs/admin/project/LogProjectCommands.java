@@ -149,6 +149,7 @@ public final class LogProjectCommands {
             return project.id();
         });
         files.cancelUploads(id);
+        // Stops the deleted project's log sources.
         sources.reconcile(id);
         if (hard) {
             removalListeners.forEach(listener -> listener.accept(id));
@@ -179,6 +180,7 @@ public final class LogProjectCommands {
         return ExtensionReply.of(toJson(restored));
     }
 
+    /** Returns the project even if it is soft-deleted. The fallback lookup serves to throw PROJECT_NOT_FOUND. */
     private LogProjectDefinition getIncludingDeleted(String id) {
         return metadata.find(ProjectMetadataStore.PROJECTS, id, "").orElseGet(() -> metadata.project(id));
     }

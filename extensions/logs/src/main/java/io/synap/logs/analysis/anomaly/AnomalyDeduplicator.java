@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
  * or, if its pattern id is null, a whole log source. Stateless.
  */
 final class AnomalyDeduplicator {
+    /** The maximum number of merged pattern ids that a finding lists. */
     static final int RELATED_MAX = 100;
 
     private record Group(Kind kind, boolean rises, long window) {}
@@ -32,19 +33,20 @@ final class AnomalyDeduplicator {
         List<AnomalyFinding> sourceFindings = findings.stream()
                 .filter(candidate -> candidate.patternId() == null)
                 .filter(source -> patternFindings.stream()
-                        .noneMatch(
-                                candidate -> isPartOf(candidate, source) && excess(candidate) / excess(source) >= 0.5))
+                        .noneMatch(candidate ->
+                                isSameRateChange(candidate, source) && excess(candidate) / excess(source) >= 0.5))
                 .toList();
         List<AnomalyFinding> deduplicated = new ArrayList<>(sourceFindings);
         patternFindings.stream()
                 .filter(candidate -> sourceFindings.stream()
-                        .noneMatch(source -> isPartOf(candidate, source) && logRatio(candidate) < logRatio(source) + 1))
+                        .noneMatch(source ->
+                                isSameRateChange(candidate, source) && logRatio(candidate) < logRatio(source) + 1))
                 .forEach(deduplicated::add);
         return deduplicated;
     }
 
     /** Whether both findings are rate changes of the same source, at the same time and in the same direction. */
-    private static boolean isPartOf(AnomalyFinding pattern, AnomalyFinding source) {
+    private static boolean isSameRateChange(AnomalyFinding pattern, AnomalyFinding source) {
         return pattern.kind() == Kind.FREQUENCY
                 && source.kind() == Kind.FREQUENCY
                 && pattern.overlaps(source.fromMs(), source.toMs())
@@ -61,7 +63,11 @@ final class AnomalyDeduplicator {
         return Math.abs(Math.log((finding.observed() + 0.5) / (finding.expected() + 0.5)));
     }
 
-    /** Returns the candidates, except rate changes that existing findings already explain. */
+    /**
+     * Returns the candidates, except rate changes (FREQUENCY) that existing findings explain. A source's rate change is
+     * explained by any overlapping finding other than a new pattern. A pattern's rate change is explained by an
+     * overlapping finding of that pattern or its source.
+     */
     static List<AnomalyFinding> notExplainedBy(List<AnomalyFinding> existing, List<AnomalyFinding> candidates) {
         Map<String, List<AnomalyFinding>> byPattern = existing.stream()
                 .collect(Collectors.groupingBy(candidate -> Objects.requireNonNullElse(candidate.patternId(), "")));
@@ -77,24 +83,28 @@ final class AnomalyDeduplicator {
                 .toList();
     }
 
+    /**
+     * Whether an existing finding overlaps this one in time. Source findings count only if they can concern the same
+     * source.
+     */
     private static boolean isCovered(AnomalyFinding finding, List<AnomalyFinding> existing) {
         return existing.stream()
                 .filter(candidate -> candidate.patternId() != null
                         || finding.source() == null
                         || finding.source().equals(candidate.source()))
-                // A single first record does not explain the burst that follows it.
+                // A new-pattern finding explains a burst only if it covers at least half as many records.
                 .filter(candidate ->
                         candidate.kind() != Kind.NEW_PATTERN || candidate.observed() * 2 >= finding.observed())
                 .anyMatch(candidate -> candidate.overlaps(finding.fromMs(), finding.toMs()));
     }
 
     /**
-     * Merges findings with the same kind, direction and start window into the first one. Error patterns are never
-     * merged.
+     * Merges pattern findings with the same kind, direction and start window into the first one, which lists the other
+     * pattern ids. Findings about errors, sessions, values or whole sources are never merged.
      */
     static List<AnomalyFinding> grouped(List<AnomalyFinding> ordered, long widthMillis) {
         Map<Group, List<String>> groups = new HashMap<>();
-        Map<AnomalyFinding, List<String>> leaders = new LinkedHashMap<>();
+        Map<AnomalyFinding, List<String>> relatedIdsByFinding = new LinkedHashMap<>();
         for (AnomalyFinding candidate : ordered) {
             String pattern = candidate.patternId();
             Group group =
@@ -105,7 +115,7 @@ final class AnomalyDeduplicator {
             List<String> related = isGroupable && pattern != null ? groups.get(group) : null;
             if (related == null) {
                 List<String> relatedIds = new ArrayList<>();
-                leaders.put(candidate, relatedIds);
+                relatedIdsByFinding.put(candidate, relatedIds);
                 if (isGroupable && pattern != null) {
                     groups.put(group, relatedIds);
                 }
@@ -113,7 +123,7 @@ final class AnomalyDeduplicator {
                 related.add(pattern);
             }
         }
-        return leaders.entrySet().stream()
+        return relatedIdsByFinding.entrySet().stream()
                 .map(entry -> entry.getKey()
                         .copyWith(entry.getKey().recordId(), entry.getKey().session(), List.copyOf(entry.getValue())))
                 .toList();

@@ -24,8 +24,9 @@ import java.util.stream.Stream;
 
 /**
  * Detects anomalies in log records: feed records to {@link #add}, then request the result. It runs the new-pattern,
- * rate, session, value and incident detectors and merges their findings. Uses a few MB for a typical log and at most
- * about 50 MB. Record order does not matter unless a limit is reached. Confined to one thread.
+ * rate, session, value and incident detectors and merges their findings. A pattern is a message template. Uses a few MB
+ * for a typical log and at most about 50 MB. Record order does not matter unless a limit is reached. Confined to one
+ * thread.
  */
 public final class AnomalyDetector {
     /**
@@ -76,12 +77,15 @@ public final class AnomalyDetector {
             .thenComparing(AnomalyFinding::toString);
 
     private static final int SERIES_MAX = 4000;
+
     /** This many findings of each incident are listed first; the rest follow after all incidents. */
     private static final int LEADING_FINDINGS = 8;
+
     /** The warm-up period. A shorter log has not yet shown its periodic jobs and rare messages. */
-    private static final long LEARNING_MILLIS = 900_000;
+    private static final long WARM_UP_MILLIS = 900_000;
+
     /** This many records give a baseline for values and sessions, even during the warm-up period. */
-    private static final long LEARNING_RECORDS = 50_000;
+    private static final long WARM_UP_RECORDS = 50_000;
 
     private final Set<String> limitsReached = new TreeSet<>();
     private final PatternLookup patternLookup;
@@ -89,9 +93,11 @@ public final class AnomalyDetector {
     private final TimeBucketCounts counts;
     private final SessionAnomalyDetector sessions;
     private final ValueOutlierDetector values;
+
+    /** The time series per service from which incidents are detected. */
     private final ServiceSignals signals;
     /** Exceptions from files without timestamps. They are counted but excluded from change detection. */
-    private final ServiceSignals undated = new ServiceSignals(SERIES_MAX / 4, 0, limitsReached);
+    private final ServiceSignals undatedExceptions = new ServiceSignals(SERIES_MAX / 4, 0, limitsReached);
 
     private final ServiceNameResolver services;
     private final PatternClassifier classifier;
@@ -120,27 +126,29 @@ public final class AnomalyDetector {
     }
 
     public void add(Found record) {
+        // A continuation holds further lines of an entry that is already counted.
         if (record.entry().continuation()) {
             return;
         }
         records++;
         lastAddedMillis = record.timeMillis();
         String service = services.of(record);
+        // The signals reject a record without a timestamp of its own.
         if (!signals.add(record, service) && LoggedException.of(record.entry()) != null) {
-            undated.add(record, service, record.timeMillis());
+            undatedExceptions.addAtTime(record, service, record.timeMillis());
         }
-        LogCountSeries pattern = counts.add(record);
-        if (pattern != null && options.kinds().contains(Kind.SESSION)) {
-            sessions.add(record, pattern);
+        LogCountSeries patternSeries = counts.add(record);
+        if (patternSeries != null && options.kinds().contains(Kind.SESSION)) {
+            sessions.add(record, patternSeries);
         }
         // Skip rare patterns, whose variables would use up capacity without yielding enough samples.
-        if (pattern != null
+        if (patternSeries != null
                 && options.kinds().contains(Kind.VALUE)
                 && patternLookup
-                        .find(pattern.id)
+                        .find(patternSeries.id)
                         .map(summary -> summary.count() >= ValueOutlierDetector.VALUES_MIN)
                         .orElse(true)) {
-            values.add(record, pattern);
+            values.add(record, patternSeries);
         }
     }
 
@@ -158,6 +166,7 @@ public final class AnomalyDetector {
         if (records == 0) {
             return new Result(List.of(), 0, Map.of(), 0, options.windowMillis(), List.of());
         }
+        // Windows cannot be narrower than the coarsest timestamp precision of any service.
         long resolution = signals.services.values().stream()
                 .mapToLong(service -> service.resolution.millis())
                 .max()
@@ -192,12 +201,12 @@ public final class AnomalyDetector {
         RoutineFindingFilter routineFilter = new RoutineFindingFilter(baseline);
         // During warm-up, findings outside incidents are suppressed, unless the caller asked for high sensitivity or
         // specific kinds.
-        boolean isLearning = baseline.endMillis - baseline.startMillis < LEARNING_MILLIS
+        boolean isWarmingUp = baseline.endMillis - baseline.startMillis < WARM_UP_MILLIS
                 && options.sensitivity() != AnomalySensitivity.HIGH
                 && options.kinds().size() == Kind.values().length;
         List<AnomalyFinding> others = patternFindings(windows, progress).stream()
-                .filter(finding -> !isLearning
-                        || (records >= LEARNING_RECORDS
+                .filter(finding -> !isWarmingUp
+                        || (records >= WARM_UP_RECORDS
                                 && (finding.kind() == Kind.VALUE || finding.kind() == Kind.SESSION)))
                 .filter(finding -> !routineFilter.matches(finding, width)
                         && incidents.stream().noneMatch(incident -> incident.explains(finding, width)))
@@ -216,6 +225,7 @@ public final class AnomalyDetector {
                 .toList();
     }
 
+    /** Whether the caller asked for the finding's kind, or for the broader kind that includes it. */
     private boolean isRequestedKind(AnomalyFinding finding) {
         return options.kinds().contains(finding.kind())
                 || options.kinds().contains(finding.kind().general());
@@ -224,7 +234,7 @@ public final class AnomalyDetector {
     /** The most frequent exceptions. */
     public List<ExceptionGroup> exceptions(int limit) {
         return ExceptionGroup.of(
-                Stream.of(signals, undated)
+                Stream.of(signals, undatedExceptions)
                         .flatMap(serviceSignals -> serviceSignals.services.values().stream())
                         .toList(),
                 limit);

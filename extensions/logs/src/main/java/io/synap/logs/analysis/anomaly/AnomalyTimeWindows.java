@@ -33,12 +33,13 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
     /**
      * Chooses windows that cover the records, excluding timestamp outliers. Requires at least one record.
      *
-     * @param completeFromMillis counts before this time lack the records of a source
+     * @param completeFromMillis counts before this time are incomplete, because a log source was read only in part
+     * @param limitsReached receives a message for each period that is left out
      */
     static AnomalyTimeWindows of(
             TimeBucketCounts counts,
             AnomalyDetector.Options options,
-            long resolutionMillis,
+            long timestampPrecisionMillis,
             long completeFromMillis,
             Set<String> limitsReached) {
         List<LogCountBucket> buckets = counts.total.values().stream()
@@ -48,48 +49,52 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
         // length, at least an hour.
         long outlierRecords = (long) (OUTLIER_FRACTION
                 * (double) buckets.stream().mapToLong(bucket -> bucket.count).sum());
-        long low = bucketAfterSkipping(buckets, outlierRecords).firstMillis;
-        long high = bucketAfterSkipping(buckets.reversed(), outlierRecords).lastMillis;
-        long marginMillis = Math.max(high - low, HOUR_MILLIS);
+        long percentile1Millis = bucketAfterSkipping(buckets, outlierRecords).firstMillis;
+        long percentile99Millis = bucketAfterSkipping(buckets.reversed(), outlierRecords).lastMillis;
+        long marginMillis = Math.max(percentile99Millis - percentile1Millis, HOUR_MILLIS);
         List<LogCountBucket> inRange = buckets.stream()
-                .filter(bucket -> bucket.lastMillis >= low - marginMillis && bucket.firstMillis <= high + marginMillis)
+                .filter(bucket -> bucket.lastMillis >= percentile1Millis - marginMillis
+                        && bucket.firstMillis <= percentile99Millis + marginMillis)
                 .toList();
         if (inRange.size() < buckets.size()) {
             limitsReached.add(
                     "A few records are far from all others in time, and were not examined for frequency and silence.");
         }
-        long first = inRange.getFirst().firstMillis;
+        long firstMillis = inRange.getFirst().firstMillis;
         long end = inRange.getLast().lastMillis + 1;
         // Exclude the period with incomplete counts, unless it is at most 5% of the range. Such a small overlap also
         // occurs with records ingested in time order.
-        if (completeFromMillis > first + (end - first) / 20) {
+        if (completeFromMillis > firstMillis + (end - firstMillis) / 20) {
             limitsReached.add(
                     "A source was read only in part, so earlier times were not examined for frequency and silence.");
-            first = Math.min(completeFromMillis, end - 1);
+            firstMillis = Math.min(completeFromMillis, end - 1);
         }
         long observedEnd = options.toMillis() == Long.MAX_VALUE ? end : Math.max(end, options.toMillis());
         // A long silence at the end must not make the windows too wide for the records.
         end = Math.min(observedEnd, end + marginMillis);
-        long examinedMillis = end - Math.clamp(options.fromMillis(), first, end);
+        // Findings are reported only from options.fromMillis on. Earlier records serve as the baseline.
+        long examinedMillis = end - Math.clamp(options.fromMillis(), firstMillis, end);
         // Aim for TARGET_COUNT windows of at most an hour, but widen them until the range fits into COUNT_MAX,
         // including a partial window at each end.
         long targetWidth = options.windowMillis() > 0
                 ? options.windowMillis()
-                : Math.max(Math.min(examinedMillis / TARGET_COUNT, HOUR_MILLIS), (end - first) / (COUNT_MAX - 2));
-        long widthMin = Math.max(Math.max(targetWidth, resolutionMillis), counts.bucketWidthMillis);
+                : Math.max(Math.min(examinedMillis / TARGET_COUNT, HOUR_MILLIS), (end - firstMillis) / (COUNT_MAX - 2));
+        long widthMin = Math.max(Math.max(targetWidth, timestampPrecisionMillis), counts.bucketWidthMillis);
         long width = WIDTHS_MILLIS.stream()
                 .filter(candidate -> candidate >= widthMin)
                 .findFirst()
                 .orElse(DAY_MILLIS);
-        long last = Math.floorDiv(end - 1, width);
-        long count = last - Math.floorDiv(first, width) + 1;
+        long lastWindow = Math.floorDiv(end - 1, width);
+        long count = lastWindow - Math.floorDiv(firstMillis, width) + 1;
         if (count > COUNT_MAX) {
             limitsReached.add("Only the last " + COUNT_MAX + " windows were examined for frequency and silence.");
             count = COUNT_MAX;
         }
-        return new AnomalyTimeWindows((last - count + 1) * width, width, (int) count, observedEnd, options.zone());
+        return new AnomalyTimeWindows(
+                (lastWindow - count + 1) * width, width, (int) count, observedEnd, options.zone());
     }
 
+    /** Returns the bucket that holds the next record after skipping this many records. */
     private static LogCountBucket bucketAfterSkipping(List<LogCountBucket> buckets, long records) {
         int next = 0;
         for (long skipped = buckets.getFirst().count; skipped <= records; skipped += buckets.get(next).count) {

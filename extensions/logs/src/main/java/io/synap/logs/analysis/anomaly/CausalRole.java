@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The role of a change in root cause ranking. A failure that states its cause outranks one that only relays another
- * service's failure.
+ * The role of a change in a service's log (more errors, a silence, higher latency) when the causes of an incident are
+ * ranked. A failure that states its cause outranks one that only relays another service's failure.
  */
 enum CausalRole {
     /** A fatal fault, such as a full disk, out of memory or a crash. */
@@ -22,6 +22,7 @@ enum CausalRole {
     NAMED_FAULT(5),
     /** A slow query or a lock wait. It exhausts pools and causes timeouts. */
     SLOW_OPERATION(4.6),
+    /** A resource such as a connection pool is exhausted. */
     EXHAUSTION(4.2),
     ERROR(4),
     /** A supervisor reports a nonzero exit code. The program's own log is more likely to show the cause. */
@@ -38,6 +39,7 @@ enum CausalRole {
     LATENCY(2.2),
     /** A proxy or a request log reports an upstream failure. */
     RELAYED_FAILURE(2),
+    /** A regular message or route has stopped appearing. */
     MISSING_MESSAGE(1.6),
     FAILED_REQUESTS(1.5),
     /** A message that reports no failure. */
@@ -56,7 +58,7 @@ enum CausalRole {
     private static final Pattern EXITS =
             wholeWordPattern("exit(?:ed)?(?: with)? (?:code|status)[ =:]*(?!130|143)[1-9]\\d*");
 
-    private static final Pattern CHANGES = wholeWordPattern(
+    private static final Pattern RECONFIGURATION_WORDS = wholeWordPattern(
             "deploy\\w*|release|version|migrat\\w+|reload\\w*|sighup|config\\w*|changed|flag|alter|drop|revoke|rotated|paus\\w+|disabled|enabled");
     private static final Pattern SLOW =
             wholeWordPattern("slow ?(?:query|sql|statement|log|command)|still waiting|lock wait|lock timeout|statement"
@@ -65,10 +67,10 @@ enum CausalRole {
     private static final Pattern PROXY = wholeWordPattern(
             "upstream(?=: \")|(?:to|from) upstream|live upstreams|proxy\\w*|no server available|layer[47]|slow"
                     + " (?:request|response)");
-    private static final Pattern CALL = wholeWordPattern("\\w*time(?:d ?)?out\\w*|fetch"
+    private static final Pattern FAILED_CALL_WORDS = wholeWordPattern("\\w*time(?:d ?)?out\\w*|fetch"
             + " failed|aborterror|deadline exceeded|unavailable|retries|(?:re)?connect(?:ing|ion)?(?:error)?|shutting"
             + " down|circuit|(?:status|code|http|error|returned|answered|responded)\\W{1,3}(?:with )?5\\d\\d");
-    private static final Pattern HARMLESS = wholeWordPattern("deprecat\\w+");
+    private static final Pattern DEPRECATION = wholeWordPattern("deprecat\\w+");
 
     /** The ids of the classification rules that indicate a failed call to another service. */
     private static final Set<String> CALL_RULES = Set.of("unreachable", "connection", "gateway");
@@ -97,6 +99,10 @@ enum CausalRole {
         return this == FATAL_FAULT || this == KILL || this == FAILED_EXIT;
     }
 
+    /**
+     * Derives the role of a log message from its level, the classification rules that it matches, and keywords. The
+     * first matching check decides.
+     */
     static CausalRole of(SignalSeries message, PatternClassifier classifier) {
         LoggedException exception = message.exception;
         String text = message.message + (exception == null ? "" : " " + exception.headline());
@@ -112,7 +118,8 @@ enum CausalRole {
         if (CLIENT_RULES.contains(rule)) {
             return CLIENT_ERROR;
         }
-        if (isError ? !classification.reportsError() : HARMLESS.matcher(text).find()) {
+        // Ignore ERROR records that the classifier considers harmless, and deprecation notices at lower levels.
+        if (isError ? !classification.reportsError() : DEPRECATION.matcher(text).find()) {
             return ROUTINE;
         }
         // Require a critical rule match. Other critical messages report an exit without its cause.
@@ -133,11 +140,12 @@ enum CausalRole {
             return lifecycle;
         }
         if (!classification.reportsError() && exception == null) {
-            return CHANGES.matcher(text).find() ? RECONFIGURATION : ROUTINE;
+            return RECONFIGURATION_WORDS.matcher(text).find() ? RECONFIGURATION : ROUTINE;
         }
         return ofFailure(message, text, rule, namesCause && classification.severity() != LogErrorSeverity.LOW);
     }
 
+    /** Returns KILL, FAILED_EXIT, STOP or START for a process lifecycle message, otherwise ROUTINE. */
     private static CausalRole ofLifecycle(String text, boolean isError) {
         if (KILLS.matcher(text).find()) {
             return KILL;
@@ -151,6 +159,12 @@ enum CausalRole {
         return STOPS.matcher(text).find() ? STOP : STARTS.matcher(text).find() ? START : ROUTINE;
     }
 
+    /**
+     * Returns the role of a message that reports a failure.
+     *
+     * @param rule the id of the best matching classification rule, or empty
+     * @param namesCause whether that rule identifies a specific cause
+     */
     private static CausalRole ofFailure(SignalSeries message, String text, String rule, boolean namesCause) {
         if (namesCause) {
             return rule.equals("exhausted") ? EXHAUSTION : NAMED_FAULT;
@@ -162,7 +176,7 @@ enum CausalRole {
         if (!rule.equals("unreachable") && POOL.matcher(text).find()) {
             return EXHAUSTION;
         }
-        if (CALL_RULES.contains(rule) || CALL.matcher(text).find()) {
+        if (CALL_RULES.contains(rule) || FAILED_CALL_WORDS.matcher(text).find()) {
             return FAILED_CALL;
         }
         return message.level.compareTo(LogEntryLevel.ERROR) >= 0 || message.exception != null ? ERROR : WARNING;

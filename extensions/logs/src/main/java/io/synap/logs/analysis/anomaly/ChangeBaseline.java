@@ -16,9 +16,12 @@ import java.util.stream.Collectors;
 
 /**
  * The context that all change detectors of one log analysis share: the observed time range, the traffic and the service
- * restarts. A <em>rise</em> is an interval in which a message occurs significantly more often than before. Errors
- * during a clean restart are expected, so they are excluded when searching for rises. The thresholds are heuristics.
- * Confined to one thread.
+ * restarts. Confined to one thread.
+ *
+ * <p>A {@link SignalTimeline} is a sorted list of time buckets with record counts. Its {@code first()} and
+ * {@code last()} are timestamps, and its pauses are the gaps between buckets. A <em>rise</em> is an interval in which a
+ * message occurs significantly more often than before; its <em>evidence</em> is a log-likelihood ratio. Errors during a
+ * clean restart are expected, so they are excluded when searching for rises. The thresholds are heuristics.
  */
 final class ChangeBaseline {
     /** Downtime up to this length counts as a restart, not as an outage. */
@@ -30,8 +33,10 @@ final class ChangeBaseline {
     private static final int RESTARTS_MAX = 3;
 
     private static final long CRASH_LOOP_WINDOW_MILLIS = 300_000;
+
     /** The number of records at each end of the range that may have outlier timestamps. */
-    private static final int STRAY_RECORDS = 5;
+    private static final int OUTLIER_RECORDS = 5;
+
     /** A rise with this many records is reported regardless of its duration. */
     private static final int MASSIVE_RECORDS = 500;
 
@@ -45,13 +50,16 @@ final class ChangeBaseline {
      * Up to this many time buckets, the assumed number of statistical tests grows linearly with the log's length;
      * beyond it, cubically.
      */
-    private static final int SHORT_LOG_STEPS = 300;
+    private static final int SHORT_LOG_BUCKETS = 300;
 
     final Collection<ServiceSignals.Service> services;
     final AnomalyDetector.Options options;
     final PatternLookup patternLookup;
     final SignalTimeline allRecords;
+
+    /** The records below WARN of all services, without failed requests. They measure normal traffic. */
     final SignalTimeline routineRecords;
+
     final long startMillis;
     final long endMillis;
 
@@ -72,8 +80,10 @@ final class ChangeBaseline {
         services = signals.services.values();
         allRecords = union(Signal.ALL);
         routineRecords = union(Signal.ROUTINE);
-        startMillis = allRecords.bucketAtRank(STRAY_RECORDS).first();
-        endMillis = allRecords.bucketAtRank(allRecords.count() - STRAY_RECORDS).last() + 1;
+        startMillis = allRecords.bucketAtRank(OUTLIER_RECORDS).first();
+        endMillis =
+                allRecords.bucketAtRank(allRecords.count() - OUTLIER_RECORDS).last() + 1;
+        // At high sensitivity, errors during restarts are reported too.
         if (options.sensitivity() != AnomalySensitivity.HIGH) {
             TreeMap<Long, Long> detected = new TreeMap<>();
             services.forEach(service -> findRestarts(service, detected));
@@ -123,6 +133,8 @@ final class ChangeBaseline {
                         Math.max(startedMillis - CRASH_LOOP_WINDOW_MILLIS, startMillis + RESTART_MILLIS_MAX),
                         startedMillis + CRASH_LOOP_WINDOW_MILLIS);
                 SignalTimeline precedingStops = stops.slice(startedMillis - RESTART_MILLIS_MAX, startedMillis + 1);
+                // Start messages within SETTLING_MILLIS of each other belong to one start, so count only the longer
+                // gaps.
                 long otherStarts = Arrays.stream(nearbyStarts.pauses())
                         .filter(pauseMillis -> pauseMillis > SETTLING_MILLIS)
                         .count();
@@ -158,6 +170,8 @@ final class ChangeBaseline {
      * Returns the significant, sustained rises, merging those that are close together. Failures that outlast a restart
      * count from their first record.
      *
+     * @param fromMillis the start of the baseline period
+     * @param traffic the series relative to which the events must rise
      * @param isShare whether the events are a subset of the traffic, such as failed requests
      */
     List<Rise> rises(SignalTimeline events, long fromMillis, List<SignalTimeline> traffic, boolean isShare) {
@@ -171,7 +185,7 @@ final class ChangeBaseline {
                     && rise.events().bursts() >= BURSTS_MIN;
             if (rise.evidence() >= evidenceMin()
                     && (isSustained || rise.events().count() >= MASSIVE_RECORDS)) {
-                Rise extendedRise = extended(rise, events);
+                Rise extendedRise = extendRise(rise, events);
                 if (!detected.isEmpty()
                         && extendedRise.from() - detected.getLast().to() <= RESTART_MILLIS_MAX) {
                     Rise first = detected.removeLast();
@@ -187,7 +201,7 @@ final class ChangeBaseline {
     }
 
     /** Extends a rise with adjacent records that were attributed to a restart or that the baseline does not explain. */
-    private Rise extended(Rise rise, SignalTimeline events) {
+    private Rise extendRise(Rise rise, SignalTimeline events) {
         double gapMillisMax = Math.max(SETTLING_MILLIS, 5 * rise.events().typicalPauseMillis());
         long from = rise.from();
         long to = rise.to();
@@ -214,14 +228,14 @@ final class ChangeBaseline {
 
     /** Returns the significance threshold. It grows with the log's length, because more intervals are tested. */
     double evidenceMin() {
-        double steps = allRecords.buckets.size();
+        double bucketCount = allRecords.buckets.size();
         return options.sensitivity()
-                .logOdds(steps * Math.max(1, Math.pow(steps / SHORT_LOG_STEPS, 2)) * services.size());
+                .logOdds(bucketCount * Math.max(1, Math.pow(bucketCount / SHORT_LOG_BUCKETS, 2)) * services.size());
     }
 
     /**
-     * Returns the start of a service's baseline. An error-only log is empty until a failure, so it uses the global
-     * start.
+     * Returns the start of a service's baseline: its first record if most of its records are routine. An error-only log
+     * is empty until a failure, so it uses the start of the whole log.
      */
     long startOf(ServiceSignals.Service service) {
         SignalTimeline serviceRecords = service.timeline(Signal.ALL, "");
@@ -246,7 +260,10 @@ final class ChangeBaseline {
         return (double) (endMillis - events.last()) <= Math.max(SETTLING_MILLIS, 3 * events.typicalPauseMillis());
     }
 
-    /** Warnings, client errors and latency also rise during a batch job, so they must last longer than errors. */
+    /**
+     * Whether the rise lasts at least three times SUSTAINED_MILLIS, or twice if it is ongoing. Warnings, client errors
+     * and latency need this stricter test, because they also rise briefly during a batch job.
+     */
     boolean persists(Rise rise) {
         return rise.millis() >= (isOngoing(rise.events()) ? 2 : 3) * RateRiseScan.SUSTAINED_MILLIS;
     }

@@ -10,10 +10,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds crash loops, and the errors and warnings of a service that are new or more frequent than before. Frequent
- * messages are tested for a statistically significant rate increase (a rise). Messages too rare for that test go
- * through the heuristics of {@link #isRareButNew}. A burst is a cluster of records close in time; burst counts are
- * estimates and can be fractional. Confined to one thread.
+ * Finds crash loops, and the errors and warnings of a service that are new or more frequent than before. Confined to
+ * one thread.
+ *
+ * <p>Frequent messages are tested for a statistically significant rate increase (a rise). Messages too rare for that
+ * test go through the heuristics of {@link #isRareButNew}. A change with {@code startsIncident} opens an incident;
+ * other changes are only attached to one.
+ *
+ * <p>A message's {@link CausalRole} says what it reports, such as a crash or a start. Routine records are those below
+ * WARN. A burst is a cluster of records close in time; burst counts are estimates and can be fractional.
  */
 final class ErrorChangeDetector {
     /** The estimated burst count that corresponds to three separate crashes. */
@@ -38,7 +43,10 @@ final class ErrorChangeDetector {
 
     private final ChangeBaseline baseline;
     private final ServiceSignals.Service service;
+
+    /** The measures of load. Errors that merely grow in proportion to them are not a rise. */
     private final List<SignalTimeline> traffic;
+
     private final long startMillis;
 
     ErrorChangeDetector(ChangeBaseline baseline, ServiceSignals.Service service) {
@@ -55,8 +63,9 @@ final class ErrorChangeDetector {
         for (SignalSeries series : service.seriesOf(Signal.MESSAGE)) {
             CausalRole role = baseline.role(series);
             if (role.isFailure() || role == CausalRole.START) {
-                changes.addAll(changes(series, role));
+                changes.addAll(changesOfMessage(series, role));
             } else {
+                // If a harmless message makes up half of the ERROR records, the total error rate is not tested.
                 hasMostlyBenignErrors |= isError(series)
                         && 2 * series.total.count()
                                 >= service.timeline(Signal.ERRORS, "").count();
@@ -78,7 +87,7 @@ final class ErrorChangeDetector {
         return series.level.compareTo(LogEntryLevel.ERROR) >= 0;
     }
 
-    private List<SignalChange> changes(SignalSeries series, CausalRole role) {
+    private List<SignalChange> changesOfMessage(SignalSeries series, CausalRole role) {
         SignalTimeline events = series.timeline();
         List<SignalChange> changes = new ArrayList<>();
         for (Rise rise : baseline.rises(events, startMillis, traffic, /* isShare= */ false)) {
@@ -94,6 +103,7 @@ final class ErrorChangeDetector {
                 && role.isFailure()
                 && outsideRestarts.count() > 0
                 && isRareButNew(series, role, outsideRestarts)) {
+            // No statistical test applies, so the expected count and the log-likelihood ratio are both 0.
             changes.add(newChange(series, role, new Rise(outsideRestarts, 0, 0)));
         }
         return changes;
@@ -115,6 +125,7 @@ final class ErrorChangeDetector {
         if (role == CausalRole.FATAL_FAULT) {
             return series.level != LogEntryLevel.INFO;
         }
+        // A single short burst counts only if it is large or ends the file, and the log was steadily active around it.
         if (isError(series) && events.last() - events.first() < RateRiseScan.SUSTAINED_MILLIS) {
             return (events.count() >= BURST_RECORDS || endsFile(series))
                     && baseline.isContinuous(new Rise(events, 0, 0));
@@ -124,7 +135,8 @@ final class ErrorChangeDetector {
                 && events.last() - events.first() >= RateRiseScan.SUSTAINED_MILLIS) {
             return true;
         }
-        // Estimate the probability that all bursts of a steady error fall this late in the log.
+        // Estimate the probability that all bursts of a steady error fall this late in the log: the fraction of time or
+        // traffic since its first record, raised to the estimated number of independent occurrences.
         double lateShare = Math.max(
                 1 - errorFreeMillis / (double) (baseline.allRecords.last() + 1 - startMillis),
                 baseline.routineRecords.count() == 0
@@ -132,7 +144,7 @@ final class ErrorChangeDetector {
                         : 1
                                 - baseline.routineRecords.countBefore(events.first())
                                         / (double) baseline.routineRecords.count());
-        double chance = Math.pow(lateShare, Math.min((double) events.count(), 2 * events.bursts() - 2));
+        double lateStartProbability = Math.pow(lateShare, Math.min((double) events.count(), 2 * events.bursts() - 2));
         // Report a lasting, ongoing failure if it is periodic or its late start is unlikely to be chance. Levels below
         // ERROR need stronger evidence.
         return events.last() - events.first() >= 2 * RateRiseScan.SUSTAINED_MILLIS
@@ -140,7 +152,8 @@ final class ErrorChangeDetector {
                 && (events.isPeriodic(isError(series) ? 2 : 3)
                         || (events.bursts() >= 3
                                 && lateShare <= LATE_SHARE_MAX
-                                && chance <= baseline.options.sensitivity().rareShareMax / (isError(series) ? 2 : 20)));
+                                && lateStartProbability
+                                        <= baseline.options.sensitivity().rareShareMax / (isError(series) ? 2 : 20)));
     }
 
     /**
@@ -161,6 +174,7 @@ final class ErrorChangeDetector {
         long from = Math.max(onsetMillis - LEAD_MILLIS, baseline.startMillis + RateRiseScan.SUSTAINED_MILLIS);
         for (SignalSeries series : service.seriesOf(Signal.MESSAGE)) {
             CausalRole role = baseline.role(series);
+            // Skip start messages, and routine messages that did not first appear within 10 seconds of the onset.
             if (role == CausalRole.START
                     || (role == CausalRole.ROUTINE && Math.abs(series.total.first() - onsetMillis) > LEAD_MILLIS / 3)) {
                 continue;
@@ -174,7 +188,7 @@ final class ErrorChangeDetector {
                                     : endMillis);
             if (nearOnset.count() > 0
                     && nearOnset.first() <= onsetMillis + 2 * LEAD_MILLIS
-                    && !isIncidental(series, nearOnset, endMillis)) {
+                    && !isCoincidental(series, nearOnset, endMillis)) {
                 // Extrapolate the message's earlier rate to the period around the onset.
                 double expected = events.countBetween(baseline.startMillis + RateRiseScan.SUSTAINED_MILLIS, from)
                         * (double) Math.max(2 * LEAD_MILLIS, nearOnset.last() - from)
@@ -195,7 +209,7 @@ final class ErrorChangeDetector {
      * Whether one or two records are coincidental: the message stays frequent after the incident, or also accompanied
      * earlier startups.
      */
-    private boolean isIncidental(SignalSeries series, SignalTimeline nearOnset, long endMillis) {
+    private boolean isCoincidental(SignalSeries series, SignalTimeline nearOnset, long endMillis) {
         CausalRole role = baseline.role(series);
         if (nearOnset.count() > 2 || role.isCrash() || role == CausalRole.STOP || role == CausalRole.RECONFIGURATION) {
             return false;
@@ -233,6 +247,10 @@ final class ErrorChangeDetector {
         return isExplainedByRestart ? baseline.withoutRestarts(series.timeline()) : series.timeline();
     }
 
+    /**
+     * Builds the change for a rise, with its kind, score and explanation. The score is 1 up to the significance
+     * threshold, and grows with the square root of the log-likelihood ratio.
+     */
     private SignalChange newChange(SignalSeries series, CausalRole role, Rise rise) {
         boolean predatesScannedRecords = series.exception == null
                 && baseline.patternLookup

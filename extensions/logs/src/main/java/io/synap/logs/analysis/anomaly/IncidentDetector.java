@@ -23,11 +23,21 @@ import java.util.stream.Stream;
 
 /**
  * Groups the detected changes of all services (more errors, failed requests, higher latency, silences) into incidents
- * by time, and orders each incident from likely cause to symptom. Only strong changes start an incident; weak changes
- * and rare messages near its onset are attached afterwards. The ranking is heuristic: see {@link #rootCauseScore}.
- * Confined to one thread.
+ * by time, and orders each incident from likely cause to symptom. Confined to one thread.
+ *
+ * <p>Only strong changes ({@code startsIncident}) open an incident; weak changes and rare messages near its onset are
+ * attached afterwards. A change's {@code measure.score()} is 1 at the significance threshold, and its
+ * {@code pauseMillis} is the typical gap between its records. Time tolerances are multiples of
+ * {@link ErrorChangeDetector#LEAD_MILLIS} (30 seconds). The ranking is heuristic: see {@link #rootCauseScore}.
  */
 final class IncidentDetector {
+    private static final double SUSTAINED_SLOW_OPERATION_PENALTY = 1.5;
+    private static final double SUSTAINED_MESSAGE_PENALTY = 0.5;
+    private static final double ONSET_DISTANCE_PENALTY_MAX = 1.5;
+    private static final double ISOLATED_CRASH_PENALTY = 0.5;
+    private static final double ISOLATED_SLOW_OPERATION_PENALTY = 2.2;
+    private static final double ISOLATED_MESSAGE_PENALTY = 1.2;
+
     /** Errors and silences count this many times toward an incident's size. */
     private static final int ERROR_MAGNITUDE_FACTOR = 3;
 
@@ -50,7 +60,7 @@ final class IncidentDetector {
     /**
      * A change that begins this long after the previous one starts a separate incident, even if the first is ongoing.
      */
-    private static final long SPREAD_MILLIS = 900_000;
+    private static final long PROPAGATION_MILLIS_MAX = 900_000;
 
     private static final int CONTEXT_LINES_MAX = 3;
     private static final int PAUSED_NAMES_MAX = 10;
@@ -66,7 +76,7 @@ final class IncidentDetector {
         this.baseline = baseline;
     }
 
-    /** Returns the incidents that overlap the examined range, largest first. Call only once. */
+    /** Returns the incidents that end after the start of the requested time range, largest first. Call only once. */
     List<LogIncident> incidents(Progress progress, Set<String> limitsReached) {
         List<SignalChange> allChanges = new ArrayList<>();
         for (ServiceSignals.Service service : baseline.services) {
@@ -85,6 +95,7 @@ final class IncidentDetector {
         for (SignalChange change : allChanges.stream()
                 .filter(candidate -> candidate.startsIncident)
                 .toList()) {
+            // Open another incident if the previous one has ended, or all its join deadlines have passed.
             if (groups.isEmpty()
                     || change.fromMillis
                             > Math.min(
@@ -103,6 +114,7 @@ final class IncidentDetector {
         if (groups.size() > INCIDENTS_MAX) {
             limitsReached.add("Only the " + INCIDENTS_MAX + " largest incidents are listed.");
         }
+        // Only the weak changes remain to be assigned.
         allChanges.removeIf(candidate -> candidate.startsIncident);
         return IntStream.range(0, Math.min(groups.size(), INCIDENTS_MAX))
                 .mapToObj(i -> buildIncident(i + 1, groups.get(i), allChanges))
@@ -117,9 +129,10 @@ final class IncidentDetector {
         boolean isCertain = change.measure.score() > 1 || change.role.isCrash();
         return change.fromMillis
                 + change.resolutionMillis()
-                + (isCertain ? SPREAD_MILLIS : 2 * ErrorChangeDetector.LEAD_MILLIS);
+                + (isCertain ? PROPAGATION_MILLIS_MAX : 2 * ErrorChangeDetector.LEAD_MILLIS);
     }
 
+    /** Whether the user has marked all log patterns of the change as ignored. */
     private boolean isIgnored(SignalChange change) {
         List<String> ids = Stream.concat(change.series.patternIds.stream(), Stream.of(change.series.key.patternId()))
                 .filter(id -> !id.isEmpty())
@@ -153,35 +166,40 @@ final class IncidentDetector {
                         : change.resolutionMillis());
     }
 
-    private LogIncident buildIncident(int number, List<SignalChange> sustained, List<SignalChange> weak) {
-        SignalChange first = Collections.min(sustained, Comparator.comparingLong(IncidentDetector::latestStart));
+    /**
+     * Builds an incident from its strong changes, overlapping weak changes and nearby rare messages. Removes the weak
+     * changes that it uses from their list.
+     */
+    private LogIncident buildIncident(
+            int number, List<SignalChange> strongChanges, List<SignalChange> unassignedWeakChanges) {
+        SignalChange first = Collections.min(strongChanges, Comparator.comparingLong(IncidentDetector::latestStart));
         long onset = latestStart(first);
-        long end = end(sustained);
-        List<SignalChange> changes = new ArrayList<>(sustained);
-        weak.stream()
-                .filter(candidate -> candidate.fromMillis < Math.min(end, onset + SPREAD_MILLIS)
+        long end = end(strongChanges);
+        List<SignalChange> changes = new ArrayList<>(strongChanges);
+        unassignedWeakChanges.stream()
+                .filter(candidate -> candidate.fromMillis < Math.min(end, onset + PROPAGATION_MILLIS_MAX)
                         && candidate.toMillis > onset
-                        && candidate.fromMillis > onset - SPREAD_MILLIS)
+                        && candidate.fromMillis > onset - PROPAGATION_MILLIS_MAX)
                 .forEach(changes::add);
-        weak.removeAll(changes);
+        unassignedWeakChanges.removeAll(changes);
         for (ErrorChangeDetector detector : errorDetectors) {
             // Merge a service's rare messages, such as its shutdown lines, into one finding.
             List<SignalChange> rare = detector.rareMessagesAround(onset, end).stream()
                     .filter(candidate -> !isIgnored(candidate)
                             && changes.stream().noneMatch(other -> other.series == candidate.series))
-                    .sorted(Comparator.comparingDouble(candidate -> -rootCauseScore(candidate, onset, sustained)))
+                    .sorted(Comparator.comparingDouble(candidate -> -rootCauseScore(candidate, onset, strongChanges)))
                     .toList();
             rare.forEach(candidate -> rare.getFirst().patternIds.add(candidate.series.patternId));
             rare.stream().limit(1).forEach(changes::add);
         }
-        List<SignalChange> ranked = ranked(
+        List<SignalChange> ranked = rankByRootCause(
                 changes.stream()
                         .sorted(Comparator.comparingDouble(candidate -> -candidate.role.weight))
                         .limit(CHANGES_MAX)
                         .toList(),
                 onset);
-        mergePauses(ranked);
-        long began = ranked.getFirst().startsIncident
+        mergeConcurrentSilences(ranked);
+        long incidentStartMillis = ranked.getFirst().startsIncident
                 ? first.fromMillis
                 : Math.min(first.fromMillis, ranked.getFirst().fromMillis);
         Set<ServiceSignals.Service> seenServices = new HashSet<>();
@@ -189,16 +207,16 @@ final class IncidentDetector {
         for (SignalChange change : ranked) {
             findings.add(change.toFinding(
                     number,
-                    began,
+                    incidentStartMillis,
                     seenServices.add(change.service) ? precedingLines(change) : List.of(),
                     baseline.patternLookup));
         }
-        return new LogIncident(began, end, findings);
+        return new LogIncident(incidentStartMillis, end, findings);
     }
 
     /** During a global pause in logging, merges the concurrent silences into the highest-ranked one. */
-    private void mergePauses(List<SignalChange> ranked) {
-        for (SignalChange pause : ranked.stream().filter(this::isGlobalPause).toList()) {
+    private void mergeConcurrentSilences(List<SignalChange> ranked) {
+        for (SignalChange pause : ranked.stream().filter(this::isGlobalSilence).toList()) {
             List<SignalChange> parts = ranked.stream()
                     .filter(candidate -> candidate.kind == Kind.SILENCE
                             && candidate.overlaps(pause)
@@ -228,7 +246,7 @@ final class IncidentDetector {
     /**
      * Whether the routine log rate of all services together fell below a third of its earlier rate during this silence.
      */
-    private boolean isGlobalPause(SignalChange change) {
+    private boolean isGlobalSilence(SignalChange change) {
         return change.kind == Kind.SILENCE
                 && 3
                                 * baseline.routineRecords.countBetween(change.fromMillis, change.toMillis)
@@ -240,7 +258,7 @@ final class IncidentDetector {
     /**
      * Ranks greedily by weight and penalizes similarity to higher-ranked changes, so that the top results are diverse.
      */
-    private List<SignalChange> ranked(List<SignalChange> changes, long onset) {
+    private List<SignalChange> rankByRootCause(List<SignalChange> changes, long onset) {
         Map<SignalChange, Double> weights = new LinkedHashMap<>();
         changes.forEach(candidate -> weights.put(candidate, rootCauseScore(candidate, onset, changes)));
         List<SignalChange> ranked = new ArrayList<>();
@@ -249,12 +267,12 @@ final class IncidentDetector {
                     .getKey();
             ranked.add(best);
             weights.remove(best);
-            weights.replaceAll((other, weight) -> weight - similarity(best, other));
+            weights.replaceAll((other, weight) -> weight - similarityPenalty(best, other));
         }
         return ranked;
     }
 
-    private static double similarity(SignalChange one, SignalChange other) {
+    private static double similarityPenalty(SignalChange one, SignalChange other) {
         LoggedException first = one.series.exception;
         LoggedException second = other.series.exception;
         boolean isSameError = one.role == other.role
@@ -268,12 +286,14 @@ final class IncidentDetector {
     }
 
     /**
-     * Penalizes sparse records by their distance from the onset. A service's last records before it goes silent are
-     * exempt.
+     * Returns the score penalty for a weak message that may coincide with the incident by chance. For isolated records,
+     * it grows with their distance from the onset. A service's last records before it goes silent are exempt.
      */
     private static double coincidencePenalty(SignalChange change, long onset, List<SignalChange> allChanges) {
         long until = Math.max(
                 change.toMillis + ErrorChangeDetector.LEAD_MILLIS, end(allChanges) - ErrorChangeDetector.LEAD_MILLIS);
+        // True if routine logging ceases within 5 seconds, and the change is a stop or a failure in the service's last
+        // second of output.
         boolean isLastBeforeSilence =
                 change.service.timeline(Signal.ROUTINE, "").countBetween(change.toMillis + 5000, until) == 0
                         && (change.role == CausalRole.STOP
@@ -286,11 +306,18 @@ final class IncidentDetector {
             return 0;
         }
         if (change.records >= 3 && change.toMillis - change.fromMillis >= RateRiseScan.SUSTAINED_MILLIS) {
-            return change.role == CausalRole.SLOW_OPERATION ? 1.5 : 0.5;
+            return change.role == CausalRole.SLOW_OPERATION
+                    ? SUSTAINED_SLOW_OPERATION_PENALTY
+                    : SUSTAINED_MESSAGE_PENALTY;
         }
         double distance = Math.min(1, (double) Math.abs(change.fromMillis - onset) / ErrorChangeDetector.LEAD_MILLIS);
         // An isolated crash is the least likely to be a coincidence, and an isolated slow query the most likely.
-        return 1.5 * distance + (change.role.isCrash() ? 0.5 : change.role == CausalRole.SLOW_OPERATION ? 2.2 : 1.2);
+        return ONSET_DISTANCE_PENALTY_MAX * distance
+                + (change.role.isCrash()
+                        ? ISOLATED_CRASH_PENALTY
+                        : change.role == CausalRole.SLOW_OPERATION
+                                ? ISOLATED_SLOW_OPERATION_PENALTY
+                                : ISOLATED_MESSAGE_PENALTY);
     }
 
     /**
@@ -298,9 +325,10 @@ final class IncidentDetector {
      * and 6, and applies heuristic bonuses and penalties on the same scale.
      */
     private double rootCauseScore(SignalChange change, long onset, List<SignalChange> allChanges) {
-        double weight = change.role.weight;
-        // A server often slows down its callers before it hangs.
-        long first = isSilentServer(change)
+        double score = change.role.weight;
+        // A server often slows down its callers before it hangs. Its delay is therefore measured from the first change
+        // that is not a slowdown.
+        long referenceStartMillis = isSilentServer(change)
                 ? allChanges.stream()
                         .filter(candidate -> candidate.startsIncident && candidate.kind != Kind.LATENCY)
                         .mapToLong(IncidentDetector::latestStart)
@@ -308,23 +336,25 @@ final class IncidentDetector {
                         .orElse(onset)
                 : onset;
         // Penalize a late start only beyond the uncertainty from timestamp resolution and message rate.
-        double delayMillis = (double) (change.fromMillis - first - change.resolutionMillis()) - 2 * change.pauseMillis;
-        weight -= Math.clamp(delayMillis / ErrorChangeDetector.LEAD_MILLIS, 0, LATE_START_PENALTY_MAX);
-        weight += change.kind == Kind.LATENCY ? 0 : Math.min(EVIDENCE_BONUS_MAX, Math.log(change.measure.score()) / 5);
+        double delayMillis = (double) (change.fromMillis - referenceStartMillis - change.resolutionMillis())
+                - 2 * change.pauseMillis;
+        score -= Math.clamp(delayMillis / ErrorChangeDetector.LEAD_MILLIS, 0, LATE_START_PENALTY_MAX);
+        // Higher statistical significance earns a small logarithmic bonus.
+        score += change.kind == Kind.LATENCY ? 0 : Math.min(EVIDENCE_BONUS_MAX, Math.log(change.measure.score()) / 5);
         // A known message that rose less than tenfold is a less likely cause.
         if (change.kind == Kind.FREQUENCY && change.measure.observed() < 10 * change.measure.expected()) {
-            weight -= 1;
+            score -= 1;
         }
         if (!change.startsIncident && change.series.key.signal() == Signal.MESSAGE && change.kind != Kind.SILENCE) {
-            weight -= coincidencePenalty(change, onset, allChanges);
+            score -= coincidencePenalty(change, onset, allChanges);
         }
         if (change.kind == Kind.SILENCE || change.kind == Kind.LATENCY || change.kind == Kind.STATUS) {
-            weight += (change.isPeriodic && change.pauseMillis <= RateRiseScan.SUSTAINED_MILLIS ? HEARTBEAT_BONUS : 0)
+            score += (change.isPeriodic && change.pauseMillis <= RateRiseScan.SUSTAINED_MILLIS ? HEARTBEAT_BONUS : 0)
                     + (allChanges.stream().anyMatch(other -> blames(other, change)) ? BLAME_WEIGHT : 0);
         }
         if (change.kind == Kind.LATENCY) {
             // Callers add their own latency, so the relative slowdown is greatest at the origin.
-            weight += Math.min(
+            score += Math.min(
                     SLOWDOWN_BONUS_MAX,
                     Math.log(change.measure.observed() / Math.max(0.1, change.measure.expected())) / 15);
         }
@@ -334,14 +364,15 @@ final class IncidentDetector {
                                 && other.startsIncident
                                 && other.role == CausalRole.FAILED_CALL)) {
             // The service is blocked on a dependency, so this change is a symptom.
-            weight -= 1;
+            score -= 1;
         }
-        return weight
+        return score
                 - (allChanges.stream().anyMatch(other -> other.startsIncident && blames(change, other))
                         ? BLAME_WEIGHT
                         : 0);
     }
 
+    /** Whether the change is the complete silence of a service that handles requests. */
     private static boolean isSilentServer(SignalChange change) {
         return change.role == CausalRole.SILENT_SERVICE
                 && change.service.series.containsKey(SignalSeries.Key.of(Signal.REQUESTS, ""));
@@ -356,10 +387,10 @@ final class IncidentDetector {
                         || (isSilentServer(other)
                                 && other.fromMillis <= call.fromMillis
                                 && other.overlaps(call)
-                                && isTimeoutWithoutPeer(call)));
+                                && isTimeoutOfUnnamedTarget(call)));
     }
 
-    private boolean isTimeoutWithoutPeer(SignalChange call) {
+    private boolean isTimeoutOfUnnamedTarget(SignalChange call) {
         LoggedException thrown = call.series.exception;
         String text = call.series.message + (thrown == null ? "" : " " + thrown.headline() + " " + thrown.chainStart());
         return call.role == CausalRole.FAILED_CALL
@@ -386,7 +417,10 @@ final class IncidentDetector {
                 .collect(Collectors.joining("|", "(?i)(?<![^/]/)\\b(?:", ")\\b")));
     }
 
-    /** Returns the rare lines that the service logged just before the change, such as deployment messages. */
+    /**
+     * Returns the rare lines that the service logged just before the change, preferring deployment messages. Failures
+     * and routine messages must not have occurred earlier; others, such as starts, at most three times.
+     */
     private List<String> precedingLines(SignalChange change) {
         long from = change.fromMillis - ErrorChangeDetector.LEAD_MILLIS;
         return change.service.seriesOf(Signal.MESSAGE).stream()

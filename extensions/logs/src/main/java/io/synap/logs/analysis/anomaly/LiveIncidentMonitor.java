@@ -32,10 +32,11 @@ import java.util.Set;
  * cache: after a restart, failover or eviction, the last day is read again, newest first. Thread-safe; calls may block.
  */
 public final class LiveIncidentMonitor {
-    private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 12;
+    private static final long CACHE_BYTES_MAX = Runtime.getRuntime().maxMemory() / 12;
     private static final int PROJECT_BYTES_MIN = 10_000;
     private static final int SERIES_MAX = 1500;
     private static final long HOUR_MILLIS = 3_600_000;
+
     /** Long enough to include the same time on the previous day. */
     private static final long HISTORY_MILLIS = 26 * HOUR_MILLIS;
 
@@ -50,6 +51,9 @@ public final class LiveIncidentMonitor {
      */
     public record Result(List<LogIncident> incidents, List<AnomalyFinding> others, boolean isComplete) {}
 
+    /**
+     * The cache key. Recreating the project or deleting an uploaded file changes it, so that the counts are rebuilt.
+     */
     private record Key(String project, long createdMillis, Set<String> deletedFiles) {}
 
     private final LogProjectStore store;
@@ -81,18 +85,24 @@ public final class LiveIncidentMonitor {
         readers.clear();
     }
 
+    /**
+     * Returns the project's reader, and evicts the least recently used readers while the cache exceeds its heap limit.
+     */
     private synchronized Reader reader(Key key) {
         Reader reader = readers.computeIfAbsent(key, _ -> new Reader());
         long bytes = readers.values().stream().mapToLong(cached -> cached.bytes).sum();
         for (Iterator<Reader> oldest = readers.values().iterator();
-                bytes > BYTES_MAX && readers.size() > 1;
+                bytes > CACHE_BYTES_MAX && readers.size() > 1;
                 oldest.remove()) {
             bytes -= oldest.next().bytes;
         }
         return reader;
     }
 
-    /** The cached signals of one project, guarded by the reader's own monitor. */
+    /**
+     * The cached time series (signals) of one project's services, with its read offsets. Guarded by the reader's own
+     * monitor.
+     */
     private final class Reader {
         volatile long bytes = PROJECT_BYTES_MIN;
 
@@ -108,6 +118,7 @@ public final class LiveIncidentMonitor {
         synchronized Result evaluate(LogProjectRooms rooms, Duration window, AnomalySensitivity sensitivity) {
             long now = store.nowMillis();
             PatternLookup patternLookup = new StoredPatternReader(rooms).loadLookup();
+            // Drop expired counts, and move those older than an hour into the coarser history buckets.
             signals.advance(now - HISTORY_MILLIS, now - HOUR_MILLIS, patternLookup);
             boolean isCaughtUp = read(rooms, patternLookup, now);
             bytes = PROJECT_BYTES_MIN + signals.bytes();
@@ -115,6 +126,7 @@ public final class LiveIncidentMonitor {
             if (!isCaughtUp || signals.services.isEmpty()) {
                 return new Result(List.of(), others, isCaughtUp && backwardOffset < 0);
             }
+            // Incident detection uses only the sensitivity and the time range. The other options are placeholders.
             AnomalyDetector.Options options = new AnomalyDetector.Options(
                     sensitivity, EnumSet.allOf(Kind.class), 0, "", ZoneOffset.UTC, now - 2 * HOUR_MILLIS, now, 0);
             ChangeBaseline baseline =

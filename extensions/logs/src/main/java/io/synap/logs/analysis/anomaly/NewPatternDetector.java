@@ -24,6 +24,12 @@ final class NewPatternDetector {
 
     private NewPatternDetector() {}
 
+    /**
+     * Walks the log patterns (message templates) in order of first occurrence, and reports each that appeared when new
+     * patterns were already rare.
+     *
+     * @param widthMillis the width of an analysis time window
+     */
     static List<AnomalyFinding> findings(
             TimeBucketCounts counts, PatternLookup patternLookup, AnomalyDetector.Options options, long widthMillis) {
         List<LogCountBucket> buckets = counts.total.values().stream()
@@ -46,6 +52,7 @@ final class NewPatternDetector {
                 recordsSeen += buckets.get(bucketIndex).count;
             }
             recordsBefore[i] = recordsSeen;
+            // Advance to the first pattern that appeared in the second half of the records seen so far.
             while (recordsBefore[halfwayIndex] < recordsSeen / 2) {
                 halfwayIndex++;
             }
@@ -54,7 +61,7 @@ final class NewPatternDetector {
                     && patterns.get(earlierPatterns).total.firstMillis < pattern.total.firstMillis - widthMillis) {
                 earlierPatterns++;
             }
-            long seenMillis = patternLookup
+            long storedFirstSeenMillis = patternLookup
                     .find(pattern.id)
                     .map(PatternSummary::firstSeenMs)
                     .orElse(Long.MAX_VALUE);
@@ -71,7 +78,7 @@ final class NewPatternDetector {
                     && !mayBeLateByChance
                     && pattern.total.firstMillis >= options.fromMillis()
                     && recordsPerNewPattern >= threshold
-                    && seenMillis >= pattern.total.firstMillis) {
+                    && storedFirstSeenMillis >= pattern.total.firstMillis) {
                 findings.add(finding(
                         pattern,
                         firstBurst(pattern, widthMillis),
@@ -83,7 +90,10 @@ final class NewPatternDetector {
         return findings;
     }
 
-    /** The minimum number of records per new pattern. It is lower for errors. */
+    /**
+     * Returns the minimum number of records per new pattern for a new pattern to be unusual: a heuristic factor per
+     * level, divided by the largest share that counts as rare. It is lower for errors.
+     */
     static double threshold(LogEntryLevel level, AnomalySensitivity sensitivity) {
         return switch (level) {
                     case ERROR, FATAL -> 0.05;

@@ -24,19 +24,23 @@ final class RateAnomalyDetector {
     private static final int SERIES_MAX = 1000;
     static final int RECORDS_MIN = 4;
     private static final int WINDOWS_MIN = 8;
+
     /** A gap must exceed the usual long gap by this factor to count as a silence. */
-    private static final double PAUSE_FACTOR = 3;
+    private static final double GAP_FACTOR = 3;
 
     /** A gap that exceeds the usual long gap by this factor is significant regardless of burstiness. */
-    private static final double EXTREME_PAUSE_FACTOR = 6;
+    private static final double EXTREME_GAP_FACTOR = 6;
 
     private final AnomalyTimeWindows windows;
     private final AnomalySensitivity sensitivity;
     private final Set<String> limitsReached;
+
+    /** Each window's index in local time, which aligns the same time of day across daylight saving changes. */
     private final long[] localWindowNumbers;
+
     private final double[] totalCounts;
     private final Map<LogCountSeries, double[]> countsBySource = new HashMap<>();
-    private final List<LogCountSeries> examined;
+    private final List<LogCountSeries> examinedSeries;
     private final double zScoreThreshold;
 
     RateAnomalyDetector(
@@ -63,8 +67,9 @@ final class RateAnomalyDetector {
                     + " patterns and sources were examined for frequency and silence: errors, and then the"
                     + " most frequent.");
         }
-        examined = candidates.subList(0, Math.min(candidates.size(), SERIES_MAX));
-        zScoreThreshold = sensitivity.deviations((double) examined.size() * windows.count());
+        examinedSeries = candidates.subList(0, Math.min(candidates.size(), SERIES_MAX));
+        // Correct for multiple testing: every window of every series is one test.
+        zScoreThreshold = sensitivity.deviations((double) examinedSeries.size() * windows.count());
     }
 
     private static double[] counts(LogCountBucket[] buckets) {
@@ -77,7 +82,7 @@ final class RateAnomalyDetector {
     List<AnomalyFinding> findings(List<AnomalyFinding> existing, Progress progress) {
         List<AnomalyFinding> findings = new ArrayList<>();
         PatternMixDetector mix = new PatternMixDetector(windows);
-        for (LogCountSeries series : examined) {
+        for (LogCountSeries series : examinedSeries) {
             if (!progress.shouldContinue(1)) {
                 limitsReached.add("The time ended before all patterns were examined for frequency and silence.");
                 return AnomalyDeduplicator.deduplicate(findings);
@@ -87,6 +92,7 @@ final class RateAnomalyDetector {
                     new SeasonalBaseline(counts(buckets), localWindowNumbers, windows.widthMillis());
             addRateChanges(series, buckets, baseline, 1, findings);
             addRateChanges(series, buckets, baseline, -1, findings);
+            // For a periodic message, such as a cron job's, missed runs are reported instead of silences.
             List<AnomalyFinding> missedRuns =
                     PeriodicLogGapDetector.missedRuns(series, buckets, sourceCounts(series), windows);
             findings.addAll(missedRuns);
@@ -109,7 +115,7 @@ final class RateAnomalyDetector {
     /** Drops bursts of patterns below WARN if such bursts are common, unless they stand out in size. */
     private List<AnomalyFinding> withoutUsualBursts(List<AnomalyFinding> findings) {
         double[] peaks = findings.stream()
-                .filter(RateAnomalyDetector::isHarmlessBurst)
+                .filter(RateAnomalyDetector::isBurstBelowWarn)
                 .collect(Collectors.toMap(AnomalyFinding::fromMs, AnomalyFinding::observed, Math::max))
                 .values()
                 .stream()
@@ -117,11 +123,11 @@ final class RateAnomalyDetector {
                 .toArray();
         double recurrenceThreshold = AnomalyEpisode.recurrenceThreshold(peaks, zScoreThreshold / 2);
         return findings.stream()
-                .filter(finding -> !isHarmlessBurst(finding) || finding.observed() >= recurrenceThreshold)
+                .filter(finding -> !isBurstBelowWarn(finding) || finding.observed() >= recurrenceThreshold)
                 .toList();
     }
 
-    private static boolean isHarmlessBurst(AnomalyFinding finding) {
+    private static boolean isBurstBelowWarn(AnomalyFinding finding) {
         LogEntryLevel level = LogEntryLevel.of(finding.level());
         return finding.kind() == Kind.FREQUENCY
                 && finding.patternId() != null
@@ -130,7 +136,12 @@ final class RateAnomalyDetector {
                 && level.compareTo(LogEntryLevel.WARN) < 0;
     }
 
-    /** @param sign 1 for rises, -1 for drops */
+    /**
+     * Adds a finding for each episode of unusually high or low counts. If such episodes recur, the peak must also pass
+     * the recurrence threshold, which is derived from the peaks of all episodes.
+     *
+     * @param sign 1 for rises, -1 for drops
+     */
     private void addRateChanges(
             LogCountSeries series,
             LogCountBucket[] buckets,
@@ -146,6 +157,7 @@ final class RateAnomalyDetector {
                     && buckets[window - 1].count > 0
                     && buckets[window + 1].count > 0;
             double score = sign * baseline.zScore(count, baseline.expected[window]) / zScoreThreshold;
+            // A score below 1 can still extend an episode if it reaches CONTINUATION_SCORE.
             if (score >= AnomalyEpisode.CONTINUATION_SCORE
                     && count > 0
                     && (sign > 0 || canDrop)
@@ -200,30 +212,30 @@ final class RateAnomalyDetector {
     }
 
     /** Returns the third-longest gap, but at least half a window. */
-    private double longPauseMillis(LogCountBucket[] buckets, int[] active) {
-        long[] pauses = IntStream.range(1, active.length)
-                .mapToLong(i -> buckets[active[i]].firstMillis - buckets[active[i - 1]].lastMillis)
+    private double longGapMillis(LogCountBucket[] buckets, int[] nonEmptyWindows) {
+        long[] gaps = IntStream.range(1, nonEmptyWindows.length)
+                .mapToLong(i -> buckets[nonEmptyWindows[i]].firstMillis - buckets[nonEmptyWindows[i - 1]].lastMillis)
                 .sorted()
                 .toArray();
-        return Math.max((double) pauses[pauses.length - 3], (double) windows.widthMillis() / 2);
+        return Math.max((double) gaps[gaps.length - 3], (double) windows.widthMillis() / 2);
     }
 
     /** Reports gaps in which significantly many records were expected. Gap length is measured in missing records. */
     private void addSilences(
             LogCountSeries series, LogCountBucket[] buckets, SeasonalBaseline baseline, List<AnomalyFinding> findings) {
-        int[] active = IntStream.range(0, buckets.length)
+        int[] nonEmptyWindows = IntStream.range(0, buckets.length)
                 .filter(window -> buckets[window].count > 0)
                 .toArray();
-        if (active.length < WINDOWS_MIN) {
+        if (nonEmptyWindows.length < WINDOWS_MIN) {
             return;
         }
         double[] sourceCounts = sourceCounts(series);
         boolean hasEnded = series.isFile();
-        double[] missingRecords = new double[active.length];
-        for (int i = 0; i < active.length; i++) {
+        double[] missingRecords = new double[nonEmptyWindows.length];
+        for (int i = 0; i < nonEmptyWindows.length; i++) {
             // There is no gap after the end of an uploaded file, so 0 skips the loop.
-            int next = i + 1 < active.length ? active[i + 1] : hasEnded ? 0 : buckets.length - 1;
-            for (int window = active[i] + 1; window < next; window++) {
+            int next = i + 1 < nonEmptyWindows.length ? nonEmptyWindows[i + 1] : hasEnded ? 0 : buckets.length - 1;
+            for (int window = nonEmptyWindows[i] + 1; window < next; window++) {
                 double usual =
                         Arrays.stream(baseline.seasonalCounts(window)).reduce(baseline.expected[window], Math::min);
                 missingRecords[i] += series.isPattern() && sourceCounts[window] == 0 ? 0 : usual;
@@ -232,19 +244,20 @@ final class RateAnomalyDetector {
         double[] sorted = missingRecords.clone();
         Arrays.sort(sorted);
         // Skip the longest gaps, which may be silences themselves.
-        double usualMissingRecords = sorted[sorted.length - (active.length < 50 ? 2 : 3)];
-        double extremePauseMillis = EXTREME_PAUSE_FACTOR * longPauseMillis(buckets, active);
-        for (int i = WINDOWS_MIN - 1; i < active.length; i++) {
-            LogCountBucket before = buckets[active[i]];
-            long end = i + 1 < active.length ? buckets[active[i + 1]].firstMillis : windows.endMillis();
+        double usualMissingRecords = sorted[sorted.length - (nonEmptyWindows.length < 50 ? 2 : 3)];
+        double extremeGapMillis = EXTREME_GAP_FACTOR * longGapMillis(buckets, nonEmptyWindows);
+        for (int i = WINDOWS_MIN - 1; i < nonEmptyWindows.length; i++) {
+            LogCountBucket before = buckets[nonEmptyWindows[i]];
+            long end =
+                    i + 1 < nonEmptyWindows.length ? buckets[nonEmptyWindows[i + 1]].firstMillis : windows.endMillis();
             // The burst size is only estimated from the variance, so ignore it for an extreme gap.
-            double burstSize = (double) (end - before.lastMillis) >= extremePauseMillis ? 1 : baseline.burstSize();
+            double burstSize = (double) (end - before.lastMillis) >= extremeGapMillis ? 1 : baseline.burstSize();
             // An empty Poisson gap reaches the z-score z at z * z / 2 missing records. Require 1.5 times as many,
             // counted in bursts.
             double threshold =
-                    Math.max(zScoreThreshold * zScoreThreshold * 0.75 * burstSize, PAUSE_FACTOR * usualMissingRecords);
+                    Math.max(zScoreThreshold * zScoreThreshold * 0.75 * burstSize, GAP_FACTOR * usualMissingRecords);
             if (missingRecords[i] >= threshold
-                    && isReportableSilence(series, i + 1 == active.length, active, buckets.length)) {
+                    && isReportableSilence(series, i + 1 == nonEmptyWindows.length, nonEmptyWindows, buckets.length)) {
                 findings.add(series.finding(
                         Kind.SILENCE,
                         before.lastMillis + 1,
@@ -256,16 +269,20 @@ final class RateAnomalyDetector {
                                 + AnomalyTextFormat.number(missingRecords[i]) + " were expected; the threshold is "
                                 + AnomalyTextFormat.number(threshold)
                                 + " missing records, which "
-                                + (threshold > PAUSE_FACTOR * usualMissingRecords
+                                + (threshold > GAP_FACTOR * usualMissingRecords
                                         ? "chance does not explain."
                                         : "is three times its usual long pause.")));
             }
         }
     }
 
-    /** Excludes errors that stop, and short-lived patterns that end with a phase such as startup. */
-    private static boolean isReportableSilence(LogCountSeries series, boolean isEnd, int[] active, int windowCount) {
-        int lifetimeWindows = active[active.length - 1] - active[0] + 1;
-        return !series.isPattern() || (!series.isError() && (!isEnd || lifetimeWindows * 3 >= windowCount));
+    /**
+     * Whether a silence is worth reporting. It is not for an error pattern, nor for the end of a pattern that lasted
+     * less than a third of the log, such as a startup message.
+     */
+    private static boolean isReportableSilence(
+            LogCountSeries series, boolean isTrailingGap, int[] nonEmptyWindows, int windowCount) {
+        int lifetimeWindows = nonEmptyWindows[nonEmptyWindows.length - 1] - nonEmptyWindows[0] + 1;
+        return !series.isPattern() || (!series.isError() && (!isTrailingGap || lifetimeWindows * 3 >= windowCount));
     }
 }

@@ -17,7 +17,9 @@ final class RateRiseScan {
     /** A rise must have at least this multiple of the baseline rate. */
     static final double FACTOR_MIN = 3;
 
+    /** The minimum duration of a sustained rise. Shorter intervals are scored as if they lasted this long. */
     static final long SUSTAINED_MILLIS = 15_000;
+
     static final long BASELINE_MILLIS_MIN = 30_000;
 
     private static final int INTERVALS_MAX = 12;
@@ -26,9 +28,12 @@ final class RateRiseScan {
      * How far below the evidence threshold an interval may be and still join a rise. Weaker intervals stay in the
      * baseline.
      */
-    private static final double PART_ALLOWANCE = 3.5;
+    private static final double JOIN_EVIDENCE_MARGIN = 3.5;
 
+    /** The minimum baseline count for using a traffic series as exposure if the events are a subset of it. */
     private static final int REQUESTS_MIN = 8;
+
+    /** The minimum baseline count for using any other traffic series as exposure. */
     private static final int TRAFFIC_MIN = 30;
 
     /**
@@ -49,6 +54,7 @@ final class RateRiseScan {
         }
     }
 
+    /** An inclusive range of time bucket indexes, with its log-likelihood ratio. */
     private record Interval(int first, int last, double evidence) {}
 
     private final SignalTimeline events;
@@ -110,7 +116,7 @@ final class RateRiseScan {
     List<Rise> rises(double evidenceMin) {
         List<Interval> intervals = new ArrayList<>();
         for (Interval best = findBestInterval();
-                best.evidence >= evidenceMin - PART_ALLOWANCE && intervals.size() < INTERVALS_MAX;
+                best.evidence >= evidenceMin - JOIN_EVIDENCE_MARGIN && intervals.size() < INTERVALS_MAX;
                 best = findBestInterval()) {
             intervals.add(best);
             excludeFromBaseline(best);
@@ -132,7 +138,7 @@ final class RateRiseScan {
         resetBaseline();
         List<Rise> rises = new ArrayList<>();
         for (Interval interval : joined) {
-            rises.add(rise(interval));
+            rises.add(toRise(interval));
             if (evidence(interval.first, interval.last) >= evidenceMin) {
                 excludeFromBaseline(interval);
             }
@@ -167,6 +173,10 @@ final class RateRiseScan {
         return best;
     }
 
+    /**
+     * Returns the candidate range if it has more evidence, overlaps no detected interval and follows enough baseline
+     * time; otherwise {@code best}.
+     */
     private Interval betterOf(Interval best, int first, int last) {
         if (excludedCounts[first] != excludedCounts[last + 1] || exposureAtStart[0][first] < BASELINE_MILLIS_MIN) {
             return best;
@@ -177,11 +187,14 @@ final class RateRiseScan {
 
     private double evidence(int first, int last) {
         double count = baselineCounts[last + 1] - baselineCounts[first];
-        return logLikelihoodRatio(baselineCounts[first], count, exposure(first, last, count));
+        return logLikelihoodRatio(baselineCounts[first], count, exposureRatio(first, last, count));
     }
 
-    /** Returns the interval's exposure relative to the baseline's, or 0 if there is no baseline. */
-    private double exposure(int first, int last, double count) {
+    /**
+     * Returns the interval's exposure divided by the baseline's, or 0 if there is no baseline. Takes the largest ratio
+     * of all dimensions, which predicts the most events.
+     */
+    private double exposureRatio(int first, int last, double count) {
         double ratio = isShare
                 ? 0
                 : Math.max(SUSTAINED_MILLIS, exposureAtEnd[0][last] - exposureAtStart[0][first])
@@ -199,12 +212,17 @@ final class RateRiseScan {
         return ratio;
     }
 
-    private static double logLikelihoodRatio(double before, double count, double exposure) {
-        if (exposure <= 0 || count < FACTOR_MIN * before * exposure) {
+    /**
+     * Compares separate Poisson rates for baseline and interval with one pooled rate. {@code surprise} is the
+     * log-likelihood ratio of one count against its mean. Returns 0 for a rise below FACTOR_MIN.
+     */
+    private static double logLikelihoodRatio(double baselineCount, double count, double exposureRatio) {
+        if (exposureRatio <= 0 || count < FACTOR_MIN * baselineCount * exposureRatio) {
             return 0;
         }
-        double pooled = (before + count) / (1 + exposure);
-        return RobustStatistics.surprise(before, pooled) + RobustStatistics.surprise(count, pooled * exposure);
+        double pooled = (baselineCount + count) / (1 + exposureRatio);
+        return RobustStatistics.surprise(baselineCount, pooled)
+                + RobustStatistics.surprise(count, pooled * exposureRatio);
     }
 
     private void excludeFromBaseline(Interval interval) {
@@ -220,17 +238,17 @@ final class RateRiseScan {
         }
     }
 
-    private Rise rise(Interval interval) {
+    private Rise toRise(Interval interval) {
         SignalTimeline inside = new SignalTimeline(events.buckets.subList(interval.first, interval.last + 1).stream());
         double count = (double) inside.count();
-        double exposure = exposure(interval.first, interval.last, count);
+        double exposureRatio = exposureRatio(interval.first, interval.last, count);
         // Discount the evidence of clustered events. For independent (Poisson) arrivals, bursts() is about half the
         // count, which gives a factor of 1.
-        double independent = Math.min(1, (2 * inside.bursts() - 1) / count);
+        double independenceFactor = Math.min(1, (2 * inside.bursts() - 1) / count);
         return new Rise(
                 inside,
-                baselineCounts[interval.first] * exposure,
-                independent * evidence(interval.first, interval.last));
+                baselineCounts[interval.first] * exposureRatio,
+                independenceFactor * evidence(interval.first, interval.last));
     }
 
     /** Whether similar rises recur from the start of the log: three periodically, or five at any interval. */
@@ -243,8 +261,8 @@ final class RateRiseScan {
     }
 
     /**
-     * Compares against all earlier events, so that a job's later runs are not reported after its first runs were
-     * excluded from the baseline.
+     * Whether the rise has at most a third of the gap length, or at least twice the rate, of all earlier events,
+     * including excluded ones. This keeps a recurring job's later runs from being reported.
      */
     private boolean differsFromAllEarlier(Rise rise) {
         SignalTimeline before = events.slice(startMillis, rise.from());

@@ -30,7 +30,7 @@ public final class RecentAnomalyDetector {
     private static final long HOUR_MILLIS = 60 * MINUTE_MILLIS;
     private static final long HISTORY_MILLIS = 2 * HOUR_MILLIS;
     /** The warm-up period, during which every pattern is new and nothing is reported. */
-    private static final long LEARNING_MILLIS = 10 * MINUTE_MILLIS;
+    private static final long WARM_UP_MILLIS = 10 * MINUTE_MILLIS;
 
     /** Shorter project-wide silences are attributed to log shipper lag. */
     private static final long SHIPPER_LAG_MILLIS_MAX = 3 * MINUTE_MILLIS;
@@ -39,13 +39,21 @@ public final class RecentAnomalyDetector {
     private static final int PATTERNS_MAX = 1000;
 
     private final long nowMillis;
+
+    /** The start of the trailing window for which findings are reported. */
     private final long fromMillis;
+
     private final AnomalySensitivity sensitivity;
     /** The latest version of each of the most frequent patterns, by id. */
     private final Map<String, PatternActivity> activePatterns = new HashMap<>();
 
+    /** The patterns first seen within the baseline period, by id. */
     private final Map<String, PatternSummary> recentPatterns = new HashMap<>();
+
+    /** The earliest time at which any of the patterns was first seen. */
     private long startMillis = Long.MAX_VALUE;
+
+    /** The total record count of the patterns that are older than the trailing window. */
     private long recordsBefore;
 
     RecentAnomalyDetector(long nowMillis, Duration window, AnomalySensitivity sensitivity) {
@@ -95,7 +103,7 @@ public final class RecentAnomalyDetector {
     }
 
     List<AnomalyFinding> findings() {
-        if (startMillis > nowMillis - LEARNING_MILLIS) {
+        if (startMillis > nowMillis - WARM_UP_MILLIS) {
             return List.of();
         }
         long start = Math.max(startMillis, nowMillis - HISTORY_MILLIS) / MINUTE_MILLIS * MINUTE_MILLIS;
@@ -119,6 +127,7 @@ public final class RecentAnomalyDetector {
             counts.patterns.put(series.id, series);
         }
         List<AnomalyFinding> newPatternFindings = newPatternFindings();
+        // The lambda is a progress callback that never stops the detector.
         Stream<AnomalyFinding> changes = new RateAnomalyDetector(counts, windows, sensitivity, new HashSet<>())
                 .findings(newPatternFindings, share -> true).stream()
                         .filter(finding -> finding.toMs() > fromMillis && !alsoOccurredYesterday(finding))
@@ -157,7 +166,7 @@ public final class RecentAnomalyDetector {
     private List<AnomalyFinding> newPatternFindings() {
         // Ignore patterns first seen during warm-up.
         List<PatternSummary> afterWarmUp = recentPatterns.values().stream()
-                .filter(pattern -> firstSeenMillis(pattern) >= startMillis + LEARNING_MILLIS)
+                .filter(pattern -> firstSeenMillis(pattern) >= startMillis + WARM_UP_MILLIS)
                 .toList();
         double recordsPerNewPattern = (double) recordsBefore
                 / (double) (1
@@ -192,6 +201,8 @@ public final class RecentAnomalyDetector {
                 ? List.copyOf(activePatterns.values())
                 : Optional.ofNullable(activePatterns.get(finding.patternId())).stream()
                         .toList();
+        // Day-old counts are compared by the hour. Round up to a full hour, unless the time is at most five minutes
+        // past one.
         long hour = Math.ceilDiv(finding.fromMs() - AnomalyTimeWindows.DAY_MILLIS - 5 * MINUTE_MILLIS, HOUR_MILLIS)
                 * HOUR_MILLIS;
         if (patterns.stream().allMatch(activity -> firstSeenMillis(activity.pattern()) > hour)
@@ -205,6 +216,7 @@ public final class RecentAnomalyDetector {
                         .mapToDouble(activity -> (double) activity.count())
                         .sum()
                 / 60;
+        // A rise is normal if yesterday had at least half its rate, and a drop if yesterday had at most twice its rate.
         return finding.observed() > finding.expected()
                 ? perMinute * 2 >= finding.observed()
                 : perMinute <= finding.observed() * 2;

@@ -17,15 +17,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds rises in the share of failed or slow requests of a service or one of its routes, and in other durations. Confined to one
- * thread.
+ * Finds rises in the share of failed or slow requests of a service or one of its routes, and in other logged durations.
+ * A rise is an interval with a significantly higher rate than before; its evidence is a log-likelihood ratio. In a
+ * series key, the empty route stands for the whole service, and {@code code} is the HTTP status or a duration's binary
+ * exponent. Confined to one thread.
  */
 final class RequestChangeDetector {
-    private static final double CLEAR_SHARE_MIN = 0.8;
+    private static final double SEVERE_SLOWDOWN_SHARE_MIN = 0.8;
 
     /** A change is attributed to a single route if that route has this fraction of the failures. */
     private static final double ROUTE_SHARE = 0.85;
 
+    /** The minimum fraction of requests that a slowdown or a rise of 4xx responses must affect. */
     private static final double AFFECTED_SHARE_MIN = 0.2;
 
     /** Smaller slowdowns can come from a busy machine, so they need further evidence, such as a long duration. */
@@ -34,7 +37,7 @@ final class RequestChangeDetector {
     private static final long LASTING_MILLIS = 300_000;
 
     /** A slowdown by this factor that affects most requests is reported even below {@link #NOTICEABLE_MILLIS}. */
-    private static final double CLEAR_FACTOR = 10;
+    private static final double SEVERE_SLOWDOWN_FACTOR = 10;
 
     private record StatusRise(SignalSeries series, Rise rise) {}
 
@@ -88,14 +91,19 @@ final class RequestChangeDetector {
      */
     private static boolean displacesSuccesses(Rise rise, SignalTimeline requests) {
         long since = Math.max(requests.first(), rise.from() - 3 * rise.millis());
-        double usual = requests.countBetween(since, rise.from())
+        double expectedRequests = requests.countBetween(since, rise.from())
                 * (double) rise.millis()
                 / (double) Math.max(1, rise.from() - since);
         double failed = (double) rise.events().count();
-        double lost = usual - (requests.countBetween(rise.from(), rise.to()) - failed);
-        return failed >= AFFECTED_SHARE_MIN * usual && lost >= Math.min(usual, failed) / 2;
+        double lostSuccesses = expectedRequests - (requests.countBetween(rise.from(), rise.to()) - failed);
+        return failed >= AFFECTED_SHARE_MIN * expectedRequests
+                && lostSuccesses >= Math.min(expectedRequests, failed) / 2;
     }
 
+    /**
+     * Merges overlapping rises into one change that ends at {@code to}, attributed to a single route or to the whole
+     * service.
+     */
     private SignalChange statusChange(List<StatusRise> rises, List<SignalSeries> statusSeries, long to) {
         StatusRise first = rises.getFirst();
         long from = first.rise.from();
@@ -133,7 +141,8 @@ final class RequestChangeDetector {
         SignalTimeline requests = service.timeline(Signal.REQUESTS, change.route);
         double failed = failures.getOrDefault(change.route, 0.0);
         double share = Math.min(1, failed / Math.max(1, requests.countBetween(from, to)));
-        double usual = earlierFailures.getOrDefault(change.route, 0.0) / Math.max(1, requests.countBefore(from));
+        double baselineShare =
+                earlierFailures.getOrDefault(change.route, 0.0) / Math.max(1, requests.countBefore(from));
         change.toMillis = to;
         change.records = Math.round(failed);
         change.level = isServerError ? LogEntryLevel.ERROR : LogEntryLevel.WARN;
@@ -145,13 +154,13 @@ final class RequestChangeDetector {
         change.measure = new Measure(
                 Math.sqrt(evidence / baseline.evidenceMin()),
                 share,
-                usual,
-                Math.min(share, RateRiseScan.FACTOR_MIN * usual));
+                baselineShare,
+                Math.min(share, RateRiseScan.FACTOR_MIN * baselineShare));
         change.explanation = service.name + " answered " + change.records + " requests"
                 + (isSingleRoute ? " for " + change.route : "") + " with status "
                 + codes.stream().map(String::valueOf).collect(Collectors.joining(" or ")) + " in "
                 + change.formatDuration()
-                + ": " + percent(share) + ", against " + percent(usual) + " before."
+                + ": " + percent(share) + ", against " + percent(baselineShare) + " before."
                 + (isSingleRoute ? "" : routeList(routes));
         return change;
     }
@@ -198,6 +207,7 @@ final class RequestChangeDetector {
                     .filter(candidate -> !candidate.isEmpty())
                     .distinct()
                     .toList();
+            // Report the route's change if exactly one route is slow, otherwise the service-wide change.
             SignalChange representative = overlapping.stream()
                     .filter(candidate -> candidate.route.isEmpty() == (routes.size() != 1))
                     .findFirst()
@@ -223,34 +233,36 @@ final class RequestChangeDetector {
             List<SignalSeries> slow = bands.subList(i, bands.size());
             SignalSeries.Key key = slow.getFirst().key;
             for (Rise rise : baseline.rises(SignalSeries.union(slow), all.first(), List.of(all), /* isShare= */ true)) {
-                double usual = median(bands, Long.MIN_VALUE, rise.from());
-                double typical = median(slow, rise.from(), rise.to());
+                double baselineMedian = median(bands, Long.MIN_VALUE, rise.from());
+                double slowMedian = median(slow, rise.from(), rise.to());
                 double share = Math.min(
                         1, (double) rise.events().count() / Math.max(1, all.countBetween(rise.from(), rise.to())));
-                if (share < AFFECTED_SHARE_MIN || typical < RateRiseScan.FACTOR_MIN * usual) {
+                if (share < AFFECTED_SHARE_MIN || slowMedian < RateRiseScan.FACTOR_MIN * baselineMedian) {
                     continue;
                 }
                 boolean hasUnit = !key.detail().startsWith(ServiceSignals.UNITLESS);
                 SignalChange change = new SignalChange(
                         service, slow.getFirst(), Kind.LATENCY, CausalRole.LATENCY, rise.events(), baseline);
-                boolean isClear = typical >= CLEAR_FACTOR * usual
-                        && share >= CLEAR_SHARE_MIN
-                        && (!hasUnit || typical >= NOTICEABLE_MILLIS / 3);
-                boolean isNoticeable =
-                        isClear || (hasUnit && typical - usual >= NOTICEABLE_MILLIS) || rise.millis() >= LASTING_MILLIS;
+                boolean isSevere = slowMedian >= SEVERE_SLOWDOWN_FACTOR * baselineMedian
+                        && share >= SEVERE_SLOWDOWN_SHARE_MIN
+                        && (!hasUnit || slowMedian >= NOTICEABLE_MILLIS / 3);
+                boolean isNoticeable = isSevere
+                        || (hasUnit && slowMedian - baselineMedian >= NOTICEABLE_MILLIS)
+                        || rise.millis() >= LASTING_MILLIS;
                 change.startsIncident = baseline.persists(rise);
                 change.route = key.route();
                 change.level = LogEntryLevel.WARN;
                 change.measure = new Measure(
                         Math.sqrt(rise.evidence() / baseline.evidenceMin()),
-                        typical,
-                        usual,
+                        slowMedian,
+                        baselineMedian,
                         Math.scalb(1.0, key.code()));
                 change.explanation = service.name + " was slow for " + change.formatDuration() + ": " + change.records
                         + (key.patternId().isEmpty() ? " requests" : " operations")
                         + (key.route().isEmpty() ? "" : " for " + key.route()) + " (" + percent(share)
                         + ") took at least " + formatAmount(change.measure.threshold(), hasUnit)
-                        + ", typically " + formatAmount(typical, hasUnit) + ", against " + formatAmount(usual, hasUnit)
+                        + ", typically " + formatAmount(slowMedian, hasUnit) + ", against "
+                        + formatAmount(baselineMedian, hasUnit)
                         + " before.";
                 if (isNoticeable) {
                     changes.add(change);

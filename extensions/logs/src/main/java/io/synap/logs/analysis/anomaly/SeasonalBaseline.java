@@ -40,11 +40,16 @@ final class SeasonalBaseline {
     /** The season length in windows, or 0 if there is no seasonality. */
     private final long period;
     /** A variance inflation factor for estimating the expected count from few peers. */
-    private final double uncertainty;
+    private final double varianceInflation;
 
+    /** The relative standard deviation of the counts beyond Poisson noise (overdispersion). */
     private final double spread;
 
-    /** @param localWindowNumbers see {@link AnomalyTimeWindows#localWindowNumbers} */
+    /**
+     * @param counts the record count of each time window
+     * @param localWindowNumbers each window's index in local time, which aligns peers across daylight saving
+     *     changes
+     */
     SeasonalBaseline(double[] counts, long[] localWindowNumbers, long widthMillis) {
         this.counts = counts;
         this.localWindowNumbers = localWindowNumbers;
@@ -68,24 +73,25 @@ final class SeasonalBaseline {
                 ? 7 * windowsPerDay
                 : windowsPerDay > 1 && span > windowsPerDay * PEERS_MIN ? windowsPerDay : 0;
         double[] baselineCounts = Arrays.copyOfRange(counts, first, last + 1);
-        double overallCentre = centre(baselineCounts);
+        double overallMean = robustMean(baselineCounts);
         expected = new double[counts.length];
-        Arrays.fill(expected, overallCentre);
+        Arrays.fill(expected, overallMean);
         if (period > 0) {
-            applySeasonality(overallCentre);
+            applySeasonality(overallMean);
         }
-        uncertainty = 1 + 2.0 / (period == 0 ? span : Math.min(2 * PEER_PERIODS, Math.max(2, span / period - 1)));
-        spread = spread();
+        // The divisor is the approximate number of peers.
+        varianceInflation = 1 + 2.0 / (period == 0 ? span : Math.min(2 * PEER_PERIODS, Math.max(2, span / period - 1)));
+        spread = estimateOverdispersion();
     }
 
-    private void applySeasonality(double overallCentre) {
+    private void applySeasonality(double overallMean) {
         for (int window = 0; window < counts.length; window++) {
             // Outside the series' lifetime, extrapolate from its nearest periods.
-            long outside = (window - Math.clamp(window, first, last)) / period;
-            double[] peers = peers(window, period, -outside, first, last);
+            long periodsOutsideLifetime = (window - Math.clamp(window, first, last)) / period;
+            double[] peers = peers(window, period, -periodsOutsideLifetime, first, last);
             // The few peers of a sparse series may all be zero by chance, so apply a lower bound that shrinks as the
             // number of peers grows.
-            expected[window] = Math.max(centre(peers), Math.min(overallCentre, SMALL_COUNT / peers.length));
+            expected[window] = Math.max(robustMean(peers), Math.min(overallMean, SMALL_COUNT / peers.length));
         }
     }
 
@@ -115,7 +121,7 @@ final class SeasonalBaseline {
     }
 
     /** Returns the median or, for small counts, a smoothed mean with outliers capped. Never returns 0. */
-    private static double centre(double[] values) {
+    private static double robustMean(double[] values) {
         double median = RobustStatistics.median(values);
         if (median >= SMALL_COUNT) {
             return median;
@@ -131,7 +137,7 @@ final class SeasonalBaseline {
     }
 
     /** Estimates the relative overdispersion, ignoring windows with an expected count below 1. */
-    private double spread() {
+    private double estimateOverdispersion() {
         int[] busyWindows = IntStream.rangeClosed(first, last)
                 .filter(window -> expected[window] >= 1)
                 .toArray();
@@ -157,9 +163,12 @@ final class SeasonalBaseline {
         return Math.log(Math.max(0.25, count + 0.5) / (mean + 0.5));
     }
 
-    /** A count's z-score, with random noise and the usual variation combined. */
+    /**
+     * Returns a count's z-score. Computes one z-score for Poisson noise (from the deviance) and one for overdispersion,
+     * and combines them as if their variances added: 1/z² = 1/z1² + 1/z2².
+     */
     double zScore(double count, double mean) {
-        double poissonZSquared = 2 * RobustStatistics.surprise(count, mean) / uncertainty;
+        double poissonZSquared = 2 * RobustStatistics.surprise(count, mean) / varianceInflation;
         double variationZSquared = Math.pow(logRatio(count, mean) / spread, 2);
         return poissonZSquared == 0 || variationZSquared == 0
                 ? 0
@@ -167,11 +176,11 @@ final class SeasonalBaseline {
     }
 
     /** Finds by bisection the count between {@code mean} and {@code beyond} that has the given z-score. */
-    double threshold(double mean, double deviations, double beyond) {
+    double threshold(double mean, double targetZScore, double beyond) {
         double within = mean;
         for (int i = 0; i < BISECTION_STEPS; i++) {
             double middle = (within + beyond) / 2;
-            if (Math.abs(zScore(middle, mean)) < deviations) {
+            if (Math.abs(zScore(middle, mean)) < targetZScore) {
                 within = middle;
             } else {
                 beyond = middle;
@@ -189,7 +198,10 @@ final class SeasonalBaseline {
         return period == season ? new double[0] : peers(window, season, 0, 0, counts.length - 1);
     }
 
-    /** Estimates how many records arrive together, such as the lines of one request. */
+    /**
+     * Estimates how many records arrive together, such as the lines of one request, as the variance-to-mean ratio of
+     * the counts.
+     */
     double burstSize() {
         return Math.min(
                 BURST_SIZE_MAX,

@@ -36,19 +36,25 @@ final class ServiceSignals {
 
     private static final List<String> UNITLESS_DURATIONS =
             List.of("duration", "latency", "elapsed", "response_time", "took");
+
+    /** Matches a phrase of two to eight plain words, such as "No space left on device". */
     private static final Pattern REASON = Pattern.compile("[A-Za-z][a-z/-]{1,20}(?: [a-z/-]{1,20}){1,7}");
+
     private static final int BUCKETS_MAX = 1024;
     private static final int BUCKETS_MIN = 2;
+
+    /** The average heap budget for the buckets of one series. */
     private static final int BYTES_PER_SERIES = 2500;
+
     private static final int ROUTES_MAX = 60;
 
     /**
      * The number of distinct error texts per pattern or exception that get their own series. Further texts share one.
      */
-    private static final int WORDINGS_MAX = 8;
+    private static final int ERROR_TEXTS_MAX = 8;
 
     /** Records with at least this duration keep an excerpt, which findings can quote. */
-    private static final double EVIDENCE_DURATION_MILLIS_MIN = 64;
+    private static final double EXCERPT_DURATION_MILLIS_MIN = 64;
 
     /** A log record with the request and exception extracted from it. */
     record Observation(
@@ -74,7 +80,7 @@ final class ServiceSignals {
         String lastLine = "";
         private long lastMillis = Long.MIN_VALUE;
         private final Set<String> routes = new HashSet<>();
-        private final Map<String, Set<String>> wordings = new HashMap<>();
+        private final Map<String, Set<String>> errorTextsByMessage = new HashMap<>();
 
         private Service(String name, String source) {
             this.name = name;
@@ -99,9 +105,18 @@ final class ServiceSignals {
     final Map<String, Service> services = new TreeMap<>();
 
     private final DurationExtractor durationExtractor = new DurationExtractor();
+
+    /** Receives a user-facing message for each limit that causes data to be skipped. */
     private final Set<String> limitsReached;
+
     private final int seriesMax;
+
+    /**
+     * The start of the time range that is searched for anomalies. Earlier records go into separate history buckets and
+     * serve as the baseline.
+     */
     private long examinedFromMillis;
+
     private int bucketsMax = BUCKETS_MAX;
     private int seriesCount;
     private long bytes;
@@ -118,11 +133,11 @@ final class ServiceSignals {
         if (record.entry().timeNanos() == 0 && UploadedFileIds.matches(record.source())) {
             return false;
         }
-        add(record, serviceName, record.timeMillis());
+        addAtTime(record, serviceName, record.timeMillis());
         return true;
     }
 
-    void add(Found record, String serviceName, long millis) {
+    void addAtTime(Found record, String serviceName, long millis) {
         ParsedLogEntry entry = record.entry();
         if (services.size() >= seriesMax / SERIES_PER_SERVICE && !services.containsKey(serviceName)) {
             limitsReached.add("Only " + services.size() + " services were examined for incidents.");
@@ -135,34 +150,37 @@ final class ServiceSignals {
             service.lastMillis = millis;
             service.lastLine = LoggedException.firstLine(entry.body());
         }
-        add(service, new Observation(record, millis, LoggedRequest.of(entry), LoggedException.of(entry)));
+        addToAllSignals(service, new Observation(record, millis, LoggedRequest.of(entry), LoggedException.of(entry)));
         if (bytes > (long) seriesMax * BYTES_PER_SERIES) {
-            shrink();
+            downsampleToBudget();
         }
     }
 
-    private void add(Service service, Observation observation) {
+    private void addToAllSignals(Service service, Observation observation) {
         LoggedRequest request = observation.request;
         LogEntryLevel level = observation.record.entry().level();
         boolean isProblem = level.compareTo(LogEntryLevel.WARN) >= 0 || observation.exception != null;
         boolean hasFailed = request != null && request.status() >= 400;
-        count(service, SignalSeries.Key.of(Signal.ALL, ""), observation, 0, /* isEvidence= */ false);
+        addToSeries(service, SignalSeries.Key.of(Signal.ALL, ""), observation, 0, /* isEvidence= */ false);
         if (!isProblem && !hasFailed) {
-            count(service, SignalSeries.Key.of(Signal.ROUTINE, ""), observation, 0, /* isEvidence= */ false);
+            addToSeries(service, SignalSeries.Key.of(Signal.ROUTINE, ""), observation, 0, /* isEvidence= */ false);
         } else if (request == null && level.compareTo(LogEntryLevel.ERROR) >= 0) {
-            count(service, SignalSeries.Key.of(Signal.ERRORS, ""), observation, 0, /* isEvidence= */ true);
+            addToSeries(service, SignalSeries.Key.of(Signal.ERRORS, ""), observation, 0, /* isEvidence= */ true);
         }
         Map<String, Double> durationsByName = durations(observation.record.entry());
+        // A plain access log line counts only as a request. It is also a message if it has an exception, or a warning
+        // or error text.
         if (request == null || observation.exception != null || (isProblem && request.hasOwnMessage())) {
             boolean isSlow =
-                    durationsByName.values().stream().anyMatch(duration -> duration >= EVIDENCE_DURATION_MILLIS_MIN);
-            count(service, messageKey(service, observation), observation, 0, isProblem || isSlow);
+                    durationsByName.values().stream().anyMatch(duration -> duration >= EXCERPT_DURATION_MILLIS_MIN);
+            addToSeries(service, messageKey(service, observation), observation, 0, isProblem || isSlow);
         }
-        for (String route : request == null ? List.of("") : routes(service, request)) {
+        for (String route : request == null ? List.of("") : registerRoute(service, request)) {
             if (request != null) {
-                count(service, SignalSeries.Key.of(Signal.REQUESTS, route), observation, 0, /* isEvidence= */ false);
+                addToSeries(
+                        service, SignalSeries.Key.of(Signal.REQUESTS, route), observation, 0, /* isEvidence= */ false);
                 if (hasFailed) {
-                    count(
+                    addToSeries(
                             service,
                             new SignalSeries.Key(Signal.STATUS, route, "", "", request.status()),
                             observation,
@@ -175,16 +193,20 @@ final class ServiceSignals {
                 // The histogram band is the value's binary exponent. Unitless values may be seconds, so their bands
                 // extend down to about 0.001.
                 int band = Math.max(name.startsWith(UNITLESS) ? -10 : 0, Math.getExponent(value));
-                count(
+                addToSeries(
                         service,
                         new SignalSeries.Key(Signal.DURATION, route, pattern, name, band),
                         observation,
                         value,
-                        value >= EVIDENCE_DURATION_MILLIS_MIN);
+                        value >= EXCERPT_DURATION_MILLIS_MIN);
             });
         }
     }
 
+    /**
+     * Returns the entry's durations in milliseconds by name. If it has none, falls back to a numeric field such as
+     * {@code latency}, whose unit is unknown.
+     */
     private Map<String, Double> durations(ParsedLogEntry entry) {
         Map<String, Double> durationsByName = durationExtractor.of(entry);
         for (String name : UNITLESS_DURATIONS) {
@@ -198,10 +220,10 @@ final class ServiceSignals {
     }
 
     /**
-     * Returns the routes to count a request under; the empty route is the total. Routes with 404s, as from a scanner,
-     * may use only half the capacity.
+     * Registers the request's route if there is capacity, and returns the routes to count it under; the empty route is
+     * the service's total. Routes with 404s, as from a scanner, may use only half the capacity.
      */
-    private static List<String> routes(Service service, LoggedRequest request) {
+    private static List<String> registerRoute(Service service, LoggedRequest request) {
         if (!request.route().isEmpty()
                 && service.routes.size() < (request.status() == 404 ? ROUTES_MAX / 2 : ROUTES_MAX)) {
             service.routes.add(request.route());
@@ -209,18 +231,25 @@ final class ServiceSignals {
         return service.routes.contains(request.route()) ? List.of("", request.route()) : List.of("");
     }
 
+    /**
+     * Returns the key of the record's MESSAGE series. Messages are distinguished by log pattern, level and error text.
+     * Exceptions add their type, and their throw site (origin) replaces the pattern if it is known. Also registers an
+     * unseen error text, up to the limit.
+     */
     private SignalSeries.Key messageKey(Service service, Observation observation) {
         LoggedException exception = observation.exception;
         String detail = observation.record.entry().level().text();
         String pattern = exception == null || exception.origin().isEmpty() ? observation.record.patternId() : "";
-        String wording = exception == null ? reason(observation.record.entry()) : exception.messageSignature();
-        if (exception != null || !wording.isEmpty()) {
+        String errorText = exception == null ? reason(observation.record.entry()) : exception.messageSignature();
+        if (exception != null || !errorText.isEmpty()) {
             detail += exception == null ? "" : " " + exception.type() + " " + exception.origin();
-            Set<String> knownWordings = service.wordings.getOrDefault(pattern + detail, new HashSet<>());
-            if (knownWordings.size() < WORDINGS_MAX && seriesCount < seriesMax && knownWordings.add(wording)) {
-                service.wordings.put(pattern + detail, knownWordings);
+            Set<String> trackedErrorTexts = service.errorTextsByMessage.getOrDefault(pattern + detail, new HashSet<>());
+            if (trackedErrorTexts.size() < ERROR_TEXTS_MAX
+                    && seriesCount < seriesMax
+                    && trackedErrorTexts.add(errorText)) {
+                service.errorTextsByMessage.put(pattern + detail, trackedErrorTexts);
             }
-            detail += knownWordings.contains(wording) ? " " + wording : "";
+            detail += trackedErrorTexts.contains(errorText) ? " " + errorText : "";
         }
         return new SignalSeries.Key(Signal.MESSAGE, "", pattern, detail, 0);
     }
@@ -237,11 +266,17 @@ final class ServiceSignals {
         return REASON.matcher(tail).matches() ? tail : "";
     }
 
-    private void count(
-            Service service, SignalSeries.Key key, Observation observation, double value, boolean isEvidence) {
+    /**
+     * Adds the record to the series with this key, creating the series if the limit allows.
+     *
+     * @param duration the measured value for a DURATION series, otherwise 0
+     * @param keepsExcerpt whether to keep the record's text and pattern id, so that a finding can quote them
+     */
+    private void addToSeries(
+            Service service, SignalSeries.Key key, Observation observation, double duration, boolean keepsExcerpt) {
         SignalSeries series = service.series.get(key);
         if (series == null) {
-            if (seriesCount >= capacity(key, observation)) {
+            if (seriesCount >= seriesLimit(key, observation)) {
                 limitsReached.add("Not all messages, routes and durations were examined for incidents.");
                 return;
             }
@@ -249,14 +284,15 @@ final class ServiceSignals {
             service.series.put(key, series);
             seriesCount++;
         }
-        bytes += series.add(observation, value, observation.millis < examinedFromMillis, bucketsMax, isEvidence);
+        bytes += series.add(observation, duration, observation.millis < examinedFromMillis, bucketsMax, keepsExcerpt);
     }
 
     /**
-     * Returns the series limit for this signal. Routine messages leave headroom for failures, and service totals are
-     * unlimited.
+     * Returns the total series count at which no further series of this kind is created. Less important kinds stop
+     * earlier, which leaves headroom for failures: routine messages first, then per-route and per-pattern series.
+     * Service-wide request counts may exceed the limit by a quarter, and record totals are unlimited.
      */
-    private int capacity(SignalSeries.Key key, Observation observation) {
+    private int seriesLimit(SignalSeries.Key key, Observation observation) {
         return switch (key.signal()) {
             case ALL, ROUTINE, ERRORS -> Integer.MAX_VALUE;
             case REQUESTS, STATUS -> key.route().isEmpty() ? seriesMax * 5 / 4 : seriesMax * 3 / 4;
@@ -270,7 +306,7 @@ final class ServiceSignals {
     }
 
     /** Halves the bucket limit per series until the buckets use at most three quarters of the memory budget. */
-    private void shrink() {
+    private void downsampleToBudget() {
         long target = (long) seriesMax * BYTES_PER_SERIES * 3 / 4;
         for (bytes = downsampleAll(); bytes > target && bucketsMax > BUCKETS_MIN; bytes = downsampleAll()) {
             bucketsMax /= 2;
@@ -286,12 +322,17 @@ final class ServiceSignals {
                 .sum();
     }
 
-    /** Estimates the heap size. */
+    /** Estimates the heap size: the buckets plus a fixed overhead per series. */
     long bytes() {
         return bytes + (long) seriesCount * BYTES_PER_SERIES / 2;
     }
 
-    /** Slides the time range forward: drops expired buckets and re-keys series whose pattern id has changed. */
+    /**
+     * Slides the time range forward, and re-keys series whose pattern id has changed.
+     *
+     * @param historyFromMillis buckets before this time are dropped
+     * @param fromMillis buckets before this time move to the history
+     */
     void advance(long historyFromMillis, long fromMillis, PatternLookup patternLookup) {
         examinedFromMillis = fromMillis;
         for (Service service : services.values()) {
@@ -306,7 +347,7 @@ final class ServiceSignals {
                 }
             }
             service.routes.removeIf(route -> !service.series.containsKey(SignalSeries.Key.of(Signal.REQUESTS, route)));
-            service.wordings
+            service.errorTextsByMessage
                     .keySet()
                     .removeIf(group -> service.series.keySet().stream()
                             .noneMatch(key -> (key.patternId() + key.detail()).startsWith(group)));
@@ -315,7 +356,8 @@ final class ServiceSignals {
         seriesCount = services.values().stream()
                 .mapToInt(service -> service.series.size())
                 .sum();
+        // Expiry may have freed memory, so try a finer resolution again.
         bucketsMax = Math.min(BUCKETS_MAX, 2 * bucketsMax);
-        shrink();
+        downsampleToBudget();
     }
 }

@@ -80,11 +80,11 @@ final class SessionAnomalyDetector {
         }
         // Sessions near either end of the log may be truncated. Exclude those within twice the 95th percentile of
         // session duration.
-        long[] lengths = sessions.values().stream()
+        long[] durationsMillis = sessions.values().stream()
                 .mapToLong(session -> session.records.lastMillis - session.records.firstMillis)
                 .sorted()
                 .toArray();
-        long margin = 2 * lengths[lengths.length * 95 / 100];
+        long margin = 2 * durationsMillis[durationsMillis.length * 95 / 100];
         List<Session> completeSessions = sessions.values().stream()
                 .filter(session -> session.records.lastMillis > startMillis + margin
                         && session.records.firstMillis < endMillis - 1 - margin)
@@ -101,6 +101,10 @@ final class SessionAnomalyDetector {
         return List.copyOf(findings.values());
     }
 
+    /**
+     * Selects up to 64 of the most common patterns as steps and sets each session's step bits. Returns the steps by bit
+     * index.
+     */
     private static List<LogCountSeries> markSteps(List<Session> examined) {
         Map<LogCountSeries, Integer> counts = new HashMap<>();
         examined.forEach(session -> session.patterns.forEach(pattern -> counts.merge(pattern, 1, Integer::sum)));
@@ -140,25 +144,30 @@ final class SessionAnomalyDetector {
                 String quotedTemplate =
                         "\"" + AnomalyTextFormat.abridge(String.valueOf(steps.get(one).template)) + "\"";
                 long mask = 1L << one | 1L << other;
+                // Missing step: almost all sessions with the first step also have the second.
                 Measure missing = measureIfRare(sessionsWithStep - cooccurrences[one][other], sessionsWithStep);
                 if (missing != null) {
                     String text = "The session lacks this pattern, as only "
                             + AnomalyTextFormat.number(sessionsWithStep - cooccurrences[one][other]) + " of the "
                             + AnomalyTextFormat.number(sessionsWithStep) + " sessions with " + quotedTemplate + " do";
-                    report(examined, mask, 1L << one, steps.get(other), missing, text, findings);
+                    reportMatchingSessions(examined, mask, 1L << one, steps.get(other), missing, text, findings);
                 }
+                // Mutually exclusive steps: they occur together far less often than independent steps would.
                 Measure extra = measureIfRare(cooccurrences[one][other], sessionsWithStep * share);
                 if (extra != null && one < other) {
                     String text = "The session has this pattern and " + quotedTemplate + ", as only "
                             + cooccurrences[one][other] + " sessions do where chance would give "
                             + AnomalyTextFormat.number(sessionsWithStep * share);
-                    report(examined, mask, mask, steps.get(other), extra, text, findings);
+                    reportMatchingSessions(examined, mask, mask, steps.get(other), extra, text, findings);
                 }
             }
         }
     }
 
-    /** Returns a measure if {@code cases} out of {@code total} counts as rare, otherwise null. */
+    /**
+     * Returns the anomaly score with its observed, expected and threshold values if {@code cases} out of {@code total}
+     * counts as rare, otherwise null.
+     */
     private @Nullable Measure measureIfRare(double cases, double total) {
         double threshold = Math.min(sensitivity.rareCountMax, sensitivity.rareShareMax * total);
         return cases == 0 || cases > threshold
@@ -166,7 +175,7 @@ final class SessionAnomalyDetector {
                 : new Measure(1 + Math.log10(sensitivity.rareShareMax * total / cases), cases, total, threshold);
     }
 
-    private static void report(
+    private static void reportMatchingSessions(
             List<Session> examined,
             long mask,
             long steps,
@@ -178,10 +187,10 @@ final class SessionAnomalyDetector {
                 text + "; up to " + AnomalyTextFormat.number(measure.threshold()) + " sessions count as an exception.";
         examined.stream()
                 .filter(session -> (session.steps & mask) == steps)
-                .forEach(session -> report(session, pattern, measure, explanation, findings));
+                .forEach(session -> reportSession(session, pattern, measure, explanation, findings));
     }
 
-    private static void report(
+    private static void reportSession(
             Session session,
             LogCountSeries pattern,
             Measure measure,
@@ -205,6 +214,8 @@ final class SessionAnomalyDetector {
                 .mapToDouble(session -> (double) session.records.count)
                 .sorted()
                 .toArray();
+        // Extrapolate the outlier threshold from the upper tail of the sizes, leaving out the largest 1% (at least
+        // three).
         double threshold = ValueOutlierDetector.upperFence(
                 rank -> sizes[(int) (sizes.length - 1 - rank)],
                 sizes.length,
@@ -214,7 +225,7 @@ final class SessionAnomalyDetector {
         for (Session session : examined) {
             double size = (double) session.records.count;
             if (size > threshold) {
-                report(
+                reportSession(
                         session,
                         session.patterns.stream()
                                 .max(Comparator.comparing((LogCountSeries pattern) -> pattern.level)

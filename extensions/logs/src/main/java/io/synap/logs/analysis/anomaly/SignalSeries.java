@@ -44,6 +44,8 @@ final class SignalSeries {
     /** The records of one time bucket. */
     static final class Bucket {
         final LogCountBucket records = new LogCountBucket();
+
+        /** The sum of the durations, in a DURATION series. */
         double sum;
         /** An excerpt of the first record; empty if it is not kept. */
         String text = "";
@@ -94,6 +96,8 @@ final class SignalSeries {
     Key key;
     final Bucket total = new Bucket();
     final SortedSet<String> patternIds = new TreeSet<>();
+
+    /** The highest level of any record. */
     LogEntryLevel level = LogEntryLevel.UNKNOWN;
 
     // This and the following fields describe the earliest record.
@@ -106,22 +110,32 @@ final class SignalSeries {
     @Nullable
     LoggedException exception;
 
-    /** Stored separately, so that a long history does not coarsen the buckets of the examined range. */
+    /**
+     * The buckets before the time range that is searched for anomalies. They are stored separately, so that a long
+     * history does not coarsen that range.
+     */
     private final BucketMap history = new BucketMap();
 
+    /** The buckets of the time range that is searched for anomalies. */
     private final BucketMap examined = new BucketMap();
 
     SignalSeries(Key key) {
         this.key = key;
     }
 
-    /** Adds a record and returns an upper bound of the heap growth in bytes. */
+    /**
+     * Adds a record and returns an upper bound of the heap growth in bytes.
+     *
+     * @param duration the measured value for a DURATION series, otherwise 0
+     * @param isHistory whether the record precedes the time range that is searched for anomalies
+     * @param keepsExcerpt whether to keep the record's text and pattern id, so that a finding can quote them
+     */
     int add(
             ServiceSignals.Observation observation,
-            double value,
+            double duration,
             boolean isHistory,
             int bucketsMax,
-            boolean isEvidence) {
+            boolean keepsExcerpt) {
         Found record = observation.record();
         if (observation.millis() < total.first()) {
             total.text = observation.excerpt();
@@ -135,19 +149,19 @@ final class SignalSeries {
         total.records.add(record, observation.millis());
 
         level = record.entry().level().compareTo(level) > 0 ? record.entry().level() : level;
-        if (isEvidence && patternIds.size() < PATTERNS_MAX) {
+        if (keepsExcerpt && patternIds.size() < PATTERNS_MAX) {
             patternIds.add(record.patternId());
         }
         BucketMap bucketMap = isHistory ? history : examined;
         Bucket bucket = bucketMap.bucketAt(observation.millis());
         if (observation.millis() < bucket.first()) {
-            bucket.text = isEvidence || (key.signal == Signal.MESSAGE && total.count() <= QUOTED_RECORDS_MAX)
+            bucket.text = keepsExcerpt || (key.signal == Signal.MESSAGE && total.count() <= QUOTED_RECORDS_MAX)
                     ? observation.excerpt()
                     : "";
         }
         int bytes = bucket.count() == 0 ? BUCKET_BYTES + bucket.text.length() : 0;
         bucket.records.add(record, observation.millis());
-        bucket.sum += value;
+        bucket.sum += duration;
         bucketMap.downsample(bucketLimit(bucketsMax));
         return bytes;
     }

@@ -13,20 +13,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds silences: unusually long gaps in the log of a service, of one of its routes, or of one of its periodic or
- * frequent messages. Each gap is compared with the ordinary gaps (pauses) of the same series. The thresholds are
- * heuristics. Confined to one thread.
+ * frequent messages. Each gap is compared with the ordinary gaps of the same series, which
+ * {@link SignalTimeline#pauses} returns in ascending order. {@code Signal.ALL} is the series of all of a service's
+ * records, and {@code Signal.ROUTINE} of those below WARN. The thresholds are heuristics. Confined to one thread.
  */
 final class SilenceChangeDetector {
     private static final long SILENCE_MILLIS_MIN = 30_000;
+
     /** In live logs, shorter gaps are attributed to log shipper lag. */
     private static final long SHIPPER_LAG_MILLIS_MAX = 180_000;
 
-    private static final int PAUSES_MIN = 3;
+    private static final int GAPS_MIN = 3;
+
     /**
      * A silence must be this many times as long as an ordinary gap. It exceeds 2, because a restart can make a timer
      * skip one period.
      */
-    private static final double PAUSE_FACTOR = 2.4;
+    private static final double GAP_FACTOR = 2.4;
+
     /** Files are copied one after another, so their ends can differ by this share of their length. */
     private static final double FILE_END_SHARE = 0.02;
 
@@ -55,6 +59,8 @@ final class SilenceChangeDetector {
                 .filter(series -> series.level.compareTo(LogEntryLevel.WARN) < 0
                         && !baseline.role(series).isFailure())
                 .forEach(examined::add);
+        // Sort whole-service silences first, then the strongest, because overlapping silences are merged into the
+        // first.
         List<SignalChange> all = examined.stream()
                 .flatMap(candidate -> silences(candidate).stream())
                 .sorted(Comparator.comparing((SignalChange candidate) -> candidate.role)
@@ -63,13 +69,14 @@ final class SilenceChangeDetector {
                 .toList();
         List<SignalChange> changes = new ArrayList<>();
         for (SignalChange change : all) {
-            SignalChange first =
+            SignalChange mergeTarget =
                     changes.stream().filter(change::overlaps).findFirst().orElse(change);
-            first.isPeriodic |= change.isPeriodic;
-            first.patternIds.add(change.series.key.patternId());
-            if (first == change) {
+            mergeTarget.isPeriodic |= change.isPeriodic;
+            mergeTarget.patternIds.add(change.series.key.patternId());
+            if (mergeTarget == change) {
                 changes.add(change);
                 if (change.series.key.signal() == Signal.REQUESTS && serviceRecords.last() < change.fromMillis) {
+                    // The service logged nothing at all after its requests stopped.
                     change.role = CausalRole.SILENT_SERVICE;
                 }
             }
@@ -79,18 +86,19 @@ final class SilenceChangeDetector {
 
     private List<SignalChange> silences(SignalSeries series) {
         SignalTimeline events = series.timeline();
-        long[] pauses = events.pauses();
+        long[] sortedGaps = events.pauses();
         List<SignalChange> changes = new ArrayList<>();
-        if (pauses.length < PAUSES_MIN) {
+        if (sortedGaps.length < GAPS_MIN) {
             return changes;
         }
         // Use the third-longest gap as the ordinary one, because the two longest may be silences themselves.
-        double longPause = (double) Math.max(
-                pauses[pauses.length - 3], Math.max(series.bucketWidthMillis() / 2, service.resolution.millis()));
+        double longOrdinaryGapMillis = (double) Math.max(
+                sortedGaps[sortedGaps.length - 3],
+                Math.max(series.bucketWidthMillis() / 2, service.resolution.millis()));
         boolean isLive = baseline.options.toMillis() != Long.MAX_VALUE && !service.isUploaded;
-        for (int i = PAUSES_MIN; i < events.buckets.size(); i++) {
+        for (int i = GAPS_MIN; i < events.buckets.size(); i++) {
             long from = events.buckets.get(i).last() + 1;
-            boolean isOngoing = i == pauses.length;
+            boolean isOngoing = i == sortedGaps.length;
             boolean isWholeService = series.key.signal() == Signal.ALL;
             // A trailing gap extends to the present for a live service, otherwise to the end of the log. For a route or
             // message, it ends with the service's last record unless the service stopped early.
@@ -98,10 +106,12 @@ final class SilenceChangeDetector {
                     ? baseline.options.toMillis()
                     : isWholeService || stoppedBeforeOtherServices() ? baseline.endMillis : serviceRecords.last();
             long to = isOngoing ? end : events.buckets.get(i + 1).first();
+            // A candidate gap is long, does not recur daily or weekly, and is not simply the end of the service's log
+            // file.
             if ((double) (to - from)
                             >= Math.max(
                                     (double) (isLive ? SHIPPER_LAG_MILLIS_MAX : SILENCE_MILLIS_MIN),
-                                    PAUSE_FACTOR * longPause)
+                                    GAP_FACTOR * longOrdinaryGapMillis)
                     && !isSeasonal(events, from, to)
                     && !(isOngoing && isWholeService && !isLive && !stoppedBeforeOtherServices())) {
                 evaluateGap(series, events.slice(baseline.allRecords.first(), from), to, isOngoing)
@@ -129,7 +139,7 @@ final class SilenceChangeDetector {
                     && others.stream().anyMatch(other -> other.first() < serviceRecords.last() - lifetimeMillis / 2)
                     && baseline.allRecords.countBetween(
                                     serviceRecords.last() + 1, serviceRecords.last() + lifetimeMillis)
-                            >= PAUSES_MIN
+                            >= GAPS_MIN
                     && others.stream()
                             .noneMatch(
                                     other -> Math.abs(other.first() - serviceRecords.last()) <= 2 * SILENCE_MILLIS_MIN
@@ -139,7 +149,10 @@ final class SilenceChangeDetector {
         return cachedStoppedEarly;
     }
 
-    /** Whether the same time of another day or week is quiet too. */
+    /**
+     * Whether the same period a day or a week earlier or later is quiet too, with less than a third of the average
+     * count. A tenth of the period is ignored at each end.
+     */
     private boolean isSeasonal(SignalTimeline events, long from, long to) {
         long margin = (to - from) / 10;
         double mean = (double) events.count() * (double) (to - from) / (double) (events.last() + 1 - events.first());
@@ -151,35 +164,42 @@ final class SilenceChangeDetector {
                 .anyMatch(shift -> events.countBetween(from + shift + margin, to + shift - margin) < mean / 3);
     }
 
-    private Optional<SignalChange> evaluateGap(SignalSeries series, SignalTimeline before, long to, boolean isOngoing) {
-        long from = before.last() + 1;
-        double lifetimeMillis = (double) (from - before.first());
+    /**
+     * Returns a silence if the gap between the given records and {@code to} is significant compared with their earlier
+     * gaps.
+     */
+    private Optional<SignalChange> evaluateGap(
+            SignalSeries series, SignalTimeline recordsBeforeGap, long to, boolean isOngoing) {
+        long from = recordsBeforeGap.last() + 1;
+        double lifetimeMillis = (double) (from - recordsBeforeGap.first());
         double silenceMillis = (double) (to - from);
         boolean isWholeService = series.key.signal() == Signal.ALL;
-        boolean isPeriodic = before.isPeriodic(PAUSES_MIN)
-                && before.typicalPauseMillis() > 1.5 * (double) service.resolution.millis();
+        boolean isPeriodic = recordsBeforeGap.isPeriodic(GAPS_MIN)
+                && recordsBeforeGap.typicalPauseMillis() > 1.5 * (double) service.resolution.millis();
         // Ignore the longest earlier gap, so that a previous silence does not mask this one.
-        long[] pauses = before.pauses();
-        double pause = Math.min(before.typicalPauseMillis(), (double)
-                Math.max(series.bucketWidthMillis(), pauses[Math.max(0, pauses.length - 2)]));
-        double thresholdMillis =
-                Math.max(SILENCE_MILLIS_MIN, pause * (isPeriodic ? PAUSE_FACTOR : 0.75 * baseline.evidenceMin()));
+        long[] sortedGaps = recordsBeforeGap.pauses();
+        double ordinaryGapMillis = Math.min(recordsBeforeGap.typicalPauseMillis(), (double)
+                Math.max(series.bucketWidthMillis(), sortedGaps[Math.max(0, sortedGaps.length - 2)]));
+        // For random arrivals, a gap of n ordinary gaps has a log-probability of about -n, so the limit scales with the
+        // log-likelihood threshold.
+        double thresholdMillis = Math.max(
+                SILENCE_MILLIS_MIN, ordinaryGapMillis * (isPeriodic ? GAP_FACTOR : 0.75 * baseline.evidenceMin()));
         // Skip short-lived signals, which belong to a phase such as startup or a batch job.
         if (silenceMillis < thresholdMillis
                 || lifetimeMillis < Math.max(2 * SILENCE_MILLIS_MIN, (double) (from - baseline.startMillis) / 2)
-                || (!isPeriodic && before.bursts() < 3 * PAUSES_MIN)) {
+                || (!isPeriodic && recordsBeforeGap.bursts() < 3 * GAPS_MIN)) {
             return Optional.empty();
         }
-        double missingRecords = (double) before.count() * silenceMillis / lifetimeMillis;
+        double missingRecords = (double) recordsBeforeGap.count() * silenceMillis / lifetimeMillis;
         double expectedServiceRecords =
-                serviceRecords.countBetween(before.first(), from) * silenceMillis / lifetimeMillis;
+                serviceRecords.countBetween(recordsBeforeGap.first(), from) * silenceMillis / lifetimeMillis;
         double remainingShare = serviceRecords.countBetween(from, to) / expectedServiceRecords;
         SignalChange change = new SignalChange(
                 service,
                 series,
                 Kind.SILENCE,
                 isWholeService ? CausalRole.SILENT_SERVICE : CausalRole.MISSING_MESSAGE,
-                before,
+                recordsBeforeGap,
                 baseline);
         // A missing route or message may only reflect lower traffic. It starts an incident if it is periodic, if it
         // made up a quarter of the service's records and the total fell accordingly, or if requests stopped while the
@@ -187,7 +207,7 @@ final class SilenceChangeDetector {
         change.startsIncident = isWholeService
                 || isPeriodic
                 || (missingRecords >= expectedServiceRecords / 4
-                        && before.typicalPauseMillis() <= SHIPPER_LAG_MILLIS_MAX
+                        && recordsBeforeGap.typicalPauseMillis() <= SHIPPER_LAG_MILLIS_MAX
                         && remainingShare <= 1 - missingRecords / expectedServiceRecords / 2
                         && silenceMillis >= 2 * thresholdMillis)
                 || (series.key.signal() == Signal.REQUESTS
@@ -197,7 +217,7 @@ final class SilenceChangeDetector {
         change.toMillis = to;
         change.records = 0;
         change.isOngoing = isOngoing;
-        change.example = before.buckets.getLast();
+        change.example = recordsBeforeGap.buckets.getLast();
         change.route = series.key.route();
         change.measure = new Measure(
                 Math.sqrt(silenceMillis / thresholdMillis),
@@ -207,7 +227,7 @@ final class SilenceChangeDetector {
         change.explanation = explain(series, change, missingRecords);
         if (isPeriodic) {
             // Nothing is missing until the next run is due.
-            change.fromMillis += (long) (pause * (1 - SignalTimeline.JITTER));
+            change.fromMillis += (long) (ordinaryGapMillis * (1 - SignalTimeline.JITTER));
         }
         return Optional.of(change);
     }

@@ -63,14 +63,16 @@ final class TimeBucketCounts {
                             AnomalyTextFormat.abridge(record.stored().template()))
                     : new LogCountSeries(summary.id(), summary.template());
             pattern.source = source;
+            // A pattern that is too rare for rate detection keeps only its total; null means no time series.
             pattern.buckets =
                     summary != null && summary.count() < RateAnomalyDetector.RECORDS_MIN ? null : pattern.buckets;
             patterns.put(pattern.id, pattern);
         }
         LogEntryLevel level = record.entry().level();
-        add(source, record, level);
-        add(pattern, record, level);
+        addToSeries(source, record, level);
+        addToSeries(pattern, record, level);
         if (pattern != null && pattern.source != source) {
+            // Null means that the pattern occurs in several sources.
             pattern.source = null;
         }
         if (bucketCount > BUCKETS_MAX) {
@@ -79,6 +81,7 @@ final class TimeBucketCounts {
         return pattern;
     }
 
+    /** Whether another series fits. If not, also reports the limit in {@code limitsReached}. */
     private boolean hasCapacity(Map<String, LogCountSeries> seriesById, int max, String noun) {
         if (seriesById.size() == max) {
             limitsReached.add("Only " + max + " " + noun + " were examined.");
@@ -86,7 +89,7 @@ final class TimeBucketCounts {
         return seriesById.size() < max;
     }
 
-    private void add(@Nullable LogCountSeries series, Found record, LogEntryLevel level) {
+    private void addToSeries(@Nullable LogCountSeries series, Found record, LogEntryLevel level) {
         if (series != null) {
             series.total.add(record);
 
@@ -97,8 +100,8 @@ final class TimeBucketCounts {
         }
     }
 
-    LogCountBucket bucket(Map<Long, LogCountBucket> buckets, long millis) {
-        return buckets.computeIfAbsent(Math.floorDiv(millis, bucketWidthMillis), index -> {
+    LogCountBucket bucket(Map<Long, LogCountBucket> bucketsByIndex, long millis) {
+        return bucketsByIndex.computeIfAbsent(Math.floorDiv(millis, bucketWidthMillis), index -> {
             bucketCount++;
             return new LogCountBucket();
         });
@@ -109,6 +112,10 @@ final class TimeBucketCounts {
                 .filter(series -> series.buckets != null);
     }
 
+    /**
+     * Reduces the bucket count to three quarters of the limit, first by widening buckets and then by dropping the time
+     * series of rare patterns.
+     */
     private void shrink() {
         while (bucketCount > BUCKETS_MAX * 3 / 4
                 && total.size() > (bucketWidthMillis < HOUR_MILLIS ? TIME_BUCKETS_MIN : HOURLY_BUCKETS_MIN)

@@ -17,8 +17,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects unusual values in pattern variables and attributes: high numeric outliers, and rare values of low-cardinality
- * fields. Confined to one thread.
+ * Detects unusual values in log attributes and in pattern variables (the wildcards of a message template): high numeric
+ * outliers, and rare values of low-cardinality fields. Only values in the examined range, from
+ * {@code options.fromMillis()} on, are reported; earlier ones serve as the baseline. Confined to one thread.
  */
 final class ValueOutlierDetector {
     /** The memory overhead of a tracked variable, expressed in counters. */
@@ -30,7 +31,7 @@ final class ValueOutlierDetector {
     private static final String PROBE = "a1Probe9";
 
     private static final int COUNTERS_MAX = 60_000;
-    private static final int PER_RECORD_MAX = 16;
+    private static final int VALUES_PER_RECORD_MAX = 16;
     private static final int DISTINCT_VALUES_MAX = 8;
 
     static final int VALUES_MIN = 30;
@@ -57,6 +58,8 @@ final class ValueOutlierDetector {
             if (position == 0) {
                 return !redaction.apply(attribute, probe).equals(probe);
             }
+            // Rebuild the message with the probe in this variable's place and "1" in the earlier ones, and check
+            // whether the probe is redacted.
             String[] parts = String.valueOf(pattern.template).split(Pattern.quote(PLACEHOLDER), position + 1);
             String before = String.join("1", List.of(parts).subList(0, parts.length - 1));
             return !redaction.apply(before + probe + parts[parts.length - 1]).contains(probe);
@@ -72,10 +75,10 @@ final class ValueOutlierDetector {
 
     private static final class Variable {
         final LogCountBucket all = new LogCountBucket();
-        final TreeMap<Integer, ValueCounter> numbers = new TreeMap<>();
+        final TreeMap<Integer, ValueCounter> histogram = new TreeMap<>();
         /** The counter of each distinct value, or null once the cardinality limit is exceeded. */
         @Nullable
-        Map<String, ValueCounter> texts = new HashMap<>();
+        Map<String, ValueCounter> countersByValue = new HashMap<>();
 
         String unit = "";
     }
@@ -94,11 +97,11 @@ final class ValueOutlierDetector {
         List<String> values =
                 extractVariables(record.stored().template(), record.entry().message());
         for (int i = 0; i < values.size(); i++) {
-            add(new Key(pattern, i + 1, values.size(), ""), values.get(i), record);
+            addValue(new Key(pattern, i + 1, values.size(), ""), values.get(i), record);
         }
         record.entry().fields().entrySet().stream()
-                .limit(PER_RECORD_MAX)
-                .forEach(field -> add(
+                .limit(VALUES_PER_RECORD_MAX)
+                .forEach(field -> addValue(
                         new Key(pattern, 0, 0, AnomalyTextFormat.abridge(field.getKey())), field.getValue(), record));
     }
 
@@ -107,7 +110,7 @@ final class ValueOutlierDetector {
         List<String> values = new ArrayList<>();
         int position = template.indexOf(PLACEHOLDER);
         int from = position >= 0 && message.regionMatches(0, template, 0, position) ? position : -1;
-        while (position >= 0 && from >= 0 && values.size() < PER_RECORD_MAX) {
+        while (position >= 0 && from >= 0 && values.size() < VALUES_PER_RECORD_MAX) {
             int next = template.indexOf(PLACEHOLDER, position + 1);
             String constant = template.substring(position + PLACEHOLDER.length(), next < 0 ? template.length() : next);
             int to = next < 0 && constant.isEmpty() ? message.length() : message.indexOf(constant, from + 1);
@@ -121,7 +124,7 @@ final class ValueOutlierDetector {
         return values;
     }
 
-    private void add(Key key, String value, Found record) {
+    private void addValue(Key key, String value, Found record) {
         Variable variable = variables.get(key);
         // Reserve half of the counters for variables that are already tracked.
         if (counterCount >= (variable == null ? COUNTERS_MAX / 2 : COUNTERS_MAX)) {
@@ -134,23 +137,23 @@ final class ValueOutlierDetector {
             counterCount += COUNTERS_PER_VARIABLE;
         }
         variable.all.add(record);
-        if (variable.texts != null) {
-            count(variable.texts, AnomalyTextFormat.abridge(value), record);
-            if (variable.texts.size() > DISTINCT_VALUES_MAX) {
-                counterCount -= variable.texts.size();
-                variable.texts = null;
+        if (variable.countersByValue != null) {
+            incrementCounter(variable.countersByValue, AnomalyTextFormat.abridge(value), record);
+            if (variable.countersByValue.size() > DISTINCT_VALUES_MAX) {
+                counterCount -= variable.countersByValue.size();
+                variable.countersByValue = null;
             }
         }
         NumericVariableValue number = NumericVariableValue.of(value);
         if (number != null && number.amount() > 0) {
-            ValueCounter counter =
-                    count(variable.numbers, (int) Math.floor(Math.log(number.amount()) / LOG_BUCKET_RATIO), record);
+            ValueCounter counter = incrementCounter(
+                    variable.histogram, (int) Math.floor(Math.log(number.amount()) / LOG_BUCKET_RATIO), record);
             counter.max = Math.max(counter.max, number.amount());
             variable.unit = number.unit().isEmpty() ? variable.unit : " " + number.unit();
         }
     }
 
-    private <K> ValueCounter count(Map<K, ValueCounter> all, K key, Found record) {
+    private <K> ValueCounter incrementCounter(Map<K, ValueCounter> all, K key, Found record) {
         ValueCounter counter = all.computeIfAbsent(key, absent -> {
             counterCount++;
             return new ValueCounter();
@@ -168,35 +171,44 @@ final class ValueOutlierDetector {
                 .count();
         List<AnomalyFinding> findings = new ArrayList<>();
         variables.forEach((key, variable) -> {
-            AnomalyFinding large =
+            AnomalyFinding numericOutlier =
                     findNumericOutlier(key, variable, options.sensitivity().logOdds((double) tests));
 
-            if (large != null) {
-                findings.add(large);
-            } else if (variable.texts != null) {
-                Map<String, ValueCounter> texts = variable.texts;
-                texts.forEach((text, counter) -> addIfRare(key, variable, texts, text, counter, findings));
+            if (numericOutlier != null) {
+                findings.add(numericOutlier);
+            } else if (variable.countersByValue != null) {
+                Map<String, ValueCounter> countersByValue = variable.countersByValue;
+                countersByValue.forEach(
+                        (text, counter) -> addIfRare(key, variable, countersByValue, text, counter, findings));
             }
         });
         return findings;
     }
 
     /**
-     * Returns the outlier threshold. Extrapolates the upper tail as a power law, so that heavy tails get a wide margin.
+     * Returns the outlier threshold. Fits a power law through two ranks of the upper tail and extrapolates it, so that
+     * heavy tails get a wide margin.
      *
      * @param byRank maps a zero-based descending rank to its value
+     * @param count the number of values
      * @param outliers the number of largest values excluded from the fit
+     * @param logOdds the negative logarithm of the accepted false alarm probability
      */
     static double upperFence(LongToDoubleFunction byRank, long count, long outliers, double logOdds) {
-        long inner = Math.min(10 * outliers, count / 2);
-        double large = byRank.applyAsDouble(outliers);
-        double slope = Math.log(large / byRank.applyAsDouble(inner)) / Math.log((double) inner / (double) outliers);
-        return large * Math.max(FACTOR_MIN, Math.exp(slope * (logOdds + Math.log((double) outliers))));
+        long innerRank = Math.min(10 * outliers, count / 2);
+        double largestNormalValue = byRank.applyAsDouble(outliers);
+        double slope = Math.log(largestNormalValue / byRank.applyAsDouble(innerRank))
+                / Math.log((double) innerRank / (double) outliers);
+        return largestNormalValue * Math.max(FACTOR_MIN, Math.exp(slope * (logOdds + Math.log((double) outliers))));
     }
 
+    /**
+     * Returns a finding for the variable's unusually large values, or null. At least half of its values must be
+     * positive numbers.
+     */
     private @Nullable AnomalyFinding findNumericOutlier(Key key, Variable variable, double logOdds) {
         List<ValueCounter> descending =
-                List.copyOf(variable.numbers.descendingMap().values());
+                List.copyOf(variable.histogram.descendingMap().values());
         long count = descending.stream().mapToLong(bucket -> bucket.count).sum();
         if (count < VALUES_MIN || count * 2 < variable.all.count) {
             return null;
@@ -255,20 +267,20 @@ final class ValueOutlierDetector {
     private void addIfRare(
             Key key,
             Variable variable,
-            Map<String, ValueCounter> texts,
+            Map<String, ValueCounter> countersByValue,
             String text,
             ValueCounter counter,
             List<AnomalyFinding> findings) {
         double threshold = options.sensitivity().rareShareMax / 2 * (double) variable.all.count;
         // A rare value is not anomalous if many other values are rare too.
-        double rareRecords = texts.values().stream()
+        double rareRecords = countersByValue.values().stream()
                 .mapToDouble(bucket -> (double) bucket.count)
                 .filter(bucket -> bucket <= threshold)
                 .sum();
         if ((double) counter.count <= threshold
                 && rareRecords <= threshold
                 && isExceptional(variable, counter.count, counter.examined)
-                && !isNearOthers(texts.keySet(), text)
+                && !isNearOthers(countersByValue.keySet(), text)
                 && !key.isSecret(PROBE)) {
             findings.add(key.pattern()
                     .finding(
@@ -292,11 +304,11 @@ final class ValueOutlierDetector {
      * Whether the value is a measurement or is close to another value. Such numbers vary naturally, unlike a code such
      * as 503.
      */
-    private static boolean isNearOthers(Set<String> texts, String text) {
+    private static boolean isNearOthers(Set<String> countersByValue, String text) {
         NumericVariableValue number = NumericVariableValue.of(text);
         return number != null
                 && (!number.unit().isEmpty()
-                        || texts.stream()
+                        || countersByValue.stream()
                                 .map(NumericVariableValue::of)
                                 .anyMatch(other -> other != null
                                         && !other.equals(number)

@@ -43,7 +43,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Handles the commands for a project's classification rules and corrections. Thread-safe. */
+/**
+ * Handles the commands for a project's error classification rules and corrections. A correction is a user's override of
+ * the category or severity of one log pattern (message template). Thread-safe.
+ */
 public final class ClassificationCommands {
     private static final int CORRECTIONS_MAX = 500;
     /** The line limit of a test message. Only the start of an entry affects classification. */
@@ -151,7 +154,8 @@ public final class ClassificationCommands {
 
     private ExtensionReply setRules(ExtensionRequest request, String text) {
         ExtensionReply reply = rulesReply(text);
-        // The project must not be removed between its check and the creation of the room.
+        // Hold the metadata lock, so that the project cannot be removed while the stream that stores its rules is
+        // created.
         return store.metadata().exclusively(() -> {
             ruleStore(request).putRules(text);
             return reply;
@@ -173,6 +177,7 @@ public final class ClassificationCommands {
         ClassificationRuleStore.Content stored = ruleStore(request).read();
         PatternClassifier classifier = PatternClassifier.of(new ClassificationRuleStore.Content(
                 rulesFromRequest(request).orElse(stored.rules()), stored.corrections()));
+        // A throwaway miner without a memory limit turns the message into a template.
         String template = new PatternMiner(Long.MAX_VALUE, _ -> {}).add(entry).template();
         ObjectNode json = SnakeCaseJson.object(classifier.classify(template, level, entry.body()));
         return ExtensionReply.of(json.put("template", template).put("level", level));
@@ -180,9 +185,9 @@ public final class ClassificationCommands {
 
     private ExtensionReply correct(ExtensionRequest request) {
         LogErrorCategory category =
-                choice(request, CLASSIFICATION_CATEGORY, LogErrorCategory.CHOICES, LogErrorCategory::of);
-        LogErrorSeverity severity =
-                choice(request, CLASSIFICATION_SEVERITY, LogErrorSeverity.CHOICES, LogErrorSeverity::ofError);
+                parseChoiceOrNull(request, CLASSIFICATION_CATEGORY, LogErrorCategory.CHOICES, LogErrorCategory::of);
+        LogErrorSeverity severity = parseChoiceOrNull(
+                request, CLASSIFICATION_SEVERITY, LogErrorSeverity.CHOICES, LogErrorSeverity::ofError);
         if (category == null && severity == null) {
             throw ExtensionRequest.invalid("category or severity is missing");
         }
@@ -227,7 +232,7 @@ public final class ClassificationCommands {
                         .collect(Collectors.toCollection(HashSet::new));
     }
 
-    private static <T> @Nullable T choice(
+    private static <T> @Nullable T parseChoiceOrNull(
             ExtensionRequest request, Field field, String choices, Function<String, Optional<T>> parser) {
         return request.has(field)
                 ? parser.apply(request.text(field))

@@ -98,21 +98,25 @@ final class ClassificationRuleParser {
     private static ClassificationRule parseRule(Node node) {
         Map<String, Node> members = members(node, KEYS);
         ClassificationRule rule = new ClassificationRule(
-                value(
+                parseMember(
                                 members,
                                 "id",
                                 "1 to 64 letters, digits and ._-",
                                 text -> Optional.of(text).filter(LogProjectStore::isId))
                         .orElseThrow(() -> invalidAt(node, "the rule has no id")),
-                value(members, "category", LogErrorCategory.CHOICES, LogErrorCategory::of)
+                parseMember(members, "category", LogErrorCategory.CHOICES, LogErrorCategory::of)
                         .orElse(null),
-                value(members, "severity", LogErrorSeverity.CHOICES, LogErrorSeverity::ofError)
+                parseMember(members, "severity", LogErrorSeverity.CHOICES, LogErrorSeverity::ofError)
                         .orElse(null),
-                value(members, "weight", "an integer from 1 to " + WEIGHT_MAX, ClassificationRuleParser::weight)
+                parseMember(
+                                members,
+                                "weight",
+                                "an integer from 1 to " + WEIGHT_MAX,
+                                ClassificationRuleParser::parseWeight)
                         .orElse(WEIGHT_DEFAULT),
-                value(members, "failure", "true or false", ClassificationRuleParser::flag)
+                parseMember(members, "failure", "true or false", ClassificationRuleParser::parseFlag)
                         .orElse(false),
-                value(members, "enabled", "true or false", ClassificationRuleParser::flag)
+                parseMember(members, "enabled", "true or false", ClassificationRuleParser::parseFlag)
                         .orElse(true),
                 phrases(members.get("any")),
                 phrases(members.get("with")),
@@ -126,18 +130,18 @@ final class ClassificationRuleParser {
         return rule;
     }
 
-    private static Optional<Integer> weight(String text) {
+    private static Optional<Integer> parseWeight(String text) {
         return Optional.of(text)
                 .filter(value -> value.matches("[1-9][0-9]{0,2}"))
                 .map(Integer::valueOf)
                 .filter(value -> value <= WEIGHT_MAX);
     }
 
-    private static Optional<Boolean> flag(String text) {
+    private static Optional<Boolean> parseFlag(String text) {
         return Optional.of(text).filter(Set.of("true", "false")::contains).map(Boolean::valueOf);
     }
 
-    private static <T> Optional<T> value(
+    private static <T> Optional<T> parseMember(
             Map<String, Node> members, String key, String expected, Function<String, Optional<T>> parser) {
         return Optional.ofNullable(members.get(key))
                 .map(node -> parser.apply(node instanceof ScalarNode scalar ? scalar.getValue() : "")

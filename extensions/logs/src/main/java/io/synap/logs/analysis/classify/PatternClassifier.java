@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Classifies patterns with a snapshot of a project's rules and corrections. Matching rules and corrections contribute
- * weighted evidence, and the highest-scoring category wins unless the pattern's own correction sets one. Immutable,
- * thread-safe.
+ * Assigns an error category and severity to log patterns (message templates), using a snapshot of a project's rules and
+ * corrections (users' overrides for single patterns). Matching rules and corrections contribute weighted evidence, and
+ * the highest-scoring category wins unless the pattern's own correction sets one. Immutable, thread-safe.
  */
 public final class PatternClassifier {
     /**
@@ -112,14 +112,14 @@ public final class PatternClassifier {
             boolean isClose = similar.similarity() >= CLOSE_SIMILARITY;
             if (!directCorrections.contains(similar.correction())
                     && (isClose || similar.correction().category() != LogErrorCategory.NONE)) {
-                evidence(similar).ifPresent(evidence::add);
+                evidenceFromSimilarCorrection(similar).ifPresent(evidence::add);
                 isError |= isClose && similar.correction().category() != null;
             }
         }
         for (ClassificationRuleSet.Match match : rules.match(excerpts)) {
             boolean reportsFailure = reportsFailure(match, entryLevel);
             if (match.rule().category() != null || match.rule().severity() != null || (reportsFailure && !isError)) {
-                evidence.add(evidence(match, entryLevel));
+                evidence.add(evidenceFromRule(match, entryLevel));
             }
             isError |= reportsFailure;
         }
@@ -133,6 +133,11 @@ public final class PatternClassifier {
                 : PatternClassification.NO_ERROR;
     }
 
+    /**
+     * Whether the match marks an INFO entry, or one without a level, as an error. The match's weight factor tells in
+     * which part of the entry it was found: a cause must match in a part that weighs more than the line header, and a
+     * generic failure phrase in one that weighs at least as much as the template.
+     */
     private static boolean reportsFailure(ClassificationRuleSet.Match match, LogEntryLevel level) {
         ClassificationRule rule = match.rule();
         boolean namesCause = rule.category() != null
@@ -143,7 +148,7 @@ public final class PatternClassifier {
                 : namesCause && level == LogEntryLevel.INFO;
     }
 
-    private static Optional<Evidence> evidence(ClassificationCorrectionIndex.Similar similar) {
+    private static Optional<Evidence> evidenceFromSimilarCorrection(ClassificationCorrectionIndex.Similar similar) {
         ClassificationCorrection correction = similar.correction();
         LogErrorSeverity severity = similar.similarity() >= SEVERITY_SIMILARITY ? correction.severity() : null;
         double weight = rounded(SIMILAR_WEIGHT * similar.similarity() * similar.similarity());
@@ -157,7 +162,7 @@ public final class PatternClassifier {
                         weight));
     }
 
-    private static Evidence evidence(ClassificationRuleSet.Match match, LogEntryLevel level) {
+    private static Evidence evidenceFromRule(ClassificationRuleSet.Match match, LogEntryLevel level) {
         ClassificationRule rule = match.rule();
         // A FATAL log level overrides the severity of a built-in rule.
         boolean isOverruled = level == LogEntryLevel.FATAL
@@ -171,6 +176,12 @@ public final class PatternClassifier {
                 rounded(weight));
     }
 
+    /**
+     * Picks the category and severity, and lists supporting evidence first. Confidence falls with the runner-up's
+     * score.
+     *
+     * @param corrected the category that a user has set, or null
+     */
     private static PatternClassification decide(
             List<Evidence> evidence, LogEntryLevel level, @Nullable LogErrorCategory corrected) {
         evidence.sort(Comparator.comparingDouble(Evidence::weight).reversed());

@@ -12,7 +12,11 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Estimates the clock skew between sources. It keeps at most about 25 MB. Confined to one thread. */
+/**
+ * Estimates the clock skew between log sources, from shared request ids or else by cross-correlating timestamps.
+ * Starting from a reference source, each resolved source serves as a base for the remaining ones. Keeps at most about
+ * 25 MB. Confined to one thread.
+ */
 final class ClockSkewEstimator {
     static final int SOURCES_MAX = 16;
     private static final int TIMESTAMPS_MAX = 32_768;
@@ -35,7 +39,7 @@ final class ClockSkewEstimator {
 
         private final TraceIdSkewEstimator ids = new TraceIdSkewEstimator();
         private final TimestampBuffer all = new TimestampBuffer();
-        private final TimestampBuffer problems = new TimestampBuffer();
+        private final TimestampBuffer warningAndErrorTimes = new TimestampBuffer();
         /** The first occurrence of each pattern. Unlike other timestamps, these are unaffected by periodic messages. */
         private final Map<String, Long> firstSeenByPattern = new HashMap<>();
         /** The precision of the source's timestamps. */
@@ -48,7 +52,7 @@ final class ClockSkewEstimator {
         /** Returns the timestamp sets to cross-correlate, in order of preference. */
         private List<long[]> events() {
             return List.of(
-                    problems.sorted(),
+                    warningAndErrorTimes.sorted(),
                     all.sorted(),
                     firstSeenByPattern.values().stream()
                             .mapToLong(millis -> millis)
@@ -83,17 +87,17 @@ final class ClockSkewEstimator {
         clock.lastMillis = Math.max(clock.lastMillis, millis);
         clock.resolutionMillis = millis % 1000 == 0 ? clock.resolutionMillis : 1;
         clock.ids.add(record.entry(), millis, idAttribute);
-        add(clock.all, millis);
+        addTimestamp(clock.all, millis);
         if (clock.firstSeenByPattern.size() < PATTERNS_MAX
                 || clock.firstSeenByPattern.containsKey(record.patternId())) {
             clock.firstSeenByPattern.merge(record.patternId(), millis, Math::min);
         }
         if (record.entry().level().compareTo(LogEntryLevel.WARN) >= 0) {
-            add(clock.problems, millis);
+            addTimestamp(clock.warningAndErrorTimes, millis);
         }
     }
 
-    private static void add(TimestampBuffer timestamps, long millis) {
+    private static void addTimestamp(TimestampBuffer timestamps, long millis) {
         timestamps.add(millis);
         if (timestamps.capacity() > TIMESTAMPS_MAX) {
             timestamps.halve();
@@ -126,7 +130,7 @@ final class ClockSkewEstimator {
                         resolved.get(nextByEvents++),
                         all,
                         resolved,
-                        (base, target) -> byEvents(estimator, base, target),
+                        (base, target) -> estimateByCrossCorrelation(estimator, base, target),
                         progress);
             }
         }
@@ -145,6 +149,7 @@ final class ClockSkewEstimator {
             } else if (!resolved.contains(clock)) {
                 ClockSkew skew = method.apply(base, clock);
                 if (skew != null) {
+                    // Add the base's own skew, so that the result is relative to the reference source.
                     clock.skew = skew.through(base.skew, base.origin.source());
                     resolved.add(clock);
                 }
@@ -152,7 +157,8 @@ final class ClockSkewEstimator {
         }
     }
 
-    private static @Nullable ClockSkew byEvents(CorrelationSkewEstimator estimator, Clock base, Clock target) {
+    private static @Nullable ClockSkew estimateByCrossCorrelation(
+            CorrelationSkewEstimator estimator, Clock base, Clock target) {
         long resolutionMillis = Math.max(base.resolutionMillis, target.resolutionMillis);
         List<long[]> baseEvents = base.events();
         List<long[]> targetEvents = target.events();

@@ -34,7 +34,10 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The commands that compare patterns, sources and projects. Thread-safe. */
+/**
+ * The commands that find time correlations between log patterns, sources or projects, and that merge several sources
+ * into one timeline. Thread-safe.
+ */
 public final class CorrelationCommands {
     private static final int PROJECTS_MAX = 8;
     private static final long HOUR_MILLIS = 3_600_000;
@@ -71,12 +74,12 @@ public final class CorrelationCommands {
                 .toList();
     }
 
-    private boolean isBehind(ExtensionRequest request) {
+    private boolean isIngestLagging(ExtensionRequest request) {
         return projects(request).stream().anyMatch(project -> FilteredLogScan.isIngestLagging(store, project));
     }
 
     /** Each project gets an equal share of the time that is left. Returns whether all records were read. */
-    private boolean read(
+    private boolean scanProjects(
             ExtensionRequest request,
             Duration timeout,
             Consumer<PatternLookup> onProjectStart,
@@ -95,7 +98,7 @@ public final class CorrelationCommands {
         return hasReadAll;
     }
 
-    private ObjectNode find(ExtensionRequest request, Duration timeout, boolean errors) {
+    private ObjectNode find(ExtensionRequest request, Duration timeout, boolean requiresErrorSide) {
         Dimension by = switch (request.text(BY, "pattern")) {
             case "pattern" -> Dimension.PATTERN;
             case "source" -> Dimension.SOURCE;
@@ -110,17 +113,19 @@ public final class CorrelationCommands {
                         request.integer(LAG_MS, defaults.lagMillis()),
                         (int) request.integer(SUPPORT_MIN, defaults.supportMin()),
                         AnomalySensitivity.of(request.text(SENSITIVITY, "medium")),
-                        errors,
+                        requiresErrorSide,
                         request.flag(ACROSS),
                         LogScanExecutor.limit(request)));
-        boolean isBehind = isBehind(request);
+        boolean isIngestLagging = isIngestLagging(request);
         Progress overallDeadline = Progress.within(timeout);
+        // The scan gets three quarters of the timeout, and the comparison the rest.
         boolean hasReadAll =
-                read(request, timeout.multipliedBy(3).dividedBy(4), detector::switchProject, detector::add);
+                scanProjects(request, timeout.multipliedBy(3).dividedBy(4), detector::switchProject, detector::add);
         CorrelationDetector.Result result = detector.result(overallDeadline);
-        return LogScanExecutor.toResponse(result, result.limitsReached(), hasReadAll, isBehind);
+        return LogScanExecutor.toResponse(result, result.limitsReached(), hasReadAll, isIngestLagging);
     }
 
+    /** Estimates the clock skew between the sources, and returns their records on a common timeline. */
     private ObjectNode multiLog(ExtensionRequest request, Duration timeout) {
         String reference = request.text(REFERENCE, "");
         long skewMax = request.integer(SKEW_MAX_MS, HOUR_MILLIS / 6);
@@ -129,26 +134,26 @@ public final class CorrelationCommands {
         boolean appliesSkew = request.flag(APPLY_SKEW);
         Set<String> limitsReached = new TreeSet<>();
         ClockSkewEstimator estimator = new ClockSkewEstimator(request.text(ID_ATTRIBUTE, ""), limitsReached);
-        boolean isBehind = isBehind(request);
-        // The records are read twice, because the buckets depend on the skews.
+        boolean isIngestLagging = isIngestLagging(request);
+        // The records are scanned twice, because the buckets depend on the skews. Each scan gets 40% of the timeout.
         Duration scanTimeout = timeout.multipliedBy(2).dividedBy(5);
         Progress estimationDeadline = Progress.within(timeout.minus(scanTimeout));
-        boolean hasReadAll = read(request, scanTimeout, patterns -> {}, estimator::add);
+        boolean hasReadAll = scanProjects(request, scanTimeout, patterns -> {}, estimator::add);
         List<ClockSkewEstimator.Clock> sourceClocks = estimator.estimate(reference, skewMax, estimationDeadline);
         if (hasReadAll
                 && !reference.isEmpty()
                 && sourceClocks.stream()
-                        .noneMatch(project -> project.origin.source().equals(reference))) {
+                        .noneMatch(sourceClock -> sourceClock.origin.source().equals(reference))) {
             throw ExtensionRequest.invalid("reference must be the id of a source or a file with selected records");
         }
         MultiSourceTimeline timeline = new MultiSourceTimeline(sourceClocks, appliesSkew, buckets, limitsReached);
-        hasReadAll &= read(request, scanTimeout, patterns -> {}, timeline::add);
+        hasReadAll &= scanProjects(request, scanTimeout, patterns -> {}, timeline::add);
         MultiSourceTimeline.Result result = timeline.result(
                 limit,
                 origin -> store.metadata()
                         .find(UploadedFileMetadata.KIND, origin.project(), origin.source())
                         .map(UploadedFileMetadata::name)
                         .orElse(null));
-        return LogScanExecutor.toResponse(result, limitsReached, hasReadAll, isBehind);
+        return LogScanExecutor.toResponse(result, limitsReached, hasReadAll, isIngestLagging);
     }
 }

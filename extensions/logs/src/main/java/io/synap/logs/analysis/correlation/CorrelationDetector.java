@@ -18,8 +18,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds pairs of patterns, sources or projects whose records follow each other in time. Uses at most about 45 MB.
- * Record order does not matter unless a limit is reached. Confined to one thread.
+ * Finds pairs of subjects (log patterns, sources or projects) whose records follow each other in time. Collects each
+ * subject's timestamps, then tests all pairs at several maximum delays (lags). Uses at most about 45 MB. Record order
+ * does not matter unless a limit is reached. Confined to one thread.
  */
 public final class CorrelationDetector {
     /** The grouping key. */
@@ -31,6 +32,7 @@ public final class CorrelationDetector {
 
     /**
      * @param lagMillis the maximum delay between two related records
+     * @param supportMin the minimum number of co-occurrences
      * @param errors whether at least one side of a pair must have errors
      * @param across whether the two sides must come from different projects or sources
      * @param limit the maximum number of pairs
@@ -83,7 +85,10 @@ public final class CorrelationDetector {
 
     private static final long LAG_MILLIS_MIN = 10;
 
-    /** A false pair misleads more than a false anomaly, so it needs twenty times the odds. */
+    /**
+     * Makes the accepted false positive rate 20 times lower than for anomalies, because a false correlation is more
+     * misleading.
+     */
     private static final double EXTRA_LOG_ODDS = Math.log(20);
 
     private record Key(String project, String id) {}
@@ -114,7 +119,10 @@ public final class CorrelationDetector {
     private final Options options;
     private PatternLookup patternLookup;
     private long records;
+
+    /** The allocated slots of all timestamp buffers. */
     private long totalCapacity;
+
     private long startMillis = Long.MAX_VALUE;
     private long endMillis = Long.MIN_VALUE;
 
@@ -156,6 +164,9 @@ public final class CorrelationDetector {
         }
     }
 
+    /**
+     * Returns the record's subject, creating it if necessary, or null if it is ignored, too rare or beyond the limit.
+     */
     private @Nullable SubjectState subjectOf(Found record) {
         Key key = new Key(
                 record.project(),
@@ -199,6 +210,7 @@ public final class CorrelationDetector {
                     + " were compared: errors, and then the most frequent.");
         }
         List<SubjectState> compared = candidates.subList(0, Math.min(candidates.size(), COMPARED_MAX));
+        // The significance threshold is corrected for the number of tests: every ordered pair at every lag.
         PairCorrelationTester tester = new PairCorrelationTester(
                 startMillis,
                 endMillis,
@@ -235,9 +247,14 @@ public final class CorrelationDetector {
                 SubjectState first = candidates.get(i);
                 SubjectState second = candidates.get(j);
                 // Lags below the timestamp resolution cannot be measured.
-                long unit = Math.max(first.resolution.millis(), second.resolution.millis());
-                CorrelationFinding finding = i != j && lagMillis >= unit && matchesOptions(first, second)
-                        ? tester.test(toSubject(first), timelines.get(i), toSubject(second), timelines.get(j), unit)
+                long resolutionMillis = Math.max(first.resolution.millis(), second.resolution.millis());
+                CorrelationFinding finding = i != j && lagMillis >= resolutionMillis && matchesOptions(first, second)
+                        ? tester.test(
+                                toSubject(first),
+                                timelines.get(i),
+                                toSubject(second),
+                                timelines.get(j),
+                                resolutionMillis)
                         : null;
                 if (finding != null) {
                     best.merge(

@@ -25,7 +25,13 @@ final class CorrelationSkewEstimator {
     private static final long WIDTH_MILLIS_MIN = 8;
     private static final long WIDTH_MILLIS_MAX = 32_768;
 
-    /** @param score at least 1 if the peak is statistically significant */
+    /**
+     * A cluster of similar timestamp differences.
+     *
+     * @param count the number of differences in the cluster
+     * @param background the number expected by chance
+     * @param score at least 1 if the peak is statistically significant
+     */
     private record Peak(long offsetMillis, long widthMillis, int count, double background, double score) {}
 
     private static final Peak NO_PEAK =
@@ -46,7 +52,7 @@ final class CorrelationSkewEstimator {
     ClockSkew estimate(long[] base, long[] target, long resolutionMillis) {
         Peak best = NO_PEAK;
         for (long width = Math.max(WIDTH_MILLIS_MIN, 2 * resolutionMillis); width <= WIDTH_MILLIS_MAX; width *= 4) {
-            // A burst counts once.
+            // Use only the first timestamp (onset) of each burst, so that a burst counts once.
             long[] differences = differences(
                     TimestampBuffer.onsets(base, 2 * width),
                     TimestampBuffer.onsets(target, 2 * width),
@@ -104,9 +110,9 @@ final class CorrelationSkewEstimator {
         // gives the background rate.
         for (int from = 0, to = 0, before = 0, after = 0; from < differences.length; from++) {
             long start = differences[from];
-            to = advance(differences, to, start + width);
-            before = advance(differences, before, start - BACKGROUND_WIDTHS * width);
-            after = advance(differences, after, start + (BACKGROUND_WIDTHS + 1) * width);
+            to = firstIndexAtLeast(differences, to, start + width);
+            before = firstIndexAtLeast(differences, before, start - BACKGROUND_WIDTHS * width);
+            after = firstIndexAtLeast(differences, after, start + (BACKGROUND_WIDTHS + 1) * width);
             int count = to - from;
             long middle = differences[from + count / 2];
             double background = (Math.max(from - before, after - to) + 1.0) / BACKGROUND_WIDTHS;
@@ -115,7 +121,8 @@ final class CorrelationSkewEstimator {
                     && count > BACKGROUND_FACTOR_MIN * background
                     && Math.abs(middle) <= skewMillisMax
                     && !isNear) {
-                // Use a two-sample test, because the background rate is also an estimate.
+                // Use a two-sample Poisson test, because the background rate is also an estimate. Each surprise term is
+                // the log-likelihood ratio of a count against the pooled mean.
                 double mean = (count + BACKGROUND_WIDTHS * background) / (BACKGROUND_WIDTHS + 1);
                 double score = (RobustStatistics.surprise(count, mean)
                                 + BACKGROUND_WIDTHS * RobustStatistics.surprise(background, mean))
@@ -126,7 +133,7 @@ final class CorrelationSkewEstimator {
         return best;
     }
 
-    private static int advance(long[] sorted, int from, long value) {
+    private static int firstIndexAtLeast(long[] sorted, int from, long value) {
         int next = from;
         while (next < sorted.length && sorted[next] < value) {
             next++;

@@ -86,7 +86,7 @@ final class MultiSourceTimeline {
         }
     }
 
-    private final Map<Origin, Counts> lanes = new LinkedHashMap<>();
+    private final Map<Origin, Counts> countsBySource = new LinkedHashMap<>();
     private final Map<Key, Entry> candidates = new HashMap<>();
     private final boolean appliesSkew;
     private final long startMillis;
@@ -111,7 +111,7 @@ final class MultiSourceTimeline {
                 .orElse(Math.ceilDiv(widthMin, DAY_MILLIS) * DAY_MILLIS);
         startMillis = Math.floorDiv(first, bucketMillis) * bucketMillis;
         clocks.forEach(clock ->
-                lanes.put(clock.origin, new Counts(clock, (int) ((last - startMillis) / bucketMillis) + 1)));
+                countsBySource.put(clock.origin, new Counts(clock, (int) ((last - startMillis) / bucketMillis) + 1)));
     }
 
     private long skewMillis(Clock clock) {
@@ -119,7 +119,7 @@ final class MultiSourceTimeline {
     }
 
     void add(Found record) {
-        Counts lane = lanes.get(Origin.of(record));
+        Counts lane = countsBySource.get(Origin.of(record));
         // Skip records that arrived after the skew estimation pass.
         if (lane == null
                 || record.entry().continuation()
@@ -152,6 +152,7 @@ final class MultiSourceTimeline {
         if (candidates.size() > CANDIDATES_MAX) {
             limitsReached.add(
                     "There are too many different entries; the counts of those that are shown can be too low.");
+            // Evict the lower-ranked half.
             ranked().subList(CANDIDATES_MAX / 2, candidates.size()).forEach(candidates::remove);
         }
     }
@@ -186,7 +187,7 @@ final class MultiSourceTimeline {
 
     /** @param names gives the name of a file, or null */
     Result result(int entriesMax, Function<Origin, @Nullable String> names) {
-        List<Lane> resultLanes = lanes.values().stream()
+        List<Lane> resultLanes = countsBySource.values().stream()
                 .map(lane -> new Lane(
                         lane.clock.origin.project(),
                         lane.clock.origin.source(),

@@ -31,6 +31,11 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
     /** The fraction of cases that must agree on the order to report a direction. */
     private static final double LEADING_FRACTION_MIN = 0.75;
 
+    /**
+     * Returns a finding if the second subject follows the first significantly often, otherwise null.
+     *
+     * @param resolutionMillis the precision of the timestamps
+     */
     @Nullable
     CorrelationFinding test(
             Subject first,
@@ -40,22 +45,26 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
             long resolutionMillis) {
         if (firstTimes.onsets.length < supportMin
                 || secondTimes.times.length < supportMin
-                || !isPromising(firstTimes, secondTimes)) {
+                || !passesPrefilter(firstTimes, secondTimes)) {
             return null;
         }
+        // Use only the period for which the second subject's timestamps were retained.
         long[] onsets = firstTimes.sampleOnsets(secondTimes.sinceMillis, Integer.MAX_VALUE);
-        long[] followed = followed(onsets, secondTimes);
+        long[] followedOnsets = onsetsFollowedWithinLag(onsets, secondTimes);
         // A range of discrete timestamps includes both ends, so the effective window is one unit wider.
         double resolutionFactor =
                 (double) (secondTimes.lagMillis / resolutionMillis * resolutionMillis + resolutionMillis)
                         / (double) secondTimes.lagMillis;
-        double expectedNearby = resolutionFactor * expected(onsets, secondTimes);
-        long cases = countCases(followed, secondTimes);
+        double expectedNearby = resolutionFactor * expectedByLocalRate(onsets, secondTimes);
+        long cases = countCases(followedOnsets, secondTimes);
+        // Two periodic subjects (timers) are rejected, because they can stay in step without being related.
         if (cases < supportMin
-                || evidence(followed.length, expectedNearby, onsets.length) < logOdds
+                || chernoffExponent(followedOnsets.length, expectedNearby, onsets.length) < logOdds
                 || (firstTimes.isTimer() && secondTimes.isTimer())) {
             return null;
         }
+        // The first chance estimate used the rate around each onset. The other two use the adjacent intervals and the
+        // same time on other days.
         expectedNearby = Math.max(
                 expectedNearby,
                 Arrays.stream(onsets).mapToDouble(secondTimes::chanceBeside).sum());
@@ -64,29 +73,29 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
                 Arrays.stream(onsets)
                         .mapToDouble(onset -> secondTimes.chanceOnOtherDays(onset, startMillis, endMillis))
                         .sum());
-        double score = evidence(followed.length, expected, onsets.length) / logOdds;
-        if (score < 1 || followed.length < LIFT_MIN * expected) {
+        double score = chernoffExponent(followedOnsets.length, expected, onsets.length) / logOdds;
+        if (score < 1 || followedOnsets.length < LIFT_MIN * expected) {
             return null;
         }
-        long lag = Math.round(RobustStatistics.median(Arrays.stream(followed)
+        long lag = Math.round(RobustStatistics.median(Arrays.stream(followedOnsets)
                 .mapToDouble(onset -> (double) secondTimes.millisUntilNext(onset))
                 .toArray()));
-        boolean leads = lag >= resolutionMillis && comesFirst(onsets, followed, secondTimes, expected);
+        boolean leads = lag >= resolutionMillis && comesFirst(onsets, followedOnsets, secondTimes, expected);
         lag = lag < resolutionMillis ? 0 : Math.round((double) lag / (double) resolutionMillis) * resolutionMillis;
         return new CorrelationFinding(
                 first,
                 second,
-                followed.length,
+                followedOnsets.length,
                 onsets.length,
-                RobustStatistics.round((double) followed.length / onsets.length),
+                RobustStatistics.round((double) followedOnsets.length / onsets.length),
                 RobustStatistics.round(expected),
-                RobustStatistics.round(followed.length / expected),
+                RobustStatistics.round(followedOnsets.length / expected),
                 lag,
                 secondTimes.lagMillis,
                 leads ? "first_leads" : "unclear",
                 RobustStatistics.round(score),
-                followed[followed.length - 1],
-                followed.length + " of " + onsets.length
+                followedOnsets[followedOnsets.length - 1],
+                followedOnsets.length + " of " + onsets.length
                         + " episodes of the first were followed by the second within "
                         + AnomalyTextFormat.duration((double) secondTimes.lagMillis) + ", typically after "
                         + (lag == 0 ? "less than " : "")
@@ -96,19 +105,21 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
     }
 
     /** A burst of the second subject after several episodes of the first counts as one case. */
-    private static long countCases(long[] followed, OccurrenceTimeline secondTimes) {
-        return Arrays.stream(followed)
+    private static long countCases(long[] followedOnsets, OccurrenceTimeline secondTimes) {
+        return Arrays.stream(followedOnsets)
                 .map(onset -> onset + secondTimes.millisUntilNext(onset))
                 .distinct()
                 .count();
     }
 
-    private static boolean comesFirst(long[] onsets, long[] followed, OccurrenceTimeline secondTimes, double expected) {
+    /** Whether the second subject's nearest record usually comes after the onset rather than before it. */
+    private static boolean comesFirst(
+            long[] onsets, long[] followedOnsets, OccurrenceTimeline secondTimes, double expected) {
         long earlier = Arrays.stream(onsets)
                 .filter(onset -> secondTimes.millisSinceLast(onset)
                         <= Math.min(secondTimes.lagMillis, secondTimes.millisUntilNext(onset)))
                 .count();
-        long later = Arrays.stream(followed)
+        long later = Arrays.stream(followedOnsets)
                 .filter(onset -> secondTimes.millisUntilNext(onset) < secondTimes.millisSinceLast(onset))
                 .count();
         // Discount the reversed cases that are expected by chance.
@@ -116,7 +127,7 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
     }
 
     /** A cheap prefilter that rules out most pairs on a sample. */
-    private boolean isPromising(OccurrenceTimeline firstTimes, OccurrenceTimeline secondTimes) {
+    private boolean passesPrefilter(OccurrenceTimeline firstTimes, OccurrenceTimeline secondTimes) {
         if (firstTimes.onsets.length > SAMPLE_MAX && secondTimes.onsets.length < firstTimes.onsets.length / 10) {
             // Sample the second subject if it is much rarer, because a sample of the first would miss it.
             return Arrays.stream(secondTimes.sampleOnsets(firstTimes.sinceMillis, SAMPLE_MAX))
@@ -125,21 +136,22 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
                     >= Math.min(supportMin, 3);
         }
         long[] sample = firstTimes.sampleOnsets(secondTimes.sinceMillis, SAMPLE_MAX);
-        int hits = followed(sample, secondTimes).length;
+        int hits = onsetsFollowedWithinLag(sample, secondTimes).length;
         if (hits < Math.min(supportMin, 3)) {
             return false;
         }
         long[] subsample = TimestampBuffer.sample(sample, 0, SAMPLE_MAX / 8);
-        return hits >= PREFILTER_LIFT_MIN * expected(subsample, secondTimes) * sample.length / subsample.length;
+        return hits
+                >= PREFILTER_LIFT_MIN * expectedByLocalRate(subsample, secondTimes) * sample.length / subsample.length;
     }
 
-    private static long[] followed(long[] onsets, OccurrenceTimeline secondTimes) {
+    private static long[] onsetsFollowedWithinLag(long[] onsets, OccurrenceTimeline secondTimes) {
         return Arrays.stream(onsets)
                 .filter(onset -> secondTimes.millisUntilNext(onset) <= secondTimes.lagMillis)
                 .toArray();
     }
 
-    private double expected(long[] onsets, OccurrenceTimeline secondTimes) {
+    private double expectedByLocalRate(long[] onsets, OccurrenceTimeline secondTimes) {
         double sum = 0;
         for (long onset : onsets) {
             sum += secondTimes.chanceAround(onset, startMillis, endMillis);
@@ -148,7 +160,7 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
     }
 
     /** Returns the Chernoff exponent: the probability of this many hits is at most exp(-result). */
-    private static double evidence(int hits, double expected, int trials) {
+    private static double chernoffExponent(int hits, double expected, int trials) {
         return hits <= expected
                 ? 0
                 : RobustStatistics.surprise(hits, expected)

@@ -32,16 +32,16 @@ public final class KnowledgeCommands {
 
     /** Keeps only the entry that was read last, because a list holds all rows before its offset. Confined to one thread. */
     private final class EntryLoader {
-        private Map<KnowledgeEntrySummary, KnowledgeEntry> last = Map.of();
+        private Map<KnowledgeEntrySummary, KnowledgeEntry> lastLoaded = Map.of();
 
         /** Loads an entry, or returns a blank one if it was removed during the listing. */
         KnowledgeEntry load(KnowledgeEntrySummary entrySummary) {
-            KnowledgeEntry entry = last.get(entrySummary);
+            KnowledgeEntry entry = lastLoaded.get(entrySummary);
             if (entry == null) {
                 entry = knowledgeStore
                         .read(entrySummary)
                         .orElseGet(() -> KnowledgeEntry.blank(entrySummary.project, entrySummary.id, 0));
-                last = Map.of(entrySummary, entry);
+                lastLoaded = Map.of(entrySummary, entry);
             }
             return entry;
         }
@@ -135,6 +135,7 @@ public final class KnowledgeCommands {
 
     private ExtensionReply listPublic(ExtensionRequest request) {
         EntryLoader loader = new EntryLoader();
+        // The empty project id owns no entries, so only public entries and their public fields are visible.
         return listPage(
                 PUBLIC_FIELDS,
                 request,

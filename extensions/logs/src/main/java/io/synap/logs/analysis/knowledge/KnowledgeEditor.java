@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Finds the entry of a request, and changes it within a {@link KnowledgeStore#change}. Immutable. */
+/**
+ * Creates, updates, deletes and restores knowledge base entries, and records votes. Methods that write must run inside
+ * {@link KnowledgeStore#change}, which holds the write lock. Immutable.
+ */
 final class KnowledgeEditor {
     private static final int VOTES_MAX = 1000;
 
@@ -168,6 +171,7 @@ final class KnowledgeEditor {
     JsonNode delete(ExtensionRequest request) {
         boolean hard = request.flag(HARD);
         KnowledgeEntry before = getForUpdate(request, hard);
+        // A deletion time of 0 would mean not deleted.
         KnowledgeEntry after = before.deletedAt(Math.max(1, store.nowMillis()));
         if (hard) {
             knowledgeStore.remove(getOwnEntry(request));
@@ -185,14 +189,14 @@ final class KnowledgeEditor {
         if (!request.has(HELPFUL)) {
             throw ExtensionRequest.invalid("helpful is missing");
         }
-        return vote(request, Optional.of(request.flag(HELPFUL)));
+        return setOrRemoveVote(request, Optional.of(request.flag(HELPFUL)));
     }
 
     JsonNode undoVote(ExtensionRequest request) {
-        return vote(request, Optional.empty());
+        return setOrRemoveVote(request, Optional.empty());
     }
 
-    private JsonNode vote(ExtensionRequest request, Optional<Boolean> helpful) {
+    private JsonNode setOrRemoveVote(ExtensionRequest request, Optional<Boolean> helpful) {
         KnowledgeEntry before = getVisibleEntry(request);
         Map<String, Boolean> votes = new HashMap<>(before.votes());
         votes.compute(request.caller().user(), (_, _) -> helpful.orElse(null));

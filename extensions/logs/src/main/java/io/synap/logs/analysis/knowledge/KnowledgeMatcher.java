@@ -103,30 +103,32 @@ final class KnowledgeMatcher {
                 .toList();
         LogMessageTerms entryTerms = new LogMessageTerms(String.join(
                 " ", entry.title(), entry.template(), entry.example(), entry.cause(), String.join(" ", entry.tags())));
-        Reason words = new Reason("words", 0, "");
-        double synonyms = 0;
+        Reason bestWordMatch = new Reason("words", 0, "");
+        double synonymScore = 0;
         for (LogMessageTerms query : queryTerms) {
             LogMessageTerms.Overlap queryCoverage = query.overlapWith(entryTerms);
             for (LogMessageTerms part : parts) {
                 LogMessageTerms.Overlap partCoverage = part.overlapWith(query);
-                // Use the geometric mean of the word overlap in both directions.
-                double literal = TEXT_SCORE_MAX * Math.sqrt(queryCoverage.literal() * partCoverage.literal());
-                if (literal > words.score()) {
-                    words = new Reason("words", literal, String.join(", ", query.sharedWith(entryTerms)));
+                // Use the geometric mean of the word overlap in both directions. literal() counts identical words, and
+                // similar() also synonyms.
+                double exactWordScore = TEXT_SCORE_MAX * Math.sqrt(queryCoverage.literal() * partCoverage.literal());
+                if (exactWordScore > bestWordMatch.score()) {
+                    bestWordMatch =
+                            new Reason("words", exactWordScore, String.join(", ", query.sharedWith(entryTerms)));
                 }
                 if (query.size() >= WORDS_MIN) {
-                    synonyms = Math.max(
-                            synonyms, TEXT_SCORE_MAX * Math.sqrt(queryCoverage.similar() * partCoverage.similar()));
+                    synonymScore = Math.max(
+                            synonymScore, TEXT_SCORE_MAX * Math.sqrt(queryCoverage.similar() * partCoverage.similar()));
                 }
             }
         }
-        reasons.add(words);
+        reasons.add(bestWordMatch);
         // Report the better of the model and synonym scores. The temporary Reason rounds the synonym score like the
         // word score.
-        if (TEXT_SCORE_MAX * similarity > synonyms) {
+        if (TEXT_SCORE_MAX * similarity > synonymScore) {
             reasons.add(new Reason("meaning", TEXT_SCORE_MAX * similarity, "the model finds the texts similar"));
-        } else if (new Reason("", synonyms, "").score() > words.score()) {
-            reasons.add(new Reason("meaning", synonyms, "the texts have words of similar meaning"));
+        } else if (new Reason("", synonymScore, "").score() > bestWordMatch.score()) {
+            reasons.add(new Reason("meaning", synonymScore, "the texts have words of similar meaning"));
         }
         return reasons.stream()
                 .filter(reason -> reason.score() >= relevanceMin)
@@ -141,8 +143,9 @@ final class KnowledgeMatcher {
     }
 
     /**
-     * Whether the text matches the entry's template, or is itself a template that has been generalized since the entry
-     * was written.
+     * Whether the text matches the entry's template, or is itself a template that matches the entry's template or
+     * example. The latter occurs when a pattern has gained wildcards since the entry was written; it must retain at
+     * least half as many words.
      */
     private static boolean sharesTemplate(String text, KnowledgeContent entry) {
         String template = normalizeWhitespace(entry.template());

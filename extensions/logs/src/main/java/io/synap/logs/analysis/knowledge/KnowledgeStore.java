@@ -45,8 +45,13 @@ final class KnowledgeStore {
     private final Map<String, KnowledgeEntrySummary> summaries = new HashMap<>();
 
     private final Map<String, KnowledgeEntrySummary> published = new HashMap<>();
+
+    /** The room's epoch at the last refresh. It changes when the room is recreated. */
     private long epoch;
+
     private long nextOffset;
+
+    /** The number of indexed events. A different room length reveals removals that the index has missed. */
     private long eventCount;
 
     KnowledgeStore(LogProjectStore store) {
@@ -229,9 +234,9 @@ final class KnowledgeStore {
                 clear(room.epoch());
             }
             From from = nextOffset == 0 ? From.first() : From.offset(nextOffset);
-            table.events(from).forEach(this::add);
+            table.events(from).forEach(this::indexEvent);
             nextOffset = Math.max(nextOffset, room.nextOffset());
-            before.forEach((key, entrySummary) -> keepVectors(entrySummary, summaries.get(key)));
+            before.forEach((key, entrySummary) -> copyCachedEmbeddings(entrySummary, summaries.get(key)));
         }
     }
 
@@ -243,7 +248,7 @@ final class KnowledgeStore {
         eventCount = 0;
     }
 
-    private void add(RoomEvent<byte[]> event) {
+    private void indexEvent(RoomEvent<byte[]> event) {
         KnowledgeEntry entry = entryOf(event);
         String key = entry.project() + "/" + entry.id();
         KnowledgeEntrySummary before = summaries.get(key);
@@ -260,7 +265,7 @@ final class KnowledgeStore {
         sizes[sizes.length - 1] = event.value().length;
         KnowledgeEntrySummary entrySummary = new KnowledgeEntrySummary(entry, offsets, sizes);
         if (before != null) {
-            keepVectors(before, entrySummary);
+            copyCachedEmbeddings(before, entrySummary);
         }
         unindex(summaries.put(key, entrySummary));
         if (entrySummary.isPublic && !entrySummary.isDeleted) {
@@ -277,7 +282,7 @@ final class KnowledgeStore {
         }
     }
 
-    private static void keepVectors(KnowledgeEntrySummary before, @Nullable KnowledgeEntrySummary after) {
+    private static void copyCachedEmbeddings(KnowledgeEntrySummary before, @Nullable KnowledgeEntrySummary after) {
         if (after != null && after.version == before.version && after.publicId.equals(before.publicId)) {
             after.builtInVector = before.builtInVector;
             after.modelVector = before.modelVector;

@@ -7,7 +7,6 @@ import io.synap.logs.descriptor.KnowledgeDescriptors;
 import io.synap.logs.mining.pattern.PatternWithExample;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.query.semantic.LexicalEmbeddingEncoder;
-import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.SynapException;
@@ -76,7 +75,10 @@ public final class KnowledgeSuggester implements AutoCloseable {
     private final AtomicBoolean isBackfilling = new AtomicBoolean();
     private volatile boolean isClosed;
 
-    /** @param encoders gives the node's encoder, as {@link SemanticPatternSearch#encoder} does */
+    /**
+     * @param encoders supplies the node's embedding encoder: a model if one is available, otherwise the built-in
+     *     lexical encoder
+     */
     public KnowledgeSuggester(LogProjectStore store, Supplier<Encoder> encoders) {
         this.store = store;
         this.knowledgeStore = new KnowledgeStore(store);
@@ -129,16 +131,17 @@ public final class KnowledgeSuggester implements AutoCloseable {
         boolean hasModel = !(encoder instanceof LexicalEmbeddingEncoder);
         summaries.stream()
                 .filter(entrySummary -> entrySummary.builtInVector == null)
-                .forEach(entrySummary -> entrySummary.builtInVector = vector(LEXICAL_ENCODER, entrySummary));
+                .forEach(entrySummary -> entrySummary.builtInVector = embed(LEXICAL_ENCODER, entrySummary));
         long missing = hasModel ? ensureEmbeddings(encoder, summaries) : 0;
         List<byte[]> lexicalVectors =
                 matcher.embeddingTexts().stream().map(LEXICAL_ENCODER::encode).toList();
         List<byte[]> modelVectors = hasModel
                 ? matcher.embeddingTexts().stream().map(encoder::encode).toList()
                 : List.of();
-        ToDoubleFunction<KnowledgeEntrySummary> byModel =
+        ToDoubleFunction<KnowledgeEntrySummary> modelSimilarity =
                 entrySummary -> similarity(encoder, modelVectors, entrySummary.modelVector);
-        // Public entries of other projects cannot displace the project's own from the candidates.
+        // Select candidates by pattern id, lexical embedding and model embedding. Do so separately for own (true) and
+        // foreign (false) entries, so that public entries cannot displace the project's own.
         List<Suggestion> suggestions = Stream.of(true, false)
                 .map(own -> summaries.stream()
                         .filter(entrySummary -> entrySummary.project.equals(project) == own)
@@ -154,11 +157,12 @@ public final class KnowledgeSuggester implements AutoCloseable {
                                 group,
                                 entrySummary ->
                                         similarity(LEXICAL_ENCODER, lexicalVectors, entrySummary.builtInVector)),
-                        topCandidates(group, byModel)))
+                        topCandidates(group, modelSimilarity)))
                 .flatMap(List::stream)
                 .distinct()
                 .flatMap(entrySummary ->
-                        scoreEntry(project, matcher, entrySummary, byModel.applyAsDouble(entrySummary)).stream())
+                        scoreEntry(project, matcher, entrySummary, modelSimilarity.applyAsDouble(entrySummary))
+                                .stream())
                 .sorted(Comparator.comparingDouble(Suggestion::score)
                         .thenComparing(Suggestion::own)
                         .reversed()
@@ -250,7 +254,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
         return Math.round(value * 1000) / 1000.0;
     }
 
-    private byte @Nullable [] vector(Encoder encoder, KnowledgeEntrySummary entrySummary) {
+    private byte @Nullable [] embed(Encoder encoder, KnowledgeEntrySummary entrySummary) {
         return knowledgeStore
                 .read(entrySummary)
                 .map(entry -> encoder.encode(KnowledgeMatcher.embeddingText(entry.content())))
@@ -276,7 +280,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
         summaries.stream()
                 .filter(entrySummary -> entrySummary.modelVector == null)
                 .takeWhile(_ -> !isClosed && System.nanoTime() - start < nanosMax)
-                .forEach(entrySummary -> entrySummary.modelVector = vector(model, entrySummary));
+                .forEach(entrySummary -> entrySummary.modelVector = embed(model, entrySummary));
     }
 
     private void backfill(Encoder model, List<KnowledgeEntrySummary> summaries) {

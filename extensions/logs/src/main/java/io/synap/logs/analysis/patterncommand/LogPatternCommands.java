@@ -43,7 +43,7 @@ public final class LogPatternCommands {
     private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(3);
 
     private static final int NAME_CHARS_MAX = 200;
-    private static final int VARIABLE_MAX = 60;
+    private static final int VARIABLE_INDEX_MAX = 60;
 
     private static final ListQuerySchema<Classified> FIELDS = ListQuerySchema.<Classified>of(
                     "id", pattern -> pattern.summary().id())
@@ -185,8 +185,9 @@ public final class LogPatternCommands {
                         .toList()));
     }
 
+    /** Splits a pattern by the values of its n-th wildcard. Without the variable argument, undoes a merge instead. */
     private ExtensionReply split(ExtensionRequest request) {
-        int variable = (int) request.integer(VARIABLE, 0, VARIABLE.min(), VARIABLE_MAX);
+        int variable = (int) request.integer(VARIABLE, 0, VARIABLE.min(), VARIABLE_INDEX_MAX);
         return edit(
                 request, variable == 0 ? PatternEdit.undoMerge(id(request)) : PatternEdit.split(id(request), variable));
     }
@@ -206,6 +207,10 @@ public final class LogPatternCommands {
         return ExtensionReply.of(202, Map.of("applied", false));
     }
 
+    /**
+     * Makes the worker derive the patterns again from the stored records. The checkpoint's remineOffset is negative
+     * once it has finished.
+     */
     private ExtensionReply remine(ExtensionRequest request) {
         LogProjectRooms rooms = rooms(request);
         boolean applied = rooms.sendControlMessage(MiningControlMessage.REMINE, new byte[0], APPLY_TIMEOUT)

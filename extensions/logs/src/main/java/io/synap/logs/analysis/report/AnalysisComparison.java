@@ -30,11 +30,12 @@ record AnalysisComparison(
         boolean partial) {
     private static final int LISTED_MAX = 100;
     private static final double SHARE_FACTOR_MIN = 2;
+
     /** The z-score threshold for a significant change (p = 0.001). */
-    private static final double DEVIATIONS_MIN = 3.3;
+    private static final double Z_SCORE_MIN = 3.3;
 
     private static final double DURATION_FACTOR_MIN = 1.25;
-    private static final int DURATIONS_MIN = 20;
+    private static final int DURATION_SAMPLES_MIN = 20;
 
     record Counts(long before, long after) {}
 
@@ -56,14 +57,20 @@ record AnalysisComparison(
             AnalysisComparisonInput.Timing timing,
             double factor) {}
 
-    /** Compares two analyses, matching patterns by current id or else by template. */
+    /**
+     * Compares two analyses, matching patterns by current id or else by template. An analysis stores only its most
+     * frequent patterns, and {@code unlistedMax} bounds the count of any other. A pattern counts as appeared or
+     * vanished only above that bound.
+     *
+     * @param currentId maps a possibly outdated pattern id to the current one
+     */
     static AnalysisComparison of(
             String id,
             AnalysisComparisonInput after,
             String earlier,
             AnalysisComparisonInput before,
             UnaryOperator<String> currentId) {
-        Map<String, AnalysisComparisonInput.Item> later = byKey(after, currentId);
+        Map<String, AnalysisComparisonInput.Item> laterPatterns = byKey(after, currentId);
         Map<String, String> idByTemplate = new HashMap<>();
         after.patterns().forEach(entry -> idByTemplate.putIfAbsent(entry.template(), currentId.apply(entry.id())));
         Map<String, String> keys = new HashMap<>();
@@ -71,17 +78,17 @@ record AnalysisComparison(
             String resolvedId = currentId.apply(entry.id());
             keys.put(
                     entry.id(),
-                    later.containsKey(resolvedId)
+                    laterPatterns.containsKey(resolvedId)
                             ? resolvedId
                             : idByTemplate.getOrDefault(entry.template(), resolvedId));
         }
         UnaryOperator<String> earlierKey = patternId -> keys.getOrDefault(patternId, patternId);
-        Map<String, AnalysisComparisonInput.Item> former = byKey(before, earlierKey);
+        Map<String, AnalysisComparisonInput.Item> earlierPatterns = byKey(before, earlierKey);
         List<PatternChange> appeared = new ArrayList<>();
         List<PatternChange> vanished = new ArrayList<>();
         List<PatternChange> changed = new ArrayList<>();
-        later.forEach((key, item) -> {
-            AnalysisComparisonInput.Item old = former.get(key);
+        laterPatterns.forEach((key, item) -> {
+            AnalysisComparisonInput.Item old = earlierPatterns.get(key);
             if (old == null && item.count() > before.unlistedMax()) {
                 appeared.add(new PatternChange(key, item.template(), item.category(), 0, item.count(), null));
             } else if (old != null) {
@@ -89,12 +96,12 @@ record AnalysisComparison(
                         .ifPresent(changed::add);
             }
         });
-        former.forEach((key, old) -> {
-            if (!later.containsKey(key) && old.count() > after.unlistedMax()) {
+        earlierPatterns.forEach((key, old) -> {
+            if (!laterPatterns.containsKey(key) && old.count() > after.unlistedMax()) {
                 vanished.add(new PatternChange(key, old.template(), old.category(), old.count(), 0, null));
             }
         });
-        List<DurationChange> durations = durations(before, earlierKey, after, currentId, later);
+        List<DurationChange> durations = durations(before, earlierKey, after, currentId, laterPatterns);
         boolean isTruncated =
                 Stream.of(appeared, vanished, changed, durations).anyMatch(list -> list.size() > LISTED_MAX);
         return new AnalysisComparison(
@@ -133,7 +140,7 @@ record AnalysisComparison(
         double after = item.count() / records;
         double pooled = (old.count() + item.count()) / (oldRecords + records);
         double deviation = Math.sqrt(pooled * (1 - pooled) * (1 / oldRecords + 1 / records));
-        if (foldChange(after / before) < SHARE_FACTOR_MIN || Math.abs(after - before) < DEVIATIONS_MIN * deviation) {
+        if (foldChange(after / before) < SHARE_FACTOR_MIN || Math.abs(after - before) < Z_SCORE_MIN * deviation) {
             return Optional.empty();
         }
         return Optional.of(new PatternChange(
@@ -172,17 +179,17 @@ record AnalysisComparison(
             UnaryOperator<String> earlierKey,
             AnalysisComparisonInput after,
             UnaryOperator<String> currentId,
-            Map<String, AnalysisComparisonInput.Item> later) {
-        Map<List<String>, AnalysisComparisonInput.Timing> former = new HashMap<>();
+            Map<String, AnalysisComparisonInput.Item> laterPatterns) {
+        Map<List<String>, AnalysisComparisonInput.Timing> earlierTimings = new HashMap<>();
         before.durations()
-                .forEach(
-                        entry -> former.putIfAbsent(List.of(earlierKey.apply(entry.patternId()), entry.name()), entry));
+                .forEach(entry ->
+                        earlierTimings.putIfAbsent(List.of(earlierKey.apply(entry.patternId()), entry.name()), entry));
         List<DurationChange> changes = new ArrayList<>();
         for (AnalysisComparisonInput.Timing timing : after.durations()) {
             String key = currentId.apply(timing.patternId());
-            AnalysisComparisonInput.Timing old = former.get(List.of(key, timing.name()));
-            AnalysisComparisonInput.Item pattern = later.get(key);
-            if (old == null || pattern == null || Math.min(old.count(), timing.count()) < DURATIONS_MIN) {
+            AnalysisComparisonInput.Timing old = earlierTimings.get(List.of(key, timing.name()));
+            AnalysisComparisonInput.Item pattern = laterPatterns.get(key);
+            if (old == null || pattern == null || Math.min(old.count(), timing.count()) < DURATION_SAMPLES_MIN) {
                 continue;
             }
             double medianFactor = factor(old.p50Ms(), timing.p50Ms());
@@ -197,6 +204,7 @@ record AnalysisComparison(
         return changes;
     }
 
+    /** Returns the ratio of two durations, replacing 0 with a small positive value. */
     private static double factor(double before, double after) {
         return (after == 0 ? BottleneckDetector.ZERO_MILLIS : after)
                 / (before == 0 ? BottleneckDetector.ZERO_MILLIS : before);

@@ -26,7 +26,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Accumulates all parts of a result from records. Confined to one thread. */
+/**
+ * Builds an analysis report by feeding each log record to a counter and to the bottleneck, anomaly and correlation
+ * detectors. Errors are classified per variant: the records of a pattern that share a level and exception. Confined to
+ * one thread.
+ */
 final class AnalysisReportBuilder {
     /** The limit for each of three selections: the most frequent, error and critical patterns. */
     private static final int TOP_PATTERNS = 25;
@@ -36,7 +40,9 @@ final class AnalysisReportBuilder {
 
     private final PatternLookup patternLookup;
     private final PatternClassifier classifier;
-    /** The ids under which corrections are stored, keyed by the pattern's current id. */
+    /**
+     * The ids under which users' classification overrides (corrections) are stored, keyed by the pattern's current id.
+     */
     private final Map<String, List<String>> correctedIds;
 
     private final List<String> warnings = new ArrayList<>();
@@ -78,7 +84,12 @@ final class AnalysisReportBuilder {
         return counter.lines;
     }
 
-    /** @param partial why not all records were added; null if they were */
+    /**
+     * Runs the detectors and builds the report.
+     *
+     * @param completion the fraction of the input that was read
+     * @param partial why not all records were added; null if they were
+     */
     LogAnalysisAttempt.Result result(double completion, @Nullable String partial) {
         List<LogRecordCounter.PatternCounts> patterns = counter.patterns(patternLookup);
         BottleneckDetector.Result durations = bottlenecks.result(Integer.MAX_VALUE);
@@ -131,7 +142,7 @@ final class AnalysisReportBuilder {
         return classify(pattern, pattern.dominantVariant());
     }
 
-    private long problems(LogRecordCounter.PatternCounts pattern) {
+    private long countErrorRecords(LogRecordCounter.PatternCounts pattern) {
         return pattern.variants.values().stream()
                 .filter(variant -> classify(pattern, variant).reportsError())
                 .mapToLong(variant -> variant.count)
@@ -169,7 +180,7 @@ final class AnalysisReportBuilder {
                 .toList();
         List<LogRecordCounter.PatternCounts> errors = visible.stream()
                 .filter(pattern -> classify(pattern).reportsError())
-                .sorted(Comparator.comparingLong(pattern -> -problems(pattern)))
+                .sorted(Comparator.comparingLong(pattern -> -countErrorRecords(pattern)))
                 .toList();
         Stream<LogRecordCounter.PatternCounts> critical =
                 errors.stream().filter(pattern -> classify(pattern).severity() == LogErrorSeverity.CRITICAL);
@@ -188,15 +199,16 @@ final class AnalysisReportBuilder {
                         classify(pattern).severity(),
                         classify(pattern).confidence(),
                         classify(pattern).evidence(),
-                        problems(pattern)))
+                        countErrorRecords(pattern)))
                 .toList();
     }
 
+    /** Returns the pattern counts and durations that are stored for comparing this analysis with another. */
     private AnalysisComparisonInput comparisonInput(
             AnalysisReport.Summary summary,
             List<LogRecordCounter.PatternCounts> patterns,
             BottleneckDetector.Result durations) {
-        long unlisted = patterns.size() > AnalysisComparisonInput.PATTERNS_MAX
+        long largestOmittedCount = patterns.size() > AnalysisComparisonInput.PATTERNS_MAX
                 ? patterns.get(AnalysisComparisonInput.PATTERNS_MAX).count
                 : 0;
         return new AnalysisComparisonInput(
@@ -210,7 +222,7 @@ final class AnalysisReportBuilder {
                                 item.count,
                                 classify(item).category().text()))
                         .toList(),
-                Math.max(unlisted, counter.uncounted),
+                Math.max(largestOmittedCount, counter.uncounted),
                 summary.classes(),
                 durations.bottlenecks().stream()
                         .map(item -> new AnalysisComparisonInput.Timing(

@@ -17,8 +17,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * One attempt to run an analysis. A single record scan feeds all parts of the report. Confined to one thread, which may
- * block.
+ * One attempt to run an analysis. Its scope is the project's records, one uploaded file, or an arbitrary room (stream);
+ * the scope's unused file and room names are empty. A single record scan feeds all parts of the report. Confined to one
+ * thread, which may block.
  */
 final class LogAnalysisAttempt {
     /** The scan stops after this time and yields a partial result. */
@@ -69,6 +70,7 @@ final class LogAnalysisAttempt {
             return isProcessed ? OptionalLong.empty() : OptionalLong.of(committed);
         }
         UploadedFileMetadata file = scope.storedFile(store, rooms.project());
+        // An end time of 0 means that the upload is still running.
         if (file.endedMillis() == 0) {
             return OptionalLong.of(processedLines());
         }
@@ -113,6 +115,7 @@ final class LogAnalysisAttempt {
                     zone,
                     ProjectLogFormats.of(store.metadata(), rooms.project()).compiled());
             FilteredLogScan.Progress miningDeadline = FilteredLogScan.Progress.within(SCAN_TIMEOUT.dividedBy(2));
+            // A room has no stored patterns, so a first pass mines them. Each pass reports half of the progress.
             miner.mine(share -> progress.shouldContinue(share / 2) && miningDeadline.shouldContinue(share));
             reportBuilder = new AnalysisReportBuilder(store, rooms.project(), new PatternLookup(Map.of(), Map.of()));
             hasReadAll = miner.forEach(
@@ -121,6 +124,7 @@ final class LogAnalysisAttempt {
                             && progress.shouldContinue((1 + share) / 2)
                             && deadline.shouldContinue(share));
         }
+        // This call only checks for cancellation.
         if (!progress.shouldContinue(0)) {
             return Optional.empty();
         }
@@ -134,6 +138,7 @@ final class LogAnalysisAttempt {
         return Optional.of(files.result(reportBuilder));
     }
 
+    /** Remembers the fraction read. Always returns true, so that it can be chained into a progress callback. */
     private boolean recordProgress(double share) {
         shareRead = share;
         return true;

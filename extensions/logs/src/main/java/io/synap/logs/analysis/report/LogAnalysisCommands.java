@@ -39,8 +39,9 @@ import org.jspecify.annotations.Nullable;
 /** Starts, lists, shows, compares and deletes analyses. Thread-safe. */
 public final class LogAnalysisCommands {
     private static final int NAME_CHARS_MAX = 200;
+
     /** The first page of a list is served from this many recent events, if they fill it. */
-    private static final int LATEST_MAX = 2000;
+    private static final int RECENT_EVENTS_MAX = 2000;
 
     private static final Duration RESULT_TIMEOUT = Duration.ofSeconds(20);
     /** Limits requests that wait for a result, because each blocks a thread shared with ingestion. */
@@ -59,7 +60,7 @@ public final class LogAnalysisCommands {
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        handlers.add(LogAnalysisDescriptors.START_ANALYSIS, this::accept);
+        handlers.add(LogAnalysisDescriptors.START_ANALYSIS, this::submit);
         handlers.add(LogAnalysisDescriptors.LIST_ANALYSES, this::list);
         handlers.add(
                 LogAnalysisDescriptors.GET_ANALYSIS, request -> ExtensionReply.of(jsonWithResult(find(id(request)))));
@@ -123,7 +124,11 @@ public final class LogAnalysisCommands {
                                 new LogAnalysisStore(store, analysis.project()).report(outcome, ObjectNode.class));
     }
 
-    private ExtensionReply accept(ExtensionRequest request) {
+    /**
+     * Queues an analysis, or returns a completed one with the same fingerprint (a cache key for its scope and records).
+     * Optionally waits for the result.
+     */
+    private ExtensionReply submit(ExtensionRequest request) {
         // Require read permission, because the reply can contain the result.
         request.caller().require(Permission.READ, request.project());
         LogProjectRooms rooms = store.rooms(request.project());
@@ -131,8 +136,8 @@ public final class LogAnalysisCommands {
         boolean waits = request.flag(LogAnalysisDescriptors.WAIT);
         LogAnalysisScope scope = LogAnalysisScope.of(request, store);
         RoomInfo backlog = rooms.backlog();
-        // With an empty backlog, use the checkpoint's offset. No further checkpoint would be written, so the analysis
-        // could not wait for a later one.
+        // The analysis waits until ingestion has processed the input up to this offset. With an empty backlog, use the
+        // checkpoint's offset, because no later checkpoint would be written.
         long inputEnd = backlog.length() == 0 ? rooms.checkpoint().inputOffset() : backlog.nextOffset();
         String fingerprint = scope.fingerprint(store, rooms, inputEnd);
         LogAnalysisStore analysisStore = new LogAnalysisStore(store, rooms.project());
@@ -155,6 +160,7 @@ public final class LogAnalysisCommands {
             }
             analysis = analysisStore.find(job.id()).orElse(analysis);
         }
+        // Status 0 selects the route's default HTTP status.
         return ExtensionReply.of(
                 analysis.hasEnded() ? 200 : 0, jsonWithResult(analysis).put("cached", false));
     }
@@ -164,7 +170,7 @@ public final class LogAnalysisCommands {
         LogAnalysisStore.Usage usage = analysisStore.usage();
         boolean isFirstPage = !request.has(CURSOR) && !request.has(ORDER_BY) && !request.has(ORDER);
         JsonNode page = null;
-        if (isFirstPage && !request.flag(COUNT) && usage.count() > LATEST_MAX) {
+        if (isFirstPage && !request.flag(COUNT) && usage.count() > RECENT_EVENTS_MAX) {
             page = latestPage(request, analysisStore);
         }
         page = page == null ? page(request, analysisStore.scanFrom(0)) : page;
@@ -183,7 +189,7 @@ public final class LogAnalysisCommands {
      * that range.
      */
     private @Nullable JsonNode latestPage(ExtensionRequest request, LogAnalysisStore analysisStore) {
-        long from = Math.max(0, analysisStore.endOffset() - LATEST_MAX);
+        long from = Math.max(0, analysisStore.endOffset() - RECENT_EVENTS_MAX);
         JsonNode page = page(request, analysisStore.scanFrom(from));
         if (!page.path("metadata").hasNonNull("cursor")
                 || page.path("data")
@@ -202,6 +208,9 @@ public final class LogAnalysisCommands {
         return AnalysisMetadata.FIELDS.query(request, rows, this::row).json();
     }
 
+    /**
+     * Cancels an unfinished analysis, or soft-deletes a finished one. With {@code hard}, also removes it permanently.
+     */
     private ExtensionReply delete(ExtensionRequest request) {
         boolean hard = request.flag(HARD);
         boolean cancelsOnly = request.flag(CANCEL_ONLY);

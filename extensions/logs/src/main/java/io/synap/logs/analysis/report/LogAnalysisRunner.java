@@ -50,7 +50,7 @@ final class LogAnalysisRunner implements AutoCloseable {
     private final LogProjectStore store;
     private final CompletionNotifier notifier;
     private final LogScanExecutor scanExecutor;
-    private final CompactedTable queue;
+    private final CompactedTable recoveryMarkers;
     private final ScheduledThreadPoolExecutor mainExecutor = newExecutor("synap-logs-analysis");
     private final ScheduledThreadPoolExecutor largeExecutor = newExecutor("synap-logs-large-analysis");
 
@@ -65,7 +65,7 @@ final class LogAnalysisRunner implements AutoCloseable {
         this.scanExecutor = scanExecutor;
         this.notifier = notifier;
         this.store = store;
-        queue = new CompactedTable(store.client(), QUEUE);
+        recoveryMarkers = new CompactedTable(store.client(), QUEUE);
         mainExecutor.execute(this::recover);
     }
 
@@ -79,7 +79,7 @@ final class LogAnalysisRunner implements AutoCloseable {
 
     private void recover() {
         try {
-            queue.scan().forEach(marker -> {
+            recoveryMarkers.scan().forEach(marker -> {
                 CompletionNotifier.Recipient recipient = marker.data()
                         .filter(data -> data.length > 0)
                         .map(data -> SnakeCaseJson.read(data, CompletionNotifier.Recipient.class))
@@ -100,8 +100,9 @@ final class LogAnalysisRunner implements AutoCloseable {
 
     /** Stores and enqueues an analysis, blocking until it is durable. @throws SynapException TOO_MANY_REQUESTS */
     RunningLogAnalysis accept(AnalysisMetadata analysis, CompletionNotifier.Recipient recipient) {
+        // The marker offset is -1 until the recovery marker is written.
         RunningLogAnalysis job = new RunningLogAnalysis(AnalysisId.parse(analysis.id()), recipient, store.client(), -1);
-        queue.create();
+        recoveryMarkers.create();
         new RoomHandle(store.client(), AnalysisStatusEvent.ROOM).getOrCreate(AnalysisStatusEvent.ROOM_SETTINGS);
         reserve(job);
         try {
@@ -183,11 +184,12 @@ final class LogAnalysisRunner implements AutoCloseable {
         }
     }
 
+    /** Tries the job once, requeues it if it has not ended, and schedules the project's next job. */
     private void runJob(RunningLogAnalysis job) {
         String project = job.id().project();
         long pauseMillis = RETRY_DELAY_MILLIS;
         try {
-            attempt(job);
+            runAndRecordOutcome(job);
             pauseMillis = job.hasEnded() ? 0 : INPUT_POLL_MILLIS;
         } catch (RuntimeException e) {
             if (!mainExecutor.isShutdown()) {
@@ -204,12 +206,12 @@ final class LogAnalysisRunner implements AutoCloseable {
         }
     }
 
-    private void attempt(RunningLogAnalysis job) {
+    private void runAndRecordOutcome(RunningLogAnalysis job) {
         LogAnalysisStore analysisStore = new LogAnalysisStore(store, job.id().project());
         Optional<AnalysisMetadata> analysis = analysisStore.find(job.id());
         try {
             if (analysis.isPresent() && !analysis.get().hasEnded()) {
-                analysis = run(job, analysisStore, analysis.get());
+                analysis = runIfReady(job, analysisStore, analysis.get());
             }
         } catch (RuntimeException | OutOfMemoryError e) {
             if (mainExecutor.isShutdown()) {
@@ -225,13 +227,14 @@ final class LogAnalysisRunner implements AutoCloseable {
     }
 
     /** Runs the analysis if it is ready, and returns its stored metadata afterwards. */
-    private Optional<AnalysisMetadata> run(
+    private Optional<AnalysisMetadata> runIfReady(
             RunningLogAnalysis job, LogAnalysisStore analysisStore, AnalysisMetadata analysis) {
         if (analysis.state().attempts() >= ATTEMPTS_MAX) {
             throw new SynapException(ErrorCode.INTERNAL, "it was interrupted " + ATTEMPTS_MAX + " times");
         }
         LogAnalysisAttempt analysisAttempt = new LogAnalysisAttempt(store, analysis);
         OptionalLong inputProgress = analysisAttempt.pendingInputProgress();
+        // Some of the input is not ingested yet. The job is polled again later.
         if (inputProgress.isPresent() && job.shouldKeepWaiting(inputProgress.getAsLong())) {
             return Optional.of(analysis);
         }

@@ -31,8 +31,10 @@ import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 
 /**
- * Stores a project's analyses and their results in two compacted rooms, created with the first analysis. Nothing is
- * cached on the heap. Methods block. Thread-safe.
+ * Stores a project's analyses and their results in two compacted rooms (streams), created with the first analysis. An
+ * analysis id contains the room's end offset at submission, where lookups start scanning. A result is two consecutive
+ * compressed events: the report, then the data for comparisons. Nothing is cached on the heap. Methods block.
+ * Thread-safe.
  */
 final class LogAnalysisStore {
     private static final String EXACT_KIND = "exact_kind";
@@ -104,10 +106,10 @@ final class LogAnalysisStore {
     }
 
     Optional<AnalysisMetadata> find(AnalysisId id) {
-        return event(id).map(LogAnalysisStore::read);
+        return findEvent(id).map(LogAnalysisStore::read);
     }
 
-    private Optional<RoomEvent<byte[]>> event(AnalysisId id) {
+    private Optional<RoomEvent<byte[]>> findEvent(AnalysisId id) {
         for (long from = id.offset(); ; ) {
             long end = endOffset();
             if (from >= end) {
@@ -200,7 +202,7 @@ final class LogAnalysisStore {
     /** Removes an ended analysis. Its results are removed first, so that a retry can finish a partial removal. */
     void remove(AnalysisId id) {
         synchronized (lock(id)) {
-            event(id).ifPresent(event -> {
+            findEvent(id).ifPresent(event -> {
                 AnalysisMetadata.Outcome outcome = read(event).state().outcome();
                 if (outcome != null) {
                     results.removeIfPresent(outcome.offset());
@@ -217,8 +219,8 @@ final class LogAnalysisStore {
 
     /** Stores the result within a {@link #change}, replacing any result of an interrupted attempt. */
     AnalysisMetadata.Outcome putResult(String id, String fingerprint, LogAnalysisAttempt.Result result) {
-        byte[] report = deflated(storedForm(result.report()));
-        byte[] comparisonInput = deflated(result.comparisonInput());
+        byte[] report = compress(storedForm(result.report()));
+        byte[] comparisonInput = compress(result.comparisonInput());
         long offset = results.publishAll(List.of(
                         NewEvent.of(report).key(id),
                         NewEvent.of(comparisonInput).key(id + "/inventory")))
@@ -253,7 +255,7 @@ final class LogAnalysisStore {
     }
 
     <T> T report(AnalysisMetadata.Outcome outcome, Class<T> type) {
-        ObjectNode json = inflated(outcome.offset(), ObjectNode.class);
+        ObjectNode json = readCompressed(outcome.offset(), ObjectNode.class);
         for (JsonNode node : json.path("anomalies")) {
             if (node instanceof ObjectNode finding && finding.has(EXACT_KIND)) {
                 finding.set("kind", finding.remove(EXACT_KIND));
@@ -264,10 +266,10 @@ final class LogAnalysisStore {
     }
 
     AnalysisComparisonInput comparisonInput(AnalysisMetadata.Outcome outcome) {
-        return inflated(outcome.offset() + 1, AnalysisComparisonInput.class);
+        return readCompressed(outcome.offset() + 1, AnalysisComparisonInput.class);
     }
 
-    private static byte[] deflated(Object value) {
+    private static byte[] compress(Object value) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (OutputStream out = new DeflaterOutputStream(bytes)) {
             out.write(SnakeCaseJson.write(value));
@@ -277,7 +279,7 @@ final class LogAnalysisStore {
         return bytes.toByteArray();
     }
 
-    private <T> T inflated(long offset, Class<T> type) {
+    private <T> T readCompressed(long offset, Class<T> type) {
         byte[] stored = results.get(offset).value();
         try (InputStream in = new InflaterInputStream(new ByteArrayInputStream(stored))) {
             return SnakeCaseJson.read(in.readAllBytes(), type);

@@ -93,13 +93,19 @@ final class LogRecordCounter {
     private final Map<String, PatternCounts> patterns = new HashMap<>();
     private final Map<LogEntryLevel, Long> levels = new EnumMap<>(LogEntryLevel.class);
     private final TimeBucketSums timeBuckets = new TimeBucketSums();
+
+    /** The number of records whose log format was recognized. */
     private long parsed;
+
+    /** The number of records that were assigned a pattern (message template). */
     private long mined;
+
     private int exceptionVariants;
 
     void add(Found record) {
         ParsedLogEntry entry = record.entry();
         lines += entry.lines();
+        // A continuation holds further lines of an entry that is already counted.
         if (entry.continuation()) {
             return;
         }

@@ -46,7 +46,7 @@ public final class DurationExtractor {
      */
     private record Value(double number, double millis, int end) {}
 
-    private final Map<String, Name> names = new HashMap<>();
+    private final Map<String, Name> parsedNameCache = new HashMap<>();
 
     private static Map<String, Double> units() {
         Map<String, Double> units = new HashMap<>();
@@ -75,7 +75,7 @@ public final class DurationExtractor {
                     && key.length() <= WORD_CHARS_MAX) {
                 Value value = parseValue(text, 0);
                 if (value != null && value.end() == text.length()) {
-                    add(key, parseName(key), value, durations);
+                    addIfElapsedTime(key, parseName(key), value, durations);
                 }
             }
         });
@@ -94,22 +94,22 @@ public final class DurationExtractor {
             while (wordEnd > 0 && index - wordEnd < 4 && " \":=".indexOf(text.charAt(wordEnd - 1)) >= 0) {
                 wordEnd--;
             }
-            boolean isKey = text.indexOf('=', wordEnd, index) >= 0 || text.indexOf(':', wordEnd, index) >= 0;
-            if (isKey || !Double.isNaN(value.millis())) {
+            boolean isKeyValuePair = text.indexOf('=', wordEnd, index) >= 0 || text.indexOf(':', wordEnd, index) >= 0;
+            if (isKeyValuePair || !Double.isNaN(value.millis())) {
                 String word = wordBefore(text, wordEnd);
                 // In a phrase such as "timeout of 5s", the name is the word before "of".
                 Name name = parseName(word.equals("of") && wordEnd > 3 ? wordBefore(text, wordEnd - 3) : word);
-                if (isKey && !word.isEmpty() && (name.unitMillis() > 0 || !Double.isNaN(value.millis()))) {
-                    add(word, name, value, durations);
+                if (isKeyValuePair && !word.isEmpty() && (name.unitMillis() > 0 || !Double.isNaN(value.millis()))) {
+                    addIfElapsedTime(word, name, value, durations);
                 } else if (!Double.isNaN(value.millis())) {
-                    add(++unnamed == 1 ? "message" : "message " + unnamed, name, value, durations);
+                    addIfElapsedTime(++unnamed == 1 ? "message" : "message " + unnamed, name, value, durations);
                 }
             }
             index = value.end() - 1;
         }
     }
 
-    private static void add(String key, Name name, Value value, Map<String, Double> durations) {
+    private static void addIfElapsedTime(String key, Name name, Value value, Map<String, Double> durations) {
         double millis = Double.isNaN(value.millis()) && name.unitMillis() > 0
                 ? value.number() * name.unitMillis()
                 : value.millis();
@@ -133,10 +133,10 @@ public final class DurationExtractor {
     }
 
     private Name parseName(String key) {
-        if (names.size() == NAMES_MAX) {
-            names.clear();
+        if (parsedNameCache.size() == NAMES_MAX) {
+            parsedNameCache.clear();
         }
-        return names.computeIfAbsent(key, _ -> {
+        return parsedNameCache.computeIfAbsent(key, _ -> {
             String words = WORD_START.matcher(key).replaceAll("_").toLowerCase(Locale.ROOT);
             String last = words.substring(words.lastIndexOf('_') + 1);
             // The suffixes "min" and "h" are rarely time units, as in size_min and box_h.
@@ -170,6 +170,7 @@ public final class DurationExtractor {
             }
             boolean hasMoreParts = isDigit(text, end) && unitStart == numberEnd;
             double unitMillis = unitMillis(text.substring(unitStart, end), parts > 0 || hasMoreParts);
+            // Without a valid unit, only a plain number is accepted. Its field name may still imply a unit.
             if (unitMillis == 0 || !(hasMoreParts || endsValue(text, end))) {
                 return parts == 0 && endsValue(text, numberEnd)
                         ? new Value(parseNumber(text, index, numberEnd), Double.NaN, numberEnd)

@@ -50,7 +50,8 @@ public record LoggedException(String type, String message, String origin, String
             "exception",
             "Exception",
             "@x");
-    private static final Set<String> NO_ERROR = Set.of("", "null", "nil", "<nil>", "None", "none", "false", "0", "-");
+    private static final Set<String> EMPTY_ERROR_VALUES =
+            Set.of("", "null", "nil", "<nil>", "None", "none", "false", "0", "-");
 
     /** A name such as {@code java.io.IOException}, anywhere in a line. */
     private static final Pattern EXCEPTION_NAME = Pattern.compile(
@@ -64,6 +65,7 @@ public record LoggedException(String type, String message, String origin, String
     /** Matches a quoted logfmt value that is not closed on its line. */
     private static final Pattern OPEN_VALUE = Pattern.compile("=\"[^\"]++$");
 
+    /** Matches the end of a Ruby error line. Group 1 is the message, and group 2 the class. */
     private static final Pattern RUBY = Pattern.compile(":in [`'][^']++': (.*) \\(([A-Z][\\w:]++)\\)$");
 
     /**
@@ -98,10 +100,10 @@ public record LoggedException(String type, String message, String origin, String
     /** Extracts the entry's exception, or returns null if there is none. */
     public static @Nullable LoggedException of(ParsedLogEntry entry) {
         String stack = LoggedRequest.firstAttribute(entry, STACK_ATTRIBUTES);
-        boolean isRoutine =
+        boolean isBelowWarn =
                 entry.level() != LogEntryLevel.UNKNOWN && entry.level().compareTo(LogEntryLevel.WARN) < 0;
-        LoggedException fromTrace = NO_ERROR.contains(stack) ? null : parseStackTrace(stack);
-        if (fromTrace == null && (!isRoutine || entry.lines() > 1)) {
+        LoggedException fromTrace = EMPTY_ERROR_VALUES.contains(stack) ? null : parseStackTrace(stack);
+        if (fromTrace == null && (!isBelowWarn || entry.lines() > 1)) {
             String body = entry.body().indexOf('\n') < 0 ? "" : LogStreamParser.unwrap(entry.body());
             fromTrace = parseStackTrace(entry.message() + continuationLines(body));
         }
@@ -113,7 +115,7 @@ public record LoggedException(String type, String message, String origin, String
         if (fromTrace != null && type.isEmpty() && stack.startsWith(PLAIN_ERROR)) {
             return new LoggedException("error", firstLine(stack.substring(PLAIN_ERROR.length())), fromTrace.origin);
         }
-        return NO_ERROR.contains(type) && NO_ERROR.contains(message)
+        return EMPTY_ERROR_VALUES.contains(type) && EMPTY_ERROR_VALUES.contains(message)
                 ? null
                 : new LoggedException(
                         TextTruncation.truncate(type, NAME_CHARS_MAX),
@@ -130,6 +132,10 @@ public record LoggedException(String type, String message, String origin, String
                 : rest;
     }
 
+    /**
+     * Returns the last exception header in the text with the innermost application frame, or null if the text has
+     * neither a header nor a frame.
+     */
     private static @Nullable LoggedException parseStackTrace(String text) {
         if (text.indexOf('\n') < 0
                 && !text.contains("Error")

@@ -48,12 +48,12 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
 
     private static final int UNSHARED_BYTES_MAX = 512 << 10;
     private static final int PROVIDER_MESSAGE_CHARS_MAX = 300;
-    private static final Duration STREAM_MAX = Duration.ofHours(1);
+    private static final Duration STREAM_DURATION_MAX = Duration.ofHours(1);
     private static final int CAUSES_MAX = 10;
     private static final int KEY_PART_CHARS = 8;
     private static final Pattern WORD = Pattern.compile("\\S+");
 
-    interface Events {
+    interface EventHandler {
         /**
          * Returns whether the answer has ended with this event.
          *
@@ -63,7 +63,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         boolean accept(String eventName, String data, JsonNode json) throws IOException;
     }
 
-    final String key;
+    final String apiKey;
     private final AiSettings.Provider provider;
     private final AiSettings settings;
     private final HttpAndMailTransport outboundTransport;
@@ -78,16 +78,24 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     private boolean isAfterCarriageReturn;
     private int eventCount;
     private boolean isStreamComplete;
+
+    /** Set when the request is sent, and cleared if the transport fails. */
     private boolean mayHaveReachedProvider;
 
     // Guarded by this.
     private final ByteArrayOutputStream receiveBuffer = new ByteArrayOutputStream();
+
+    /** Wakes the calling thread when a chunk arrives or the response ends. Each drain replaces it. */
     private CompletableFuture<Boolean> dataAvailable = new CompletableFuture<>();
-    private long bytes;
+
+    private long receivedBytes;
     private int sharedBytes;
-    private @Nullable AiProviderFailure overflow;
+    private @Nullable AiProviderFailure bufferFailure;
     private boolean isClosed;
+
+    /** The HTTP status, or 0 until the headers arrive. */
     private volatile int status;
+
     private volatile String retryAfter = "";
 
     /** Reads the key file for each exchange, so that the key can be rotated without a restart. */
@@ -105,18 +113,18 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         this.aiRequest = aiRequest;
         this.deadlineNanos = deadlineNanos;
         try {
-            key = (provider.keyFile().isEmpty()
+            apiKey = (provider.keyFile().isEmpty()
                             ? provider.key()
                             : TextEncoding.readSecret(FilePaths.of(provider.keyFile())))
                     .strip();
         } catch (IOException e) {
             throw misconfigured("the server cannot read the provider's key_file; correct its path or its permissions");
         }
-        if (key.isEmpty() && provider.type() != AiSettings.Type.COMPATIBLE) {
+        if (apiKey.isEmpty() && provider.type() != AiSettings.Type.COMPATIBLE) {
             throw misconfigured("the provider has no key; give the server "
                     + provider.type().apiKeyVariable() + ", or set key_file");
         }
-        if (!key.chars().allMatch(character -> character > ' ' && character <= '~')) {
+        if (!apiKey.chars().allMatch(character -> character > ' ' && character <= '~')) {
             throw misconfigured("the key has a blank or a character that is not ASCII; correct it");
         }
     }
@@ -126,7 +134,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
      *
      * @throws AiProviderFailure if the provider does not return a valid event stream
      */
-    void post(URI url, Map<String, String> headers, byte[] body, Events eventHandler)
+    void post(URI url, Map<String, String> headers, byte[] body, EventHandler eventHandler)
             throws IOException, InterruptedException {
         CompletableFuture<?> response = outboundTransport.send("POST", url, addresses(url), headers, body, this);
         mayHaveReachedProvider = true;
@@ -169,6 +177,9 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         return status == 200 || (status == 0 && mayHaveReachedProvider);
     }
 
+    /**
+     * Resolves the provider's host. Special-purpose addresses, such as link-local ones, must be configured explicitly.
+     */
     private List<InetAddress> addresses(URI url) throws IOException, InterruptedException {
         List<String> hosts = new ArrayList<>(settings.specialAddresses());
         hosts.add(AllowedHosts.host(provider.url()));
@@ -199,18 +210,18 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
 
     @Override
     public synchronized void onBodyChunk(byte[] chunk) {
-        bytes += chunk.length;
-        if (isClosed || overflow != null) {
+        receivedBytes += chunk.length;
+        if (isClosed || bufferFailure != null) {
             return;
         }
-        int shared = bytes > UNSHARED_BYTES_MAX ? chunk.length : 0;
-        if (bytes > RESPONSE_BYTES_MAX) {
-            overflow = sizeLimitFailure("an answer of more than " + (RESPONSE_BYTES_MAX >> 20) + " MB");
+        int shared = receivedBytes > UNSHARED_BYTES_MAX ? chunk.length : 0;
+        if (receivedBytes > RESPONSE_BYTES_MAX) {
+            bufferFailure = sizeLimitFailure("an answer of more than " + (RESPONSE_BYTES_MAX >> 20) + " MB");
         } else if (SHARED_BYTES.tryAcquire(shared)) {
             sharedBytes += shared;
             receiveBuffer.writeBytes(chunk);
         } else {
-            overflow = new AiProviderFailure(
+            bufferFailure = new AiProviderFailure(
                     AiProviderFailure.Kind.FAILED, "too many long answers arrive at once; try again");
         }
         dataAvailable.complete(true);
@@ -226,8 +237,8 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     }
 
     private synchronized byte[] drainBuffer() {
-        if (overflow != null) {
-            throw overflow;
+        if (bufferFailure != null) {
+            throw bufferFailure;
         }
         dataAvailable = new CompletableFuture<>();
         byte[] part = receiveBuffer.toByteArray();
@@ -236,7 +247,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     }
 
     /** Parses a chunk of the event stream. For an error status, accumulates the body in {@link #line} instead. */
-    private void read(byte[] part, Events eventHandler) throws IOException {
+    private void read(byte[] part, EventHandler eventHandler) throws IOException {
         for (byte character : part) {
             if (status != 200 || (character != '\n' && character != '\r')) {
                 line.write(character);
@@ -250,7 +261,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         }
     }
 
-    private void endLine(Events eventHandler) throws IOException {
+    private void endLine(EventHandler eventHandler) throws IOException {
         String text = line.toString(StandardCharsets.UTF_8);
         line.reset();
         // A stream of events can start with a byte order mark.
@@ -277,10 +288,11 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
 
     private void extendDeadline() {
         long now = System.nanoTime();
-        if (!isStreamComplete && now - startNanos > STREAM_MAX.toNanos()) {
+        if (!isStreamComplete && now - startNanos > STREAM_DURATION_MAX.toNanos()) {
             throw new AiProviderFailure(
                     AiProviderFailure.Kind.TIMEOUT,
-                    "the answer has not ended within " + STREAM_MAX.toMinutes() + " minutes; choose a faster model");
+                    "the answer has not ended within " + STREAM_DURATION_MAX.toMinutes()
+                            + " minutes; choose a faster model");
         }
         deadlineNanos = now + settings.timeout().toNanos();
     }
@@ -327,14 +339,14 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
 
     /** Shortens a message to one line, and replaces each word that contains part of the API key or a masked key. */
     private String redactApiKey(String providerMessage) {
-        int length = Math.min(KEY_PART_CHARS, key.length());
+        int length = Math.min(KEY_PART_CHARS, apiKey.length());
         String text = TextTruncation.truncate(providerMessage, 4 * PROVIDER_MESSAGE_CHARS_MAX)
                 .replaceAll("[\\p{Cc}\\s]+", " ");
         String clean = WORD.matcher(text).replaceAll(word -> {
-            boolean isKey = !key.isEmpty()
+            boolean isKey = !apiKey.isEmpty()
                     && (word.group().contains("***")
-                            || IntStream.rangeClosed(0, key.length() - length)
-                                    .anyMatch(at -> word.group().contains(key.substring(at, at + length))));
+                            || IntStream.rangeClosed(0, apiKey.length() - length)
+                                    .anyMatch(at -> word.group().contains(apiKey.substring(at, at + length))));
             return isKey ? "[key]" : Matcher.quoteReplacement(word.group());
         });
         return TextTruncation.truncate(clean, PROVIDER_MESSAGE_CHARS_MAX).strip();

@@ -15,7 +15,10 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Calls one provider through the model's circuit breaker, and retries transient failures. Thread-safe. */
+/**
+ * Calls one LLM provider through the model's circuit breaker, and retries transient failures unless part of the answer
+ * has already been streamed to the client. Thread-safe.
+ */
 final class AiProviderClient {
     private static final Logger LOG = LoggerFactory.getLogger(AiProviderClient.class);
 
@@ -70,7 +73,9 @@ final class AiProviderClient {
         return new AiCircuitBreaker(name, settings.breakerFailures(), settings.breakerOpen(), clock);
     }
 
-    /** Returns the model's breaker, evicting the least recently used one at the limit. */
+    /**
+     * Returns the model's breaker and records it as the last used. Evicts the least recently used breaker at the limit.
+     */
     private synchronized AiCircuitBreaker breakerOf(String model) {
         if (model.equals(providerSettings.model())) {
             lastUsedBreaker = defaultBreaker;
@@ -169,8 +174,9 @@ final class AiProviderClient {
             return answer;
         } catch (AiProviderFailure e) {
             status = e.kind.name().toLowerCase(Locale.ROOT);
-            boolean isFault = e.kind != AiProviderFailure.Kind.REFUSED && e.kind != AiProviderFailure.Kind.DAILY_LIMIT;
-            if (isFault && breaker.recordFailure(permit, String.valueOf(e.getMessage()))) {
+            boolean countsTowardBreaker =
+                    e.kind != AiProviderFailure.Kind.REFUSED && e.kind != AiProviderFailure.Kind.DAILY_LIMIT;
+            if (countsTowardBreaker && breaker.recordFailure(permit, String.valueOf(e.getMessage()))) {
                 // Do not log the provider's message, which can quote the prompt.
                 LOG.warn("the circuit breaker of the AI provider {} has opened: {}", providerSettings.name(), status);
             }

@@ -49,7 +49,7 @@ final class ChatModelCall implements StreamingChatResponseHandler {
     /** About four times the typical length of an answer at the token limit. */
     static final int TEXT_CHARS_MAX = 16 * AiGateway.ANSWER_TOKENS_MAX;
 
-    private static final String REASONING = "<think>";
+    private static final String REASONING_START = "<think>";
     private static final String REASONING_END = "</think>";
 
     private final StringBuilder text = new StringBuilder();
@@ -61,11 +61,11 @@ final class ChatModelCall implements StreamingChatResponseHandler {
     /** The index from which to resume searching for the closing reasoning tag. */
     private int reasoningSearchFrom;
 
-    private boolean isUnreadable;
-    private boolean isDone;
+    private boolean hasDecodeError;
+    private boolean hasDoneEvent;
 
     /** A stub HTTP client that captures the library's request and event listener instead of sending. */
-    private static final class Prepared implements HttpClient, HttpClientBuilder {
+    private static final class CapturingHttpClient implements HttpClient, HttpClientBuilder {
         @Nullable
         HttpRequest request;
 
@@ -111,7 +111,13 @@ final class ChatModelCall implements StreamingChatResponseHandler {
 
     private ChatModelCall() {}
 
-    /** @throws AiProviderFailure if the response is incomplete or has no text */
+    /**
+     * Streams the model's answer to the request's consumer, and returns it.
+     *
+     * @param requestsUsage whether to send {@code stream_options}, which asks for token counts but which some
+     *     providers reject
+     * @throws AiProviderFailure if the response is incomplete or has no text
+     */
     static AiGateway.Answer generate(
             AiSettings.Provider provider,
             String model,
@@ -121,8 +127,8 @@ final class ChatModelCall implements StreamingChatResponseHandler {
             boolean requestsUsage)
             throws IOException, InterruptedException {
         ChatModelCall chat = new ChatModelCall();
-        Prepared prepared = new Prepared();
-        model(provider, model, exchange.key, aiRequest.options.answerTokensMax(), prepared)
+        CapturingHttpClient prepared = new CapturingHttpClient();
+        buildModel(provider, model, exchange.apiKey, aiRequest.options.answerTokensMax(), prepared)
                 .chat(messages(aiRequest), chat);
         HttpRequest request = Objects.requireNonNull(prepared.request);
         ServerSentEventListener listener = Objects.requireNonNull(prepared.listener);
@@ -137,14 +143,14 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         }
         exchange.post(URI.create(request.url()), headers, body, (name, data, json) -> {
             int previousLength = chat.text.length();
-            chat.isDone |= data.equals(DONE);
+            chat.hasDoneEvent |= data.equals(DONE);
             chat.decode(() ->
                     listener.onEvent(new ServerSentEvent(name.isEmpty() ? null : name, normalizeEvent(data, json))));
             String chunk = chat.answerDeltaSince(previousLength);
             if (!chunk.isEmpty()) {
                 aiRequest.deliver(chunk);
             }
-            return chat.isDone || chat.response != null;
+            return chat.hasDoneEvent || chat.response != null;
         });
         chat.decode(listener::onClose);
         return chat.answer(provider, model, counters);
@@ -180,8 +186,8 @@ final class ChatModelCall implements StreamingChatResponseHandler {
             return text.substring(previousLength);
         }
         int first = skipWhitespace(0);
-        String head = text.substring(first, Math.min(text.length(), first + REASONING.length()));
-        if (!REASONING.startsWith(head)) {
+        String head = text.substring(first, Math.min(text.length(), first + REASONING_START.length()));
+        if (!REASONING_START.startsWith(head)) {
             answerStart = 0;
         } else {
             int end = text.indexOf(REASONING_END, reasoningSearchFrom);
@@ -200,7 +206,7 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         return at;
     }
 
-    private static StreamingChatModel model(
+    private static StreamingChatModel buildModel(
             AiSettings.Provider provider, String model, String key, int tokensMax, HttpClientBuilder client) {
         String url = provider.url().toString();
         return switch (provider.type()) {
@@ -245,14 +251,17 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         return chatMessages;
     }
 
-    /** The library's exceptions quote the provider's bytes, so they are not propagated. */
+    /**
+     * Runs a decoding step of the library and checks the text limit. The library's exceptions quote the provider's
+     * bytes, so they are replaced with a generic failure.
+     */
     private void decode(Runnable step) {
         try {
             step.run();
         } catch (RuntimeException e) {
             onError(e);
         }
-        if (isUnreadable) {
+        if (hasDecodeError) {
             throw new AiProviderFailure(
                     AiProviderFailure.Kind.FAILED, "the provider has sent an event of an unknown form; check its type");
         }
@@ -265,7 +274,7 @@ final class ChatModelCall implements StreamingChatResponseHandler {
 
     private AiGateway.Answer answer(AiSettings.Provider provider, String model, AiCounters.Calls counters) {
         // The library treats a closed connection as a complete response, so check for an end marker.
-        if (response == null || (response.finishReason() == null && !isDone)) {
+        if (response == null || (response.finishReason() == null && !hasDoneEvent)) {
             throw new AiProviderFailure(
                     AiProviderFailure.Kind.FAILED, "the stream has ended before the answer; try again");
         }
@@ -311,6 +320,6 @@ final class ChatModelCall implements StreamingChatResponseHandler {
 
     @Override
     public void onError(Throwable error) {
-        isUnreadable = true;
+        hasDecodeError = true;
     }
 }

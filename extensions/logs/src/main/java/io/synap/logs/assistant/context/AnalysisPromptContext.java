@@ -68,7 +68,8 @@ public final class AnalysisPromptContext {
             "template p95_ms trend=trend/direction",
             "pattern_id name count p50_ms max_ms",
             "total_ms p99_ms change_points");
-    private static final PromptFieldSelector STEP = new PromptFieldSelector("from@start_ms count errors", "", "");
+    private static final PromptFieldSelector TIMELINE_BUCKET =
+            new PromptFieldSelector("from@start_ms count errors", "", "");
 
     private static final Comparator<AnalysisReport.TopPattern> WORST_FIRST = Comparator.comparing(
                     AnalysisReport.TopPattern::severity)
@@ -124,7 +125,10 @@ public final class AnalysisPromptContext {
         return json.has("omitted") ? data.set("omitted", json.get("omitted")) : data;
     }
 
-    /** Returns all evidence of the tier, as input for {@link TokenBudget}. */
+    /**
+     * Returns the redacted patterns and findings as JSON, with the fields of this detail level. {@link TokenBudget}
+     * then fits them into a token limit.
+     */
     public ObjectNode evidence(OutputDetailLevel tier, TextRedactor redactor) {
         if (analysis == null) {
             return currentPatternEvidence(tier, redactor);
@@ -153,7 +157,7 @@ public final class AnalysisPromptContext {
                     .filter(each -> !listedIds.contains(each.id()))
                     .toList();
             json.set("rarer_patterns", RARE_PATTERN.ofAll(rarePatterns, tier, redactor));
-            json.set("timeline", STEP.ofAll(report.timeline(), tier, redactor));
+            json.set("timeline", TIMELINE_BUCKET.ofAll(report.timeline(), tier, redactor));
         }
         int listed = report.patterns().size() + json.path("rarer_patterns").size();
         return report.summary().patterns() > listed

@@ -30,8 +30,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Handles the ticket commands. Each project's tickets are stored in a compacted room keyed by id, and are not cached on
- * the heap. Thread-safe.
+ * Handles the commands for tickets: issue reports with a snapshot of the related log evidence. Each project's tickets
+ * are stored in a compacted room (stream) keyed by id, and are not cached on the heap. Thread-safe.
  */
 public final class LogTicketCommands {
     /** The per-project limit. It is low because a lookup scans the whole room. */

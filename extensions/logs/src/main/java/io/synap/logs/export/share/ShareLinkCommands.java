@@ -31,7 +31,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
-/** Creates, lists, revokes and opens share links. Thread-safe. */
+/**
+ * Creates, lists, revokes and opens share links: secret URLs that show an analysis report without a login. Thread-safe.
+ */
 public final class ShareLinkCommands {
     private static final long DEFAULT_TTL_MILLIS = Duration.ofDays(7).toMillis();
 

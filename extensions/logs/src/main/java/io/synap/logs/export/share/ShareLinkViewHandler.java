@@ -47,6 +47,8 @@ final class ShareLinkViewHandler {
 
     private final Dependencies dependencies;
     private final ExtensionRequest request;
+
+    /** The client's IP network, which is the rate limiting key. */
     private final String network;
 
     /** The audit event fields collected so far. */
@@ -60,7 +62,7 @@ final class ShareLinkViewHandler {
 
     ExtensionReply handle() throws IOException {
         try {
-            return handle(findActiveLink());
+            return authorizeAndServe(findActiveLink());
         } catch (SynapException e) {
             auditRefusal(e);
             throw e;
@@ -76,6 +78,7 @@ final class ShareLinkViewHandler {
         }
     }
 
+    /** Returns the exception to throw, and records the reason for the audit log. */
     private SynapException refusal(ErrorCode code, String reason, String message) {
         auditDetails.put("reason", reason);
         return new SynapException(code, message);
@@ -123,7 +126,7 @@ final class ShareLinkViewHandler {
         }
     }
 
-    private ExtensionReply handle(ShareLink link) throws IOException {
+    private ExtensionReply authorizeAndServe(ShareLink link) throws IOException {
         if (request.has(PASSWORD)) {
             throw ExtensionRequest.invalid("a password must not be in the URL; send it in the body of a POST");
         }

@@ -62,6 +62,7 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
                     && (action == null
                             ? parseAction(body, documentStart, index) == null
                             : !action.name().equals("delete"));
+            // Adds the line. The result is the reason for its rejection, or null.
             String error = ingestBatch.read(() -> toLogLine(action, body, hasDocument ? documentStart : -1));
             String item = "{\"" + (action == null ? "index" : action.name()) + "\":" + itemResult(error) + "}";
             ingestBatch.reserveHeap((long) RESPONSE_HEAP_FACTOR * item.length());
@@ -110,7 +111,8 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
         attributes.put("index", action.index());
         long timeNanos = text.contains(RSYSLOG_TIME) ? readRsyslog(json, attributes) : 0;
         if (text.contains("\"kubernetes\":{") && KubernetesMetadata.read(json, attributes)) {
-            // Each container has its own format, and "log" is one line of its output.
+            // Each container gets its own stream, because formats differ. A "log" field is one output line, which may
+            // be part of a multi-line entry.
             return new RawLogLine(
                     text, attributes.fingerprint(), timeNanos, attributes.map(), !text.contains("\"log\":\""));
         }

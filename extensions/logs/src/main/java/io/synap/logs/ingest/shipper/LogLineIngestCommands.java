@@ -51,10 +51,10 @@ public final class LogLineIngestCommands {
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(LogIngestDescriptors.INGEST, this::ingest);
         handlers.add(LogIngestDescriptors.PUSH, this::push);
-        handlers.add(LogIngestDescriptors.LOKI, handler(new LokiPushProtocol()));
-        handlers.add(LogIngestDescriptors.OTLP, handler(new OtlpLogsProtocol()));
-        handlers.add(LogIngestDescriptors.GELF, handler(new GelfHttpProtocol()));
-        handlers.add(LogIngestDescriptors.BULK, handler(new ElasticsearchBulkProtocol()));
+        handlers.add(LogIngestDescriptors.LOKI, shipperHandler(new LokiPushProtocol()));
+        handlers.add(LogIngestDescriptors.OTLP, shipperHandler(new OtlpLogsProtocol()));
+        handlers.add(LogIngestDescriptors.GELF, shipperHandler(new GelfHttpProtocol()));
+        handlers.add(LogIngestDescriptors.BULK, shipperHandler(new ElasticsearchBulkProtocol()));
         handlers.add(LogIngestDescriptors.BULK_INFO, request -> ElasticsearchBulkProtocol.info());
     }
 
@@ -78,7 +78,7 @@ public final class LogLineIngestCommands {
         }
     }
 
-    private ExtensionHandler handler(IngestProtocol protocol) {
+    private ExtensionHandler shipperHandler(IngestProtocol protocol) {
         return withProtocolErrors(protocol, request -> {
             try (IngestHeapBudget.Reservation heap = newHeapReservation(request)) {
                 LogIngestBatch ingestBatch = openBatch(request, resolveProject(request), protocol.name(), heap);
@@ -125,6 +125,10 @@ public final class LogLineIngestCommands {
         return budget.newReservation(request.heap());
     }
 
+    /**
+     * Starts a batch once the project's backlog of unparsed lines has capacity. Throws TOO_MANY_REQUESTS if it stays
+     * full.
+     */
     private LogIngestBatch openBatch(
             ExtensionRequest request, String project, String protocol, IngestHeapBudget.Reservation heap) {
         String source = LogProjectStore.checkId("source", request.text(SOURCE, protocol));

@@ -30,6 +30,7 @@ final class LokiPushProtocol implements IngestProtocol {
         RawLogLine line(String text, long timeNanos, LogAttributeCollector metadata) {
             // Keep the level exactly as the client sent it, in a separate attribute.
             metadata.put(LokiStreamLabels.SENT_LEVEL, metadata.get("level"));
+            // If structured metadata overrides a label's value, the stream id must be rebuilt for this line.
             boolean shadowsLabel =
                     !Collections.disjoint(labels.map().keySet(), metadata.map().keySet());
             Map<String, String> attributes = metadata.withDefaults(labels);
@@ -53,7 +54,7 @@ final class LokiPushProtocol implements IngestProtocol {
             byte[] message = SnappyDecompressor.decompress(body, payload);
             for (ProtobufFieldReader push = new BinaryProtobufReader(message, 0, message.length); push.next(); ) {
                 if (push.is(1, "streams")) {
-                    ingestBatch.readGroup(() -> readStream(push.message(), ingestBatch));
+                    ingestBatch.readGroup(() -> readProtobufStream(push.message(), ingestBatch));
                 }
             }
         }
@@ -81,11 +82,11 @@ final class LokiPushProtocol implements IngestProtocol {
             throw malformed("the body has no streams");
         }
         for (LazyJsonValue element : streams.elements()) {
-            ingestBatch.readGroup(() -> readStream(element, ingestBatch));
+            ingestBatch.readGroup(() -> readJsonStream(element, ingestBatch));
         }
     }
 
-    private static void readStream(LazyJsonValue json, LogIngestBatch ingestBatch) {
+    private static void readJsonStream(LazyJsonValue json, LogIngestBatch ingestBatch) {
         LazyJsonValue labels = json.member("stream");
         LazyJsonValue values = json.member("values");
         if (values == null) {
@@ -93,11 +94,11 @@ final class LokiPushProtocol implements IngestProtocol {
         }
         Stream stream = new Stream(labels == null ? new LogAttributeCollector() : attributes(labels));
         for (LazyJsonValue element : values.elements()) {
-            ingestBatch.read(() -> entry(element, stream));
+            ingestBatch.read(() -> parseJsonEntry(element, stream));
         }
     }
 
-    private static RawLogLine entry(LazyJsonValue entry, Stream stream) {
+    private static RawLogLine parseJsonEntry(LazyJsonValue entry, Stream stream) {
         LazyJsonValue time = entry.isArray() ? entry.nextChild(null) : null;
         LazyJsonValue line = time == null ? null : entry.nextChild(time);
         if (time == null || line == null) {
@@ -118,16 +119,16 @@ final class LokiPushProtocol implements IngestProtocol {
         return attributes;
     }
 
-    private static void readStream(ProtobufFieldReader fields, LogIngestBatch ingestBatch) {
+    private static void readProtobufStream(ProtobufFieldReader fields, LogIngestBatch ingestBatch) {
         Stream stream = new Stream(fields.find(1, "labels") ? parseLabels(fields.text()) : new LogAttributeCollector());
         for (ProtobufFieldReader entries = fields.fromStart(); entries.next(); ) {
             if (entries.is(2, "entries")) {
-                ingestBatch.read(() -> entry(entries.message(), stream));
+                ingestBatch.read(() -> parseProtobufEntry(entries.message(), stream));
             }
         }
     }
 
-    private static RawLogLine entry(ProtobufFieldReader entry, Stream stream) {
+    private static RawLogLine parseProtobufEntry(ProtobufFieldReader entry, Stream stream) {
         String line = "";
         long timeNanos = 0;
         LogAttributeCollector metadata = new LogAttributeCollector();

@@ -18,7 +18,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** OTLP/HTTP log ingestion, in protobuf and JSON. The response uses the request's encoding. Stateless. */
+/**
+ * OTLP/HTTP log ingestion, in protobuf and JSON. Each field is identified by both its protobuf number and its JSON
+ * name, so one parser serves both. The response uses the request's encoding. Stateless.
+ */
 public final class OtlpLogsProtocol implements IngestProtocol {
     private static final int WIRE_TYPE_LENGTH_DELIMITED = 2;
     private static final String PROTOBUF = "application/x-protobuf";
@@ -163,8 +166,10 @@ public final class OtlpLogsProtocol implements IngestProtocol {
                 attributes.put("event.name", record.text());
             }
         }
+        // The first value of an attribute wins, so the text is only a fallback for the severity number.
         attributes.put("level", severityText);
-        // A logging library gives each entry a severity; a collector that follows a file does not.
+        // A record with a severity comes from a logging library and is a complete entry. Without one, it may be a
+        // single line of a multi-line entry from a tailed file.
         boolean isCompleteEntry = !attributes.get("level").isEmpty();
         attributes.putAll(recordAttributes);
         attributes.putAll(scope);

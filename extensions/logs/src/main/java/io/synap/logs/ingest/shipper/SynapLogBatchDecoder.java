@@ -47,7 +47,7 @@ final class SynapLogBatchDecoder {
         }
         try (InputStream in = payload.open()) {
             if (isNdjson) {
-                readLines(in, ingestBatch);
+                readNdjson(in, ingestBatch);
             } else {
                 readFile(in, ingestBatch);
             }
@@ -58,7 +58,7 @@ final class SynapLogBatchDecoder {
      * Reads NDJSON. Each line is one entry, even if it looks like an envelope: the object in which another tool's log
      * export wraps an array of entries.
      */
-    private static void readLines(InputStream in, LogIngestBatch ingestBatch) throws IOException {
+    private static void readNdjson(InputStream in, LogIngestBatch ingestBatch) throws IOException {
         LogLineReader lines = new LogLineReader(in);
         for (String line = lines.next(); line != null; line = lines.next()) {
             ingestBatch.add(RawLogLine.of(line));
@@ -66,6 +66,7 @@ final class SynapLogBatchDecoder {
         ingestBatch.countTruncated(lines.cutLines());
     }
 
+    /** Reads the body like an uploaded file: as plain lines, or as a JSON or CSV export. */
     private static void readFile(InputStream in, LogIngestBatch ingestBatch) throws IOException {
         LogFileReader lines = new LogFileReader(in);
         for (String line = lines.next(); line != null; line = lines.next()) {

@@ -145,6 +145,8 @@ record LogFileCursor(
         String splitterState = export;
         for (int entries = 0, chars = 0; entries < LINES_MAX && chars < EXPORT_CHARS_MAX; entries++) {
             String entry = splitter.next();
+            // Advance after each entry, and also across an overlong stretch without one, so that the cursor cannot
+            // stall.
             if (entry != null || splitter.offset() - position > LogLineReader.LINE_BYTES_MAX) {
                 position = splitter.offset();
                 splitterState = splitter.save();
@@ -158,6 +160,7 @@ record LogFileCursor(
         return movedTo(position, chunk, chunkOffset, /* isSkipping= */ false, charset, splitterState);
     }
 
+    /** Returns a cursor at this index of the chunk, with updated checksums. */
     private LogFileCursor movedTo(
             int position,
             ByteBuffer chunk,

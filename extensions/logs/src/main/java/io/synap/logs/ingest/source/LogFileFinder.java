@@ -42,7 +42,12 @@ final class LogFileFinder {
         }
     }
 
-    /** An open file. Confined to one thread at a time. */
+    /**
+     * An open file. Confined to one thread at a time.
+     *
+     * @param key the device and the inode
+     * @param release returns the file descriptor reservation on close
+     */
     record OpenFile(String key, FileChannel channel, Runnable release) implements AutoCloseable {
         /** Reads a byte range. Returns fewer bytes if the file ends earlier. */
         ByteBuffer read(long from, long to) throws IOException {
@@ -79,6 +84,7 @@ final class LogFileFinder {
             long base = Math.max(0, size - 2 * LogLineReader.LINE_BYTES_MAX) & ~1;
             ByteBuffer start = read(0, LogLineReader.LINE_BYTES_MAX);
             ByteBuffer last = read(base, size);
+            // Short reads mean that the file was truncated meanwhile, so start from its beginning.
             boolean isTruncated = base > 0 && Math.min(start.limit(), last.limit()) < LogFileCursor.CHECKED_BYTES;
             return isTruncated ? LogFileCursor.START : LogFileCursor.atEnd(start, last, base);
         }
@@ -171,6 +177,7 @@ final class LogFileFinder {
         }
     }
 
+    /** Lists the newest matching files in the directory of {@code sibling}, oldest first. */
     private static List<FileInfo> list(Path sibling, Predicate<Path> names, Predicate<FileInfo> filter)
             throws IOException {
         Comparator<FileInfo> byAge =

@@ -100,7 +100,7 @@ final class LogFileTailer implements LogSourceReader {
      */
     private long rotationWatermarkMillis;
     /** The last committed position; null while the files are closed. */
-    private @Nullable SourcePosition committed;
+    private @Nullable SourcePosition committedPosition;
     /** The files' state at the last complete read; null if there is work left. */
     private @Nullable List<FileInfo> idleListing;
 
@@ -136,6 +136,10 @@ final class LogFileTailer implements LogSourceReader {
         long run() throws IOException;
     }
 
+    /**
+     * Runs the work under the limit on concurrent file reads. A failure closes all files, so that the next poll resumes
+     * from the stored positions.
+     */
     private long withReadPermit(Work work) throws IOException {
         readPermits.acquireUninterruptibly();
         try {
@@ -148,6 +152,7 @@ final class LogFileTailer implements LogSourceReader {
         }
     }
 
+    /** Polls the files once, and returns the milliseconds until the next poll. */
     @Override
     public long step() throws IOException {
         if (idleListing != null && idleListing.equals(finder.listCurrent())) {
@@ -165,7 +170,7 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     private long poll() throws IOException {
-        if (committed == null) {
+        if (committedPosition == null) {
             resume();
         }
         idleListing = null;
@@ -178,17 +183,19 @@ final class LogFileTailer implements LogSourceReader {
                     "it follows only the newest " + current.size() + " files that match the pattern");
         }
         for (TailedFile tailed : List.copyOf(files)) {
+            // A checksum mismatch means that the file was truncated or overwritten. Look for a copy with the unread
+            // rest.
             if (!tailed.file.matches(tailed.cursor)) {
-                int index = files.indexOf(tailed);
-                files.remove(index).file.close();
-                recover(tailed.filePosition(), index);
+                int insertIndex = files.indexOf(tailed);
+                files.remove(insertIndex).file.close();
+                reopenAtPosition(tailed.filePosition(), insertIndex);
             }
         }
         detectRotations(current);
         for (FileInfo info : current) {
-            add(info, LogFileCursor.START);
+            startTailing(info, LogFileCursor.START);
         }
-        SourcePosition before = committed;
+        SourcePosition before = committedPosition;
         LogSourceSink.Batch lines = sink.newBatch();
         if (lines.isBacklogFull()) {
             status = LogSourceStatus.BACKLOG_FULL;
@@ -198,7 +205,7 @@ final class LogFileTailer implements LogSourceReader {
         commit(lines);
         idleListing =
                 hasMore || status.isFailing() || files.stream().anyMatch(tailed -> tailed.rotated) ? null : listing;
-        pauseMillis = Objects.equals(before, committed) ? increasePause() : PAUSE_MILLIS_MIN;
+        pauseMillis = Objects.equals(before, committedPosition) ? increasePause() : PAUSE_MILLIS_MIN;
         return hasMore ? 0 : pauseMillis;
     }
 
@@ -215,14 +222,14 @@ final class LogFileTailer implements LogSourceReader {
         SourcePosition position = SnakeCaseJson.read(stored.getBytes(UTF_8), SourcePosition.class);
         rotationWatermarkMillis = position.knownMillis();
         for (FilePosition filePosition : position.files()) {
-            recover(filePosition, files.size());
+            reopenAtPosition(filePosition, files.size());
         }
         // No file was open at the last commit. A placeholder position triggers the search for files that were created
         // and rotated since.
         if (position.files().isEmpty()) {
             rotatedPositions.add(new FilePosition(finder.name(), "", LogFileCursor.START));
         }
-        committed = position;
+        committedPosition = position;
     }
 
     private void startFresh() throws IOException {
@@ -230,7 +237,7 @@ final class LogFileTailer implements LogSourceReader {
         rotationWatermarkMillis = finder.hasPattern() ? clock.millis() : 0;
         finder.listRotated(finder.name(), 0).forEach(this::advanceRotationWatermark);
         for (FileInfo info : current) {
-            add(info, null);
+            startTailing(info, null);
         }
         if (status.isFailing() && !finder.hasPattern()) {
             throw new IOException(status.reason());
@@ -244,33 +251,34 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     /** Finds the file that matches a stored position: under its original name, renamed, or as a copy. */
-    private void recover(FilePosition filePosition, int index) throws IOException {
+    private void reopenAtPosition(FilePosition filePosition, int insertIndex) throws IOException {
         List<FileInfo> named = finder.findByName(filePosition.name()).stream().toList();
         boolean isInPlace = tryResumeIn(
                 named.stream()
                         .filter(info -> info.key().equals(filePosition.key()))
                         .toList(),
                 filePosition,
-                index);
+                insertIndex);
         if (!isInPlace) {
             rotatedPositions.add(filePosition);
         }
         // Stop at the first match: the same inode under another name, then the same content in a rotated copy, then the
         // same content under the original name.
         var _ = isInPlace
-                || tryResumeIn(finder.findRenamed(filePosition.name(), filePosition.key()), filePosition, index)
+                || tryResumeIn(finder.findRenamed(filePosition.name(), filePosition.key()), filePosition, insertIndex)
                 || (!filePosition.cursor().isBlank()
-                        && (tryResumeIn(finder.listRotated(filePosition.name(), 0), filePosition, index)
-                                || tryResumeIn(named, filePosition, index)));
+                        && (tryResumeIn(finder.listRotated(filePosition.name(), 0), filePosition, insertIndex)
+                                || tryResumeIn(named, filePosition, insertIndex)));
     }
 
-    private boolean tryResumeIn(List<FileInfo> candidates, FilePosition filePosition, int index) throws IOException {
+    private boolean tryResumeIn(List<FileInfo> candidates, FilePosition filePosition, int insertIndex)
+            throws IOException {
         for (FileInfo candidate : candidates) {
             if (candidate.regular()
                     && !isTailed(candidate)
                     && tryTailIfAllowed(
                             candidate,
-                            index,
+                            insertIndex,
                             filePosition.name(),
                             file -> file.matches(filePosition.cursor()) ? filePosition.cursor() : null)) {
                 return true;
@@ -301,12 +309,13 @@ final class LogFileTailer implements LogSourceReader {
         for (String name :
                 rotatedPositions.stream().map(FilePosition::name).distinct().toList()) {
             for (FileInfo info : finder.listRotated(name, afterMillis)) {
-                int index =
+                int insertIndex =
                         (int) files.stream().takeWhile(other -> other.rotated).count();
                 if (!keys.contains(info.key())
                         && !isTailed(info)
-                        && tryTailIfAllowed(info, index, name, file -> isCopy(file) ? null : LogFileCursor.START)) {
-                    files.get(index).rotated = true;
+                        && tryTailIfAllowed(
+                                info, insertIndex, name, file -> isCopy(file) ? null : LogFileCursor.START)) {
+                    files.get(insertIndex).rotated = true;
                 }
                 advanceRotationWatermark(info);
             }
@@ -338,9 +347,10 @@ final class LogFileTailer implements LogSourceReader {
     /**
      * Starts tailing a file. A failure does not stop the other files.
      *
-     * @param cursor null for a file that existed before the source started
+     * @param cursor only tested for null, which marks a file that existed before the source started and is read
+     *     from its end if {@code fromEnd} is set
      */
-    private void add(FileInfo info, @Nullable LogFileCursor cursor) {
+    private void startTailing(FileInfo info, @Nullable LogFileCursor cursor) {
         if (isTailed(info)) {
             return;
         }
@@ -368,17 +378,21 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     /** Skips a rotated file if access is denied, so that it cannot block the source forever. */
-    private boolean tryTailIfAllowed(FileInfo info, int index, String name, CursorSelector selector)
+    private boolean tryTailIfAllowed(FileInfo info, int insertIndex, String name, CursorSelector selector)
             throws IOException {
         try {
-            return tryTail(info, index, name, selector);
+            return tryTail(info, insertIndex, name, selector);
         } catch (AccessDeniedException | SynapException e) {
             LOG.warn("a source skips a rotated file: {}", LogSourceStatus.reasonOf(e));
             return false;
         }
     }
 
-    private boolean tryTail(FileInfo info, int index, String name, CursorSelector selector) throws IOException {
+    /**
+     * Opens the file and inserts it into the tailed files, unless the selector rejects it. Returns whether it was
+     * inserted.
+     */
+    private boolean tryTail(FileInfo info, int insertIndex, String name, CursorSelector selector) throws IOException {
         OpenFile file = finder.open(info);
         LogFileCursor cursor = null;
         try {
@@ -387,7 +401,7 @@ final class LogFileTailer implements LogSourceReader {
             if (cursor == null) {
                 file.close();
             } else {
-                files.add(index, new TailedFile(name, file, cursor));
+                files.add(insertIndex, new TailedFile(name, file, cursor));
             }
         }
         return cursor != null;
@@ -470,9 +484,9 @@ final class LogFileTailer implements LogSourceReader {
         SourcePosition position = new SourcePosition(
                 rotationWatermarkMillis,
                 files.stream().map(TailedFile::filePosition).toList());
-        if (!position.equals(committed)) {
+        if (!position.equals(committedPosition)) {
             lines.commit(new String(SnakeCaseJson.write(position), UTF_8));
-            committed = position;
+            committedPosition = position;
         }
     }
 
@@ -483,7 +497,7 @@ final class LogFileTailer implements LogSourceReader {
 
     @Override
     public void close() {
-        committed = null;
+        committedPosition = null;
         idleListing = null;
         rotatedPositions.clear();
         while (!files.isEmpty()) {

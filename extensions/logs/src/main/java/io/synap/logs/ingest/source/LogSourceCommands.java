@@ -127,6 +127,7 @@ public final class LogSourceCommands {
                 .put("deleted_ms", source.deletedMillis())
                 .put("first_ms", progress.firstMillis())
                 .put("last_ms", progress.lastMillis());
+        // Omit the fields that do not apply, which are 0 or empty.
         json.properties()
                 .removeIf(field -> field.getValue().isNumber()
                         ? field.getValue().longValue() == 0

@@ -23,7 +23,11 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Stores the sources of all projects, and runs those that read or listen while this server may write. Thread-safe. */
+/**
+ * Stores the log sources of all projects, and runs them while this server accepts writes. A source tails files, runs a
+ * command, polls a URL or listens on a port. A push source only receives lines through the API, so it has no runner.
+ * Thread-safe.
+ */
 public final class LogSourceSupervisor {
     private static final Logger LOG = LoggerFactory.getLogger(LogSourceSupervisor.class);
     private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -109,6 +113,7 @@ public final class LogSourceSupervisor {
         LogSourceDefinition deleted = disable(source.with(
                 /* isStopped= */ true, source.deletedMillis() == 0 ? store.nowMillis() : source.deletedMillis()));
         if (hard) {
+            // Tell the ingest worker to drop the source's position and counters, without waiting.
             var _ = store.rooms(project)
                     .sendControlMessage(MiningControlMessage.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
             metadata.remove(LogSourceDefinition.KIND, project, id);
@@ -135,7 +140,7 @@ public final class LogSourceSupervisor {
                 : runner.status();
     }
 
-    /** The source is opened first, so that the caller learns why it cannot run. */
+    /** Stores and starts a source. It is opened before it is stored, so that the caller learns why it cannot run. */
     private void enable(LogSourceDefinition source) {
         if (source.type().equals(LogSourceDefinition.PUSH)) {
             put(source);

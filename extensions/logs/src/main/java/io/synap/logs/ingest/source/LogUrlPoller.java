@@ -44,6 +44,8 @@ final class LogUrlPoller implements LogSourceReader {
     private static final int RANGE_NOT_SATISFIABLE = 416;
 
     /**
+     * The persisted state of the source.
+     *
      * @param recent the hashes of the last lines
      * @param conditions the conditional request headers for the next poll
      * @param first the hashes of the first entries of an export; empty or null for a line-oriented log
@@ -86,6 +88,7 @@ final class LogUrlPoller implements LogSourceReader {
         this.isStopped = isStopped;
     }
 
+    /** Polls once, and returns the milliseconds until the next poll. */
     @Override
     public long step() throws IOException {
         status = sink.newBatch().isBacklogFull() ? LogSourceStatus.BACKLOG_FULL : LogSourceStatus.RUNNING;
@@ -116,6 +119,7 @@ final class LogUrlPoller implements LogSourceReader {
         if (response == null || response.status() == NOT_MODIFIED) {
             return false;
         }
+        // A 416 response to a range request means that the log has shrunk, which is handled below as replaced content.
         if (response.status() / 100 != 2 && (response.status() != RANGE_NOT_SATISFIABLE || chunkOffset == 0)) {
             throw new IOException("the server has answered with the status " + response.status()
                     + (response.status() / 100 == 3 ? ", and redirects are not followed" : ""));
@@ -124,25 +128,30 @@ final class LogUrlPoller implements LogSourceReader {
             throw new IOException("the response is compressed, although the request did not allow that");
         }
         ByteBuffer chunk = response.body();
-        boolean continues = previous.cursor().matchesTail(chunk, chunkOffset)
+        boolean extendsPreviousContent = previous.cursor().matchesTail(chunk, chunkOffset)
                 && (chunkOffset > 0 || previous.cursor().matchesHead(chunk));
-        continues = continues && (isFile(response) || isBetweenEntries(chunk, chunkOffset, previous.cursor()));
+        extendsPreviousContent = extendsPreviousContent
+                && (isStaticFile(response) || isBetweenEntries(chunk, chunkOffset, previous.cursor()));
         // The content was replaced, and the response holds only a range of it. Poll again at once from offset 0.
-        if (!continues && chunkOffset > 0) {
+        if (!extendsPreviousContent && chunkOffset > 0) {
             position = new Position(
                     LogFileCursor.START, previous.recent(), Map.of(), previous.first(), /* skipsRest= */ false);
             return true;
         }
-        commit(response, chunkOffset, continues ? previous.cursor() : LogFileCursor.START, previous);
+        commit(response, chunkOffset, extendsPreviousContent ? previous.cursor() : LogFileCursor.START, previous);
         return response.more();
     }
 
     /** Whether the response appears to be a static file rather than generated content. */
-    private static boolean isFile(LogSourceTransport.Response response) {
+    private static boolean isStaticFile(LogSourceTransport.Response response) {
         return response.headers().containsKey("last-modified");
     }
 
-    /** Whether the cursor is on an entry boundary, so that "count 12" is not taken as a continuation of "count 1". */
+    /**
+     * Whether the cursor is on an entry boundary: at either end of the chunk, next to a line break or other control
+     * character, or after an export entry's closing brace or quote. This keeps "count 12" from being taken as a
+     * continuation of "count 1".
+     */
     private static boolean isBetweenEntries(ByteBuffer chunk, long chunkOffset, LogFileCursor cursor) {
         long index = cursor.offset() - chunkOffset;
         return index == 0
@@ -158,17 +167,23 @@ final class LogUrlPoller implements LogSourceReader {
         ByteBuffer chunk = response.body();
         long length = chunkOffset + chunk.limit();
         // A file's last line may be partly written, so hold it back until the next response has the same length.
-        boolean isFinal = !response.more() && (!isFile(response) || length == previousLength);
+        boolean isFinal = !response.more() && (!isStaticFile(response) || length == previousLength);
         previousLength = length;
+        // Newest-first export: only the entries before the previous response's first entries are unseen.
         List<Integer> entryHashes = start.offset() == 0 ? exportHashes(chunk, isFinal) : List.of();
         List<Integer> firstEntryHashes = start.offset() > 0
                 ? previous.first()
                 : entryHashes.stream().limit(RECENT_LINES).toList();
-        int prepended = prependedEntries(entryHashes, Objects.requireNonNullElse(previous.first(), List.of()));
-        boolean skipsRest = prepended > 0 || (start.offset() > 0 && previous.skipsRest());
-        long[] linesToAdd = {skipsRest ? prepended : Long.MAX_VALUE};
+        int prependedEntryCount =
+                prependedEntries(entryHashes, Objects.requireNonNullElse(previous.first(), List.of()));
+        boolean skipsRest = prependedEntryCount > 0 || (start.offset() > 0 && previous.skipsRest());
+        long[] linesToAdd = {skipsRest ? prependedEntryCount : Long.MAX_VALUE};
+        // Sliding window: skip the leading lines that ended the previous response. The one-element arrays are counters
+        // that the lambda below decrements.
         long[] duplicatesToSkip = {
-            start.offset() == 0 && prepended == 0 ? countOverlappingLines(chunk, isFinal, previous.recent()) : 0
+            start.offset() == 0 && prependedEntryCount == 0
+                    ? countOverlappingLines(chunk, isFinal, previous.recent())
+                    : 0
         };
         Deque<Integer> recent = new ArrayDeque<>(length == 0 ? List.of() : previous.recent());
         Position stored = previous;
@@ -183,16 +198,16 @@ final class LogUrlPoller implements LogSourceReader {
                     }
                 }
             });
-            boolean isLast = next.equals(cursor) || next.offset() == length;
+            boolean isLastBatch = next.equals(cursor) || next.offset() == length;
             // Keep the ETag or date only once the whole response is consumed. Otherwise a 304 would hide the unread
             // rest.
-            boolean isComplete = isFinal ? isLast : next.offset() == length && !response.more();
+            boolean isResponseConsumed = isFinal ? isLastBatch : next.offset() == length && !response.more();
             Position nextPosition = new Position(
                     next,
                     List.copyOf(recent),
-                    isComplete ? conditionalHeaders(response) : Map.of(),
+                    isResponseConsumed ? conditionalHeaders(response) : Map.of(),
                     firstEntryHashes,
-                    skipsRest && (!isLast || response.more()));
+                    skipsRest && (!isLastBatch || response.more()));
             if (duplicatesToSkip[0] <= 0 && !nextPosition.equals(stored)) {
                 // If the commit throws, its outcome is unknown, and the next poll must reload the position.
                 position = null;
@@ -200,7 +215,7 @@ final class LogUrlPoller implements LogSourceReader {
                 position = nextPosition;
                 stored = nextPosition;
             }
-            if (isLast) {
+            if (isLastBatch) {
                 return;
             }
             cursor = next;

@@ -64,6 +64,9 @@ final class ProcessOutputReader implements LogSourceReader {
         this.lineBuffer = lineBuffer;
     }
 
+    /**
+     * Starts the command if necessary and commits its buffered output. Returns the milliseconds until the next step.
+     */
     @Override
     public long step() throws IOException {
         Process running = process == null ? start() : process;

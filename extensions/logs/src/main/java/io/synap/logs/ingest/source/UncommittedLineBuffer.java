@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Buffers lines until their commit, for a source that cannot read them again. Thread-safe; one thread calls
- * {@link #flush} and {@link #close}.
+ * Buffers log lines until they are committed to the {@link LogSourceSink}, for a source that cannot read them again.
+ * Flushing pauses while the backlog (the committed lines that still await analysis) is full. Thread-safe; one thread
+ * calls {@link #flush} and {@link #close}.
  */
 final class UncommittedLineBuffer {
     private static final Logger LOG = LoggerFactory.getLogger(UncommittedLineBuffer.class);
@@ -41,7 +42,7 @@ final class UncommittedLineBuffer {
 
     private boolean closing;
 
-    // Confined to the flushing thread.
+    // The batch being filled or committed; null after a successful commit. Confined to the flushing thread.
     private LogSourceSink.@Nullable Batch currentBatch;
     /** Whether the commit of {@link #currentBatch} failed with an unknown outcome. */
     private boolean isOutcomeUnknown;
@@ -109,6 +110,8 @@ final class UncommittedLineBuffer {
      */
     long flush() {
         if (isOutcomeUnknown && currentBatch != null) {
+            // The sink stores the commit id with the lines, so a different id means that the failed commit was not
+            // applied.
             if (!sink.position().equals(commitId())) {
                 currentBatch.retryCommit();
             }
@@ -119,12 +122,12 @@ final class UncommittedLineBuffer {
             return idleMillis;
         }
         idleMillis = LINGER_MILLIS;
-        LogSourceSink.Batch lines = currentBatch == null ? sink.newBatch() : currentBatch;
-        currentBatch = lines;
-        backlogFull = lines.isBacklogFull();
+        LogSourceSink.Batch batch = currentBatch == null ? sink.newBatch() : currentBatch;
+        currentBatch = batch;
+        backlogFull = batch.isBacklogFull();
         List<RawLogLine> drained;
         synchronized (this) {
-            problems.forEach(lines::count);
+            problems.forEach(batch::count);
             problems.clear();
             if (backlogFull && !closing) {
                 return BACKLOG_PAUSE_MILLIS;
@@ -134,10 +137,10 @@ final class UncommittedLineBuffer {
             inFlightBytes = bytes;
         }
         inFlightLines = drained.size();
-        drained.forEach(lines::add);
+        drained.forEach(batch::add);
         boolean isBusy = inFlightBytes > heapBudget.pendingBytesMax() / 4;
         isOutcomeUnknown = true;
-        lines.commit(commitId());
+        batch.commit(commitId());
         onCommitted();
         return isBusy ? 0 : LINGER_MILLIS;
     }

@@ -44,7 +44,10 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Uploads, lists and deletes the files of projects. Thread-safe. */
+/**
+ * Handles the commands that upload, list and delete a project's log files. An upload appends its lines to the project's
+ * input room (a stream), from which a background worker mines patterns and writes searchable records. Thread-safe.
+ */
 public final class FileUploadCommands {
     /** Selects the route's own HTTP success status. */
     private static final int DEFAULT_STATUS = 0;
@@ -251,6 +254,12 @@ public final class FileUploadCommands {
         return cause;
     }
 
+    /**
+     * Unregisters an active upload and returns its final metadata.
+     *
+     * @param error the failure message; empty on success
+     * @param keepMetadata whether to store the result; if false, the file's metadata is removed
+     */
     private UploadedFileMetadata finish(LogFileUpload upload, String error, boolean keepMetadata) {
         UploadedFileMetadata started = upload.file();
         return metadata.exclusively(() -> {

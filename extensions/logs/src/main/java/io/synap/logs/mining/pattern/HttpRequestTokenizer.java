@@ -8,7 +8,7 @@ import io.synap.logs.parse.KeywordSet;
  */
 final class HttpRequestTokenizer {
     private static final KeywordSet METHODS = new KeywordSet("get head post put patch delete options trace propfind");
-    private static final KeywordSet ASSETS =
+    private static final KeywordSet ASSET_EXTENSIONS =
             new KeywordSet("js mjs css map png jpg jpeg gif svg webp avif woff woff2 ttf pdf zip gz mp3 mp4");
     private static final int SEGMENTS_MAX = 8;
     private static final int SEGMENT_CHARS_MAX = 40;
@@ -36,9 +36,10 @@ final class HttpRequestTokenizer {
 
     /**
      * Adds the tokens of {@code GET /path HTTP/1.1" 200 OK}, where protocol, quote and reason phrase are optional.
+     * Method and status become keywords, which never merge into a variable; quotes become marks (punctuation tokens).
      *
      * @param from the start of the method, or of the quote before it
-     * @return the index after them; {@code from} if something else is there
+     * @return the index after the consumed text; {@code from} if no request starts there
      */
     static int read(String line, int from, int end, LogMessageTokens tokens) {
         int methodStart = line.charAt(from) == '"' ? from + 1 : from;
@@ -92,6 +93,10 @@ final class HttpRequestTokenizer {
         return true;
     }
 
+    /**
+     * Adds a token for each slash and path segment. The scheme and host of an absolute URL become one variable, and so
+     * does the rest of the path from segment {@link #SEGMENTS_MAX} on.
+     */
     private static void readRoute(String line, int from, int to, LogMessageTokens tokens) {
         int slash = from;
         if (line.charAt(from) != '/') {
@@ -130,7 +135,7 @@ final class HttpRequestTokenizer {
         return digits == to - from
                 || to - from > SEGMENT_CHARS_MAX
                 || hyphens >= SLUG_HYPHENS_MIN
-                || ASSETS.contains(line, dot + 1, to)
+                || ASSET_EXTENSIONS.contains(line, dot + 1, to)
                 || (digits > 0 && isId(line, from, dot, to));
     }
 
@@ -140,6 +145,7 @@ final class HttpRequestTokenizer {
                 || (dot < to && EndpointNormalizer.isId(line.substring(from, to)));
     }
 
+    /** Returns the index of the first character in the delimiter bit mask, or {@code end} if there is none. */
     private static int endOf(String line, int from, int end, long delimiters) {
         for (int i = from; i < end; i++) {
             char c = line.charAt(i);

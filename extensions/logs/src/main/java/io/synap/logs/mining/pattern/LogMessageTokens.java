@@ -28,7 +28,9 @@ final class LogMessageTokens {
 
     static final String PLACEHOLDER = "<*>";
 
-    private static final String LIST_MARKS = ",:;|-";
+    private static final String LIST_SEPARATORS = ",:;|-";
+
+    /** The longest token sequence whose repetition is collapsed. */
     private static final int REPEAT_TOKENS_MAX = 8;
 
     /**
@@ -43,7 +45,7 @@ final class LogMessageTokens {
     /** The most characters by which a variable's range is extended at once to cover a following unit or list item. */
     private static final int EXTENSION_CHARS_MAX = 40;
 
-    private final int[] values = new int[COUNT_MAX];
+    private final int[] codes = new int[COUNT_MAX];
     private final int[] starts = new int[COUNT_MAX];
     private final int[] ends = new int[COUNT_MAX];
     /** Where the constant text of a token ends; a variable follows if this is before its end. */
@@ -85,6 +87,7 @@ final class LogMessageTokens {
         return hash;
     }
 
+    /** Whether the token is punctuation or a keyword. */
     static boolean isMark(int token) {
         return token > ANY && token < VALUE_MIN;
     }
@@ -115,14 +118,14 @@ final class LogMessageTokens {
      * Returns the code of the token at this distance from the end (1 is the last), or a space character if there are
      * fewer tokens.
      */
-    int last(int distance) {
-        return distance > count ? ' ' : values[count - distance];
+    int codeFromEnd(int distance) {
+        return distance > count ? ' ' : codes[count - distance];
     }
 
     void addMark(int start, int end) {
         char mark = line.charAt(start);
         add(mark, start, end, end);
-        if (mark == ')' && last(2) == VARIABLE && last(3) == '(' && last(4) == VARIABLE) {
+        if (mark == ')' && codeFromEnd(2) == VARIABLE && codeFromEnd(3) == '(' && codeFromEnd(4) == VARIABLE) {
             // Drop a value that is restated in parentheses, as in "1190 bytes (1.16 KB)".
             count -= 3;
         }
@@ -132,6 +135,7 @@ final class LogMessageTokens {
     /** Adds a word. Characters from {@code constantEnd} on, such as the 0 of eth0, can vary. */
     void addWord(int start, int constantEnd, int end) {
         int hash = textHash(constantEnd < end ? NUMBERED_WORD_SEED : 0, line, start, constantEnd);
+        // The sign bit tags the code as an ordinary word.
         add(hash | Integer.MIN_VALUE, start, constantEnd, end);
         collapseRepeat();
     }
@@ -167,10 +171,10 @@ final class LogMessageTokens {
 
     void addVariable(int start, int end) {
         // Drop the separator between two variables, so that "1, 2, 3" becomes one variable.
-        if (last(2) == VARIABLE && isMark(last(1)) && LIST_MARKS.indexOf(last(1)) >= 0) {
+        if (codeFromEnd(2) == VARIABLE && isMark(codeFromEnd(1)) && LIST_SEPARATORS.indexOf(codeFromEnd(1)) >= 0) {
             count--;
         }
-        if (last(1) != VARIABLE) {
+        if (codeFromEnd(1) != VARIABLE) {
             add(VARIABLE, start, start, end);
             collapseRepeat();
         } else {
@@ -185,10 +189,10 @@ final class LogMessageTokens {
         }
     }
 
-    private void add(int value, int start, int constantEnd, int end) {
+    private void add(int code, int start, int constantEnd, int end) {
         if (!isFull()) {
-            lastVariable = value == VARIABLE || constantEnd < end ? count : Math.min(lastVariable, count - 1);
-            values[count] = value;
+            lastVariable = code == VARIABLE || constantEnd < end ? count : Math.min(lastVariable, count - 1);
+            codes[count] = code;
             starts[count] = start;
             constantEnds[count] = constantEnd;
             ends[count++] = end;
@@ -197,13 +201,13 @@ final class LogMessageTokens {
 
     /** Drops the last tokens if they contain a variable and repeat those before them. */
     private void collapseRepeat() {
-        int token = values[count - 1];
+        int token = codes[count - 1];
         for (int length = Math.max(1, count - lastVariable);
                 !hasKeyword && length <= REPEAT_TOKENS_MAX && 2 * length <= count;
                 length++) {
             int from = count - length;
-            if (values[from - 1] == token
-                    && Arrays.equals(values, from - length, from, values, from, count)
+            if (codes[from - 1] == token
+                    && Arrays.equals(codes, from - length, from, codes, from, count)
                     && hasVariable(from, count)) {
                 count = from;
                 return;
@@ -213,7 +217,7 @@ final class LogMessageTokens {
 
     private boolean hasVariable(int from, int to) {
         for (int i = from; i < to; i++) {
-            if (constantEnds[i] < ends[i] || values[i] == VARIABLE) {
+            if (constantEnds[i] < ends[i] || codes[i] == VARIABLE) {
                 return true;
             }
         }
@@ -223,7 +227,7 @@ final class LogMessageTokens {
     int wordCount() {
         int words = 0;
         for (int i = 0; i < count; i++) {
-            words += isWord(values[i]) ? 1 : 0;
+            words += isWord(codes[i]) ? 1 : 0;
         }
         return words;
     }
@@ -236,11 +240,11 @@ final class LogMessageTokens {
         List<int[]> variants = new ArrayList<>();
         for (int from = 0, next = 1; next <= count; next++) {
             if (next == count || startsAfterBlank(next)) {
-                int to = isMark(values[next - 1]) && ",;:.".indexOf(values[next - 1]) >= 0 ? next - 1 : next;
+                int to = isMark(codes[next - 1]) && ",;:.".indexOf(codes[next - 1]) >= 0 ? next - 1 : next;
                 if (to - from > 1 && hasVariable(from, to) && wordCount() > 2) {
-                    int[] simpler = Arrays.copyOf(values, count - (to - from - 1));
+                    int[] simpler = Arrays.copyOf(codes, count - (to - from - 1));
                     simpler[from] = VARIABLE;
-                    System.arraycopy(values, to, simpler, from + 1, count - to);
+                    System.arraycopy(codes, to, simpler, from + 1, count - to);
                     variants.add(simpler);
                 }
                 from = next;
@@ -259,7 +263,8 @@ final class LogMessageTokens {
         if (matchesTokenByToken(pattern)) {
             return true;
         }
-        int[] spans = WildcardSpans.of(pattern, values, count);
+        // Pattern position i covers the message tokens from spans[i] up to, but excluding, spans[i + 1].
+        int[] spans = WildcardSpans.of(pattern, codes, count);
         if (spans == null) {
             return false;
         }
@@ -276,7 +281,7 @@ final class LogMessageTokens {
     private boolean matchesTokenByToken(int[] pattern) {
         boolean matches = count == pattern.length;
         for (int i = 0; matches && i < count; i++) {
-            matches = pattern[i] == values[i] || pattern[i] == ANY;
+            matches = pattern[i] == codes[i] || pattern[i] == ANY;
         }
         return matches;
     }
@@ -296,11 +301,11 @@ final class LogMessageTokens {
     }
 
     int[] toArray() {
-        return Arrays.copyOf(values, count);
+        return Arrays.copyOf(codes, count);
     }
 
     long hash() {
-        return hash(values, count);
+        return hash(codes, count);
     }
 
     /** Hashes a token sequence. Pattern ids derive from this function, so it must never change. */
@@ -317,10 +322,11 @@ final class LogMessageTokens {
     String[] tokenTexts() {
         String[] pieces = new String[count];
         for (int i = 0; i < count; i++) {
-            String placeholder = isKeyword(values[i]) ? "xx" : PLACEHOLDER;
+            // A status class keeps its first digit, as in 5xx.
+            String placeholder = isKeyword(codes[i]) ? "xx" : PLACEHOLDER;
             pieces[i] = (startsAfterBlank(i) ? " " : "")
                     + line.substring(starts[i], constantEnds[i])
-                    + (values[i] == VARIABLE || constantEnds[i] < ends[i] ? placeholder : "");
+                    + (codes[i] == VARIABLE || constantEnds[i] < ends[i] ? placeholder : "");
         }
         return pieces;
     }

@@ -36,11 +36,17 @@ public final class LogPattern {
     private final long id;
     private final long number;
     private final int version;
+
+    /** The template's token codes, as defined by {@link LogMessageTokens}. */
     private int[] tokens;
+
     private String tokenizedTemplate;
+
+    /** The token hashes of messages that matched, which let the miner resolve such messages with one lookup. */
     private long[] messageHashes = SmallHashSets.NONE;
+
     private long[] hints = SmallHashSets.NONE;
-    private @Nullable LogPattern successor;
+    private @Nullable LogPattern mergedInto;
     private @Nullable TokenRoles roles;
     private long lastUse;
     private boolean pinned;
@@ -96,8 +102,8 @@ public final class LogPattern {
     /** Follows the merge chain and returns the surviving pattern, which may be this one. */
     public LogPattern current() {
         LogPattern current = this;
-        while (current.successor != null) {
-            current = current.successor;
+        while (current.mergedInto != null) {
+            current = current.mergedInto;
         }
         return current;
     }
@@ -110,10 +116,11 @@ public final class LogPattern {
         return lastUse;
     }
 
-    void markUsed(long time) {
-        lastUse = time;
+    void markUsed(long logicalTime) {
+        lastUse = logicalTime;
     }
 
+    /** Returns the numeric form of the id: the token hash of the first message. */
     long hash() {
         return id;
     }
@@ -155,6 +162,7 @@ public final class LogPattern {
         return version == 0;
     }
 
+    /** Returns the cached classification of the token positions, such as those that identify the event. */
     TokenRoles roles() {
         roles = roles != null ? roles : TokenRoles.of(tokens, tokenizedTemplate);
         return roles;
@@ -183,7 +191,7 @@ public final class LogPattern {
     }
 
     void mergeInto(LogPattern older) {
-        successor = older;
+        mergedInto = older;
         older.addMessageHash(id);
         older.messageHashes = SmallHashSets.union(older.messageHashes, messageHashes, MESSAGE_HASHES_MAX);
         older.hints = SmallHashSets.union(older.hints, hints, HINTS_MAX);

@@ -48,7 +48,7 @@ public final class LogPatternRegistry {
     private final long bytesMax;
     private final PatternRegistryTable trackedPatterns;
     /** The patterns merged for the current message. */
-    private final List<LogPattern> merged = new ArrayList<>();
+    private final List<LogPattern> pendingMerges = new ArrayList<>();
 
     private PatternMiner miner = newMiner();
     /**
@@ -62,7 +62,9 @@ public final class LogPatternRegistry {
     /** A logical clock for the LRU order. */
     private long useClock;
 
+    /** The number of patterns evicted since the last {@link #takeChanges}. */
     private long evicted;
+
     private long evictedEntries;
 
     /** @param bytesMax the approximate heap limit */
@@ -78,8 +80,9 @@ public final class LogPatternRegistry {
      */
     private PatternMiner newMiner() {
         return new PatternMiner(Long.MAX_VALUE, retired -> {
+            // The miner reports both merged and evicted patterns. Only a merged pattern resolves to another one.
             if (retired.current() != retired) {
-                merged.add(retired);
+                pendingMerges.add(retired);
             }
         });
     }
@@ -119,16 +122,23 @@ public final class LogPatternRegistry {
                 entry.body());
     }
 
+    /**
+     * Adds the log entry that the miner has just tokenized to the statistics of its pattern, or of the child pattern if
+     * that is split.
+     *
+     * @param formerId the entry's pattern id before re-mining; empty if none
+     */
     private Mined countEntry(
             String formerId, LogPattern pattern, long timeMillis, long receivedMillis, String level, String body) {
         LogMessageTokens tokens = miner.tokens();
         PatternRegistryEntry trackedPattern = trackAfterMerges(pattern);
-        boolean hasValues = tokens.alignWith(pattern.tokens());
-        trackedPattern = hasValues ? resolveSplits(trackedPattern, tokens) : trackedPattern;
+        // Variable values can be read by position only if the message's tokens align with the template.
+        boolean isAligned = tokens.alignWith(pattern.tokens());
+        trackedPattern = isAligned ? resolveSplits(trackedPattern, tokens) : trackedPattern;
         trackedPattern.lastUse = ++useClock;
         PatternRegistryEntry.OpenState state = trackedPatterns.openForUpdate(trackedPattern);
         state.statistics.add(timeMillis, receivedMillis, level, body);
-        state.statistics.addValues(tokens, hasValues ? state.variables : 0);
+        state.statistics.addValues(tokens, isAligned ? state.variables : 0);
         tokens.release();
         if (!formerId.isEmpty()
                 && !formerId.equals(state.mined.id())
@@ -157,10 +167,10 @@ public final class LogPatternRegistry {
             trackedPattern = trackedPatterns.add(
                     new PatternRegistryEntry(pattern.hash(), pattern.tokenizedTemplate(), pattern, ""));
         }
-        if (!merged.isEmpty()) {
+        if (!pendingMerges.isEmpty()) {
             var _ = trackedPatterns.openForUpdate(trackedPattern);
             trackedPattern.widen(pattern.tokenizedTemplate());
-            for (LogPattern mergedPattern : merged) {
+            for (LogPattern mergedPattern : pendingMerges) {
                 // A pattern created for the current message has no registry entry yet.
                 PatternRegistryEntry narrower = trackedPatterns.get(mergedPattern.hash());
                 if (narrower != null) {
@@ -168,12 +178,13 @@ public final class LogPatternRegistry {
                     trackedPatterns.remove(narrower);
                 }
             }
-            merged.clear();
+            pendingMerges.clear();
             trackedPatterns.updateHeapUsage(trackedPattern);
         }
         return trackedPattern;
     }
 
+    /** Returns the child pattern for the message's values, creating it if needed, or the parent if no split applies. */
     private PatternRegistryEntry resolveSplits(PatternRegistryEntry parent, LogMessageTokens tokens) {
         PatternRegistryEntry trackedPattern = parent;
         // Each iteration descends into the child pattern of one split variable.
@@ -220,15 +231,16 @@ public final class LogPatternRegistry {
      * a flood of unique messages does not displace established patterns. The rest go in LRU order.
      */
     private void evict(long limit) {
-        List<PatternRegistryEntry> byAge = new ArrayList<>(trackedPatterns.all());
-        byAge.removeIf(PatternRegistryEntry::isEdited);
-        byAge.sort(Comparator.comparingLong(candidate -> candidate.lastUse));
+        List<PatternRegistryEntry> evictionOrder = new ArrayList<>(trackedPatterns.all());
+        evictionOrder.removeIf(PatternRegistryEntry::isEdited);
+        evictionOrder.sort(Comparator.comparingLong(candidate -> candidate.lastUse));
         // This stable sort moves single-entry patterns to the front, sparing the most recently used eighth.
-        byAge.subList(0, byAge.size() - byAge.size() / 8)
+        evictionOrder
+                .subList(0, evictionOrder.size() - evictionOrder.size() / 8)
                 .sort(Comparator.comparing(candidate -> candidate.count() > 1));
         List<LogPattern> victims = new ArrayList<>();
         long minerBytes = miner.retainedBytes();
-        for (PatternRegistryEntry candidate : byAge) {
+        for (PatternRegistryEntry candidate : evictionOrder) {
             if (FIXED_BYTES + minerBytes + trackedPatterns.bytes() <= limit / 8 * 7) {
                 break;
             }

@@ -14,7 +14,7 @@ final class NestedHeader {
 
     private static final KeywordSet LEVELS =
             new KeywordSet("trace debug info notice warn warning error severe fatal critical dbg inf wrn err");
-    private static final int CHARS_MAX = 400;
+    private static final int HEADER_CHARS_MAX = 400;
 
     /** The most plain words, such as a host and a program name, allowed before the time and level have been seen. */
     private static final int WORDS_MAX = 2;
@@ -32,27 +32,27 @@ final class NestedHeader {
         if (from < 0 || from + 1 >= end || line.charAt(from) != '%' || !Character.isUpperCase(line.charAt(from + 1))) {
             return from;
         }
-        int mnemonic = end;
+        int mnemonicStart = end;
         int next = from + 2;
         for (; next < end; next++) {
             char c = line.charAt(next);
-            if (c == '-' && mnemonic == end) {
+            if (c == '-' && mnemonicStart == end) {
                 char severity = line.charAt(next - 1);
                 // The severity is one digit from 0 to 7 between two hyphens, after a facility of at least two
                 // characters.
                 boolean isSeverity =
                         next > from + 4 && severity >= '0' && severity <= '7' && line.charAt(next - 2) == '-';
-                mnemonic = isSeverity ? next + 1 : end;
+                mnemonicStart = isSeverity ? next + 1 : end;
             } else if (c != '_' && (CharacterKinds.kind(c) & (CharacterKinds.LETTER | CharacterKinds.DIGIT)) == 0) {
                 break;
             }
         }
-        return next > mnemonic ? next : from;
+        return next > mnemonicStart ? next : from;
     }
 
     /** Returns the message, with its message code prepended if the parser consumed the code as part of the header. */
     static String withCode(String message, String body) {
-        int from = body.indexOf('%', 0, Math.clamp(body.length() - message.length(), 0, CHARS_MAX));
+        int from = body.indexOf('%', 0, Math.clamp(body.length() - message.length(), 0, HEADER_CHARS_MAX));
         int to = codeEnd(body, from);
         // Two characters, normally ": ", separate the code from the message.
         return to > from && body.startsWith(message, to + 2)
@@ -60,46 +60,49 @@ final class NestedHeader {
                 : message;
     }
 
-    /** Where the message starts after such a header; {@code from} if there is none. */
+    /**
+     * Returns the index at which the message starts after a nested header; {@code from} if there is no such header.
+     * Scans blank-separated columns until one looks like message text or a message code.
+     */
     static int messageStart(String line, int from) {
-        int end = Math.min(line.length(), from + CHARS_MAX);
+        int end = Math.min(line.length(), from + HEADER_CHARS_MAX);
         if (!canHaveHeader(line, from, end)) {
             return from;
         }
         int headerEnd = from;
         boolean hasTime = false;
         boolean hasLevel = false;
-        for (int next = from, words = 0; next < end && words <= WORDS_MAX; ) {
-            int start = next;
+        for (int nextColumn = from, words = 0; nextColumn < end && words <= WORDS_MAX; ) {
+            int start = nextColumn;
             if (codeEnd(line, start) > start) {
                 return start;
             }
-            int to = columnEnd(line, start, end);
-            for (next = to; next < end && VariableMasker.isBlank(line.charAt(next)); ) {
-                next++;
+            int columnEnd = columnEnd(line, start, end);
+            for (nextColumn = columnEnd; nextColumn < end && VariableMasker.isBlank(line.charAt(nextColumn)); ) {
+                nextColumn++;
             }
             // A header needs a time. It also needs a level if any plain word has been seen.
             boolean isComplete = hasTime && (hasLevel || words == 0);
-            boolean isTime = hasTime(line, start, to);
-            boolean isLevel = !hasLevel && isLevel(line, start, to);
+            boolean isTime = hasTime(line, start, columnEnd);
+            boolean isLevel = !hasLevel && isLevel(line, start, columnEnd);
             hasTime |= isTime;
             hasLevel |= isLevel;
-            boolean isWord = !isLevel && isWord(line, start, to);
+            boolean isWord = !isLevel && isWord(line, start, columnEnd);
             // After the time and the level, the first plain word starts the message, unless it is a logger name as in
             // "name - " or "-- name:".
-            if (next == end
+            if (nextColumn == end
                     || (isComplete
                             && hasLevel
                             && isWord
-                            && !line.startsWith("- ", next)
-                            && !followsDashes(line, start, to))) {
+                            && !line.startsWith("- ", nextColumn)
+                            && !followsDashes(line, start, columnEnd))) {
                 break;
             }
             words += isWord ? 1 : 0;
             // Extend the header only to a column that clearly belongs to it. A bare number or name could be the first
             // word of the message.
-            boolean isDelimited = isTime || isLevel || "])-:|".indexOf(line.charAt(to - 1)) >= 0;
-            headerEnd = hasTime && (hasLevel || words == 0) && isDelimited ? next : headerEnd;
+            boolean isDelimited = isTime || isLevel || "])-:|".indexOf(line.charAt(columnEnd - 1)) >= 0;
+            headerEnd = hasTime && (hasLevel || words == 0) && isDelimited ? nextColumn : headerEnd;
         }
         return headerEnd;
     }
@@ -114,6 +117,7 @@ final class NestedHeader {
         if (colon < 0) {
             return false;
         }
+        // Look for two colons three characters apart, as in HH:mm:ss.
         while (colon >= 0 && !(colon + 3 < end && line.charAt(colon + 3) == ':')) {
             colon = line.indexOf(':', colon + 1, end);
         }
@@ -141,6 +145,8 @@ final class NestedHeader {
     private static boolean hasTime(String line, int from, int to) {
         for (int i = from + 2; i + 5 < to; i++) {
             if (line.charAt(i) == ':' && line.charAt(i + 3) == ':') {
+                // The index i is the colon after the hour, so the time spans i - 2 to i + 5. The hour starts with 0, 1
+                // or 2, and no further colon may adjoin the time.
                 boolean isTime =
                         line.charAt(i - 2) <= '2' && !line.startsWith(":", i + 6) && !line.startsWith(":", i - 3);
                 for (int digit = i - 2; digit < i + 6; digit += 3) {
@@ -158,19 +164,20 @@ final class NestedHeader {
     /** Whether the column is a level: upper case, bracketed, or a klog letter followed by month and day. */
     private static boolean isLevel(String line, int from, int to) {
         int start = line.charAt(from) == '[' ? from + 1 : from;
-        int letters = start;
-        while (letters < to
-                && (Character.isUpperCase(line.charAt(letters))
-                        || (start > from && Character.isLetter(line.charAt(letters))))) {
-            letters++;
+        int lettersEnd = start;
+        while (lettersEnd < to
+                && (Character.isUpperCase(line.charAt(lettersEnd))
+                        || (start > from && Character.isLetter(line.charAt(lettersEnd))))) {
+            lettersEnd++;
         }
+        // Kubernetes' klog writes I0131 for INFO on January 31. The first digit of a month is 0 or 1.
         boolean isKlogLevel = to - from == 5
-                && letters == from + 1
+                && lettersEnd == from + 1
                 && "IWEF".indexOf(line.charAt(from)) >= 0
-                && line.charAt(letters) <= '1';
+                && line.charAt(lettersEnd) <= '1';
         return isKlogLevel
-                || (LEVELS.contains(line, start, letters)
-                        && (letters == to || "]: ".indexOf(line.charAt(letters)) >= 0));
+                || (LEVELS.contains(line, start, lettersEnd)
+                        && (lettersEnd == to || "]: ".indexOf(line.charAt(lettersEnd)) >= 0));
     }
 
     /** Whether the column can be message text, as opposed to a header field. */

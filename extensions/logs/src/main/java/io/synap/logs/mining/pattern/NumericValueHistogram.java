@@ -59,9 +59,10 @@ final class NumericValueHistogram {
     }
 
     /**
-     * Counts a value if it is a decimal number with the same kind of unit as those before.
+     * Counts a value if it is a decimal number with the histogram's base unit; other values are ignored.
      *
      * @param histogram null before the first number
+     * @return the same histogram, or a newly created one for the first number
      */
     static @Nullable NumericValueHistogram add(
             @Nullable NumericValueHistogram histogram, String value, long occurrences) {
@@ -75,6 +76,10 @@ final class NumericValueHistogram {
         return result;
     }
 
+    /**
+     * Parses text such as "1.5 s" and converts it to its base unit. Returns null unless it is a plain number or one
+     * with a known unit.
+     */
     static @Nullable NumericVariableValue parse(String value) {
         boolean isNegative = value.startsWith("-");
         long digits = 0;
@@ -132,11 +137,11 @@ final class NumericValueHistogram {
     private void addBucket(int bits, long occurrences) {
         buckets.add(bits >> droppedBits, occurrences);
         while (buckets.size() > BUCKETS_MAX) {
-            dropBit();
+            halveResolution();
         }
     }
 
-    private void dropBit() {
+    private void halveResolution() {
         buckets.halve();
         droppedBits++;
     }
@@ -150,7 +155,7 @@ final class NumericValueHistogram {
         max = Math.max(max, other.max);
         sum += other.sum;
         while (droppedBits < other.droppedBits) {
-            dropBit();
+            halveResolution();
         }
         for (int i = 0; i < other.buckets.size(); i++) {
             addBucket(other.buckets.key(i) << other.droppedBits, other.buckets.count(i));
@@ -203,6 +208,7 @@ final class NumericValueHistogram {
         return FIXED_BYTES + buckets.bytes();
     }
 
+    /** Writes the array [unit, count, min, max, sum, droppedBits, buckets]. */
     void write(JsonGenerator json) throws IOException {
         json.writeStartArray();
         json.writeString(unit);

@@ -51,7 +51,7 @@ final class PatternEditor {
                         trackedPattern,
                         "was not merged by a user; name the variable at which to split it");
                 // An empty target id and template detach the parts.
-                merge(parts(trackedPattern), "", "");
+                setMergeTarget(parts(trackedPattern), "", "");
             }
             case SPLIT -> split(trackedPattern, edit.variable());
             case UNDO_SPLIT -> undoSplit(trackedPattern);
@@ -94,15 +94,20 @@ final class PatternEditor {
         parts.forEach(entry -> require(entry.overrides().splitVariable() == 0, entry, "is split; undo that first"));
         String template = TokenizedTemplate.commonTemplate(
                 parts.stream().map(PatternRegistryEntry::tokenizedTemplate).toList());
-        merge(List.copyOf(parts), SmallHashSets.toId(first.id), template);
+        setMergeTarget(List.copyOf(parts), SmallHashSets.toId(first.id), template);
     }
 
-    private void merge(List<PatternRegistryEntry> parts, String id, String template) {
+    private void setMergeTarget(List<PatternRegistryEntry> parts, String id, String template) {
         Map<PatternRegistryEntry, PatternOverrides> updates = new LinkedHashMap<>();
         parts.forEach(entry -> updates.put(entry, entry.overrides().withMerge(id, template)));
         applyOverrides(updates);
     }
 
+    /**
+     * Splits a pattern at a variable.
+     *
+     * @param variable the variable's number, counted from 1; the stored value 0 means not split
+     */
     private void split(PatternRegistryEntry trackedPattern, int variable) {
         int variables = Long.bitCount(TokenizedTemplate.variables(trackedPattern.tokenizedTemplate()));
         int currentVariable = trackedPattern.overrides().splitVariable();
@@ -136,6 +141,7 @@ final class PatternEditor {
         trackedPatterns.updateHeapUsage(trackedPattern);
     }
 
+    /** Replaces each pattern's overrides (its user edits), unless that would exceed {@link #EDITED_MAX}. */
     private void applyOverrides(Map<PatternRegistryEntry, PatternOverrides> updates) {
         long added = updates.entrySet().stream()
                 .filter(entry -> !entry.getKey().isEdited() && !entry.getValue().equals(PatternOverrides.NONE))

@@ -25,7 +25,7 @@ final class PatternMergeCandidates {
     /** The pattern count at which a {@link PatternTokenCardinality} saves more time than it costs. */
     private static final int CARDINALITY_PATTERNS_MIN = 32;
 
-    private static final int WILDCARDS_MAX = 1_024;
+    private static final int WILDCARD_MASKS_MAX = 1_024;
 
     /** The number of tokens compared between two early-exit checks. */
     private static final int COMPARE_BATCH_TOKENS = 16;
@@ -53,7 +53,7 @@ final class PatternMergeCandidates {
      * The distinct bit masks of {@link LogMessageTokens#ANY} positions, including those of patterns dropped from the
      * list.
      */
-    private long[] wildcards = SmallHashSets.NONE;
+    private long[] wildcardMasks = SmallHashSets.NONE;
 
     /** The token cardinality of current and former candidates; null while there are few. */
     private @Nullable PatternTokenCardinality cardinality;
@@ -91,19 +91,20 @@ final class PatternMergeCandidates {
     }
 
     void addWildcards(long positions) {
-        wildcards = SmallHashSets.with(wildcards, positions, WILDCARDS_MAX);
+        wildcardMasks = SmallHashSets.with(wildcardMasks, positions, WILDCARD_MASKS_MAX);
     }
 
     /** Keeps only the given patterns, clears the wildcard masks, and returns whether any pattern remains. */
     boolean retain(Set<LogPattern> survivors) {
-        wildcards = SmallHashSets.NONE;
+        wildcardMasks = SmallHashSets.NONE;
         cardinality = null;
         patterns.retainAll(survivors);
         return !patterns.isEmpty();
     }
 
     /**
-     * Returns the matching pattern with the fewest wildcards, the oldest on a tie, or null.
+     * Returns the matching pattern with the fewest wildcards, the oldest on a tie, or null. Applies each known wildcard
+     * mask to the tokens and looks up the result. The match becomes the most recently used candidate.
      *
      * @param byTokens the wildcard patterns, keyed by token hash
      */
@@ -112,7 +113,7 @@ final class PatternMergeCandidates {
         LogPattern best = null;
         int fewest = Integer.MAX_VALUE;
         int[] wider = new int[tokens.length];
-        for (long positions : wildcards) {
+        for (long positions : wildcardMasks) {
             int count = Long.bitCount(positions);
             if (count > fewest) {
                 continue;
@@ -134,6 +135,7 @@ final class PatternMergeCandidates {
     /** The merge with the fewest positions that this pattern makes possible; null if there is none. */
     @Nullable
     Merge findMerge(LogPattern pattern) {
+        // A pinned pattern (edited by a user, or stored under the legacy mining rules) never merges.
         if (pattern.isPinned() || patterns.lastIndexOf(pattern) < 0) {
             return null;
         }
@@ -154,6 +156,7 @@ final class PatternMergeCandidates {
             }
             List<LogPattern> group = new ArrayList<>();
             for (int i = 0; i < differences.length; i++) {
+                // Group the neighbours that differ only within these positions.
                 if ((differences[i] & ~positions) == 0) {
                     group.add(neighbours.get(i).pattern());
                 }
@@ -172,10 +175,12 @@ final class PatternMergeCandidates {
     private List<Neighbour> findNeighbours(int[] tokens, long wordPositions) {
         PatternTokenCardinality.States states =
                 cardinality == null ? PatternTokenCardinality.States.NONE : cardinality.states();
-        long route = HttpRequestTokenizer.requestPositions(tokens);
+        // In an access log line, these positions hold the HTTP method, path and status. Differences there do not count
+        // against the common words.
+        long routePositions = HttpRequestTokenizer.requestPositions(tokens);
         List<Neighbour> neighbours = new ArrayList<>();
         for (LogPattern pattern : patterns) {
-            long difference = difference(tokens, pattern.tokens(), wordPositions, route, states);
+            long difference = difference(tokens, pattern.tokens(), wordPositions, routePositions, states);
             if (difference != TOO_DIFFERENT && !pattern.isPinned()) {
                 neighbours.add(new Neighbour(pattern, difference));
             }
@@ -231,7 +236,7 @@ final class PatternMergeCandidates {
      * common words.
      */
     private static long difference(
-            int[] one, int[] other, long wordPositions, long route, PatternTokenCardinality.States states) {
+            int[] one, int[] other, long wordPositions, long routePositions, PatternTokenCardinality.States states) {
         long difference = 0;
         for (int from = 0; from < one.length; from += COMPARE_BATCH_TOKENS) {
             for (int i = from; i < Math.min(one.length, from + COMPARE_BATCH_TOKENS); i++) {
@@ -241,14 +246,14 @@ final class PatternMergeCandidates {
                 difference |= (long) ((bits | -bits) >>> 31) << i;
             }
             if (states.preventsMerge(difference)
-                    || Long.bitCount(difference & ~route) > Long.bitCount(wordPositions & ~difference)) {
+                    || Long.bitCount(difference & ~routePositions) > Long.bitCount(wordPositions & ~difference)) {
                 return TOO_DIFFERENT;
             }
         }
         return difference;
     }
 
-    private static boolean areParameters(List<LogPattern> group, long segments) {
+    private static boolean areRouteParameters(List<LogPattern> group, long segments) {
         for (long rest = segments; rest != 0; rest &= rest - 1) {
             if (distinctTokenCount(group, Long.numberOfTrailingZeros(rest), DISTINCT_ROUTE_SEGMENTS_MIN)
                     < DISTINCT_ROUTE_SEGMENTS_MIN) {
@@ -258,12 +263,16 @@ final class PatternMergeCandidates {
         return true;
     }
 
-    /** Whether each of the positions is known to be a variable, or has enough different words. */
+    /**
+     * Whether each of the positions is known to be a variable, or has enough distinct words.
+     *
+     * @param constantWordCount the number of words that would remain constant after the merge
+     */
     private static boolean areVariablePositions(List<LogPattern> group, long positions, int constantWordCount) {
         int[] tokens = group.getFirst().tokens();
-        long route = positions & HttpRequestTokenizer.requestPositions(tokens);
-        if (route != 0) {
-            return areParameters(group, route);
+        long routePositions = positions & HttpRequestTokenizer.requestPositions(tokens);
+        if (routePositions != 0) {
+            return areRouteParameters(group, routePositions);
         }
         for (LogPattern pattern : group) {
             // Tokens that identify the event, such as exception classes, may vary only in a large group.

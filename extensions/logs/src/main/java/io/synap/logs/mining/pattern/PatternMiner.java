@@ -17,8 +17,12 @@ import org.jspecify.annotations.Nullable;
  * An online, deterministic log template miner that needs no training data. Confined to one thread.
  *
  * <p>{@link VariableMasker} tokenizes each message, and a known token hash resolves with one lookup. Other messages
- * match a wildcard pattern or start a pattern of their own, which can merge with patterns of the same layout
- * ({@link PatternMergeCandidates}) or with similar ones ({@link SimilarPatternIndex}). LRU eviction bounds the memory.
+ * match a wildcard pattern or start a pattern of their own. That pattern can merge with patterns of the same layout,
+ * meaning equal token count and punctuation ({@link PatternMergeCandidates}), or with similar ones
+ * ({@link SimilarPatternIndex}).
+ *
+ * <p>In a merge the oldest pattern survives and is widened: it gets wildcards where the patterns differ. A pinned
+ * pattern (user-edited or legacy) never merges. LRU eviction bounds the memory.
  */
 public final class PatternMiner {
     /** The heap that an entry of {@link #byTokens} takes. */
@@ -47,10 +51,13 @@ public final class PatternMiner {
      * The patterns stored under the legacy (version 0) mining rules. They are matched first and never change, so that
      * their ids stay valid.
      */
-    private final Version0Patterns version0 = new Version0Patterns(masker);
+    private final Version0Patterns legacyPatterns = new Version0Patterns(masker);
 
     private long patternBytes;
-    /** Merged patterns stay in {@link #byTokens} until the next eviction. */
+    /**
+     * The heap size of patterns that were merged into others. {@link #byTokens} references them until the next
+     * eviction.
+     */
     private long mergedBytes;
 
     private long messageCount;
@@ -72,36 +79,41 @@ public final class PatternMiner {
      * @param start where the message starts in the line
      */
     public LogPattern add(String line, int start) {
-        return add(masker.mask(line, start));
+        return addTokenized(masker.mask(line, start));
     }
 
-    /** As {@link #add(String, int)}, for a parsed entry. */
+    /** Returns the pattern of a parsed log entry, creating or merging patterns as needed. */
     public LogPattern add(ParsedLogEntry entry) {
         return add(entry.message(), entry.body(), entry.fields());
     }
 
     LogPattern add(String message, String body, Map<String, String> fields) {
-        LogPattern stored = version0.findIfLikely(message);
-        if (stored != null) {
-            return stored;
+        LogPattern legacyPattern = legacyPatterns.findIfLikely(message);
+        if (legacyPattern != null) {
+            return legacyPattern;
         }
+        // Restore the parts that the log parser split off but that identify the event: the HTTP request, and a device
+        // message code such as %LINK-3-UPDOWN.
         String text = HttpRequestAttributes.withRequest(NestedHeader.withCode(message, body), fields);
         LogMessageTokens tokens = masker.mask(text, 0);
-        stored = version0.isEmpty() ? null : version0.find(text, message, body, byTokens.containsKey(tokens.hash()));
-        return stored != null ? stored : add(tokens);
+        legacyPattern = legacyPatterns.isEmpty()
+                ? null
+                : legacyPatterns.find(text, message, body, byTokens.containsKey(tokens.hash()));
+        return legacyPattern != null ? legacyPattern : addTokenized(tokens);
     }
 
-    private LogPattern add(LogMessageTokens tokens) {
+    private LogPattern addTokenized(LogMessageTokens tokens) {
         Long hash = tokens.hash();
         LogPattern pattern = byTokens.get(hash);
         if (pattern == null) {
             if (bytes() > bytesMax) {
                 evictOldest();
             }
-            pattern = learn(tokens).current();
+            pattern = matchOrCreate(tokens).current();
             pattern.addMessageHash(hash);
             byTokens.put(hash, pattern);
         }
+        // The cached pattern may have been merged; continue with the survivor.
         pattern = pattern.current();
         if (pattern.hintCountAtMergeCheck() != hints.size()) {
             // Hints learned from other patterns since the last check may enable a merge.
@@ -123,6 +135,7 @@ public final class PatternMiner {
         patterns.add(pattern);
         addMergeCandidate(pattern);
         index(pattern);
+        // The stored contexts are the hints that this pattern contributed.
         for (long wordHash : stored.contexts()) {
             var _ = hints.add(wordHash);
         }
@@ -134,7 +147,7 @@ public final class PatternMiner {
         return patternBytes
                 + mergedBytes
                 + similarIndex.bytes()
-                + version0.bytes()
+                + legacyPatterns.bytes()
                 + (long) (byTokens.size() + hints.size()) * ENTRY_BYTES
                 + (long) byLayout.size() * LAYOUT_BYTES;
     }
@@ -163,11 +176,11 @@ public final class PatternMiner {
         return evicted;
     }
 
-    private LogPattern learn(LogMessageTokens tokens) {
-        int[] values = tokens.toArray();
-        LogPattern pattern = match(values);
+    private LogPattern matchOrCreate(LogMessageTokens tokens) {
+        int[] tokenCodes = tokens.toArray();
+        LogPattern pattern = match(tokenCodes);
         if (pattern != null) {
-            hints.learnValues(pattern, values, pattern.wildcards());
+            hints.learnValues(pattern, tokenCodes, pattern.wildcards());
             return pattern;
         }
         pattern = new LogPattern(tokens, createdCount);
@@ -181,7 +194,7 @@ public final class PatternMiner {
         createdCount++;
         patterns.add(pattern);
         addMergeCandidate(pattern);
-        return mergeAll(diff == null ? pattern : merge(diff, pattern), diff == null);
+        return mergeAll(diff == null ? pattern : mergeSimilar(diff, pattern), diff == null);
     }
 
     /**
@@ -199,9 +212,9 @@ public final class PatternMiner {
                     ? null
                     : similarIndex.find(pattern, /* isMessage= */ false, hints);
             if (merge != null) {
-                pattern = merge(merge);
+                pattern = mergeSameLayout(merge);
             } else if (diff != null) {
-                pattern = merge(diff, pattern);
+                pattern = mergeSimilar(diff, pattern);
             } else {
                 break;
             }
@@ -230,7 +243,7 @@ public final class PatternMiner {
     /** Adds a pattern to the lookup tables. Its first message always maps to it, so no other pattern can get its id. */
     private void index(LogPattern pattern) {
         if (pattern.isVersion0()) {
-            version0.add(pattern);
+            legacyPatterns.add(pattern);
             return;
         }
         byTokens.put(pattern.hash(), pattern);
@@ -243,18 +256,18 @@ public final class PatternMiner {
         }
     }
 
-    private LogPattern merge(PatternMergeCandidates.Merge merge) {
-        return merge(merge.patterns(), oldest -> {
+    private LogPattern mergeSameLayout(PatternMergeCandidates.Merge merge) {
+        return mergeIntoOldest(merge.patterns(), oldest -> {
             merge.patterns().forEach(pattern -> hints.learnValues(oldest, pattern.tokens(), merge.positions()));
             oldest.widen(merge.positions());
         });
     }
 
-    private LogPattern merge(TemplateDiff diff, LogPattern pattern) {
-        return merge(List.of(diff.existing(), pattern), diff::applyTo);
+    private LogPattern mergeSimilar(TemplateDiff diff, LogPattern pattern) {
+        return mergeIntoOldest(List.of(diff.existing(), pattern), diff::applyTo);
     }
 
-    private LogPattern merge(List<LogPattern> group, Consumer<LogPattern> widening) {
+    private LogPattern mergeIntoOldest(List<LogPattern> group, Consumer<LogPattern> widening) {
         LogPattern oldest = Collections.min(group, Comparator.comparingLong(LogPattern::number));
         for (LogPattern pattern : group) {
             patternBytes -= pattern.bytes();
@@ -302,7 +315,7 @@ public final class PatternMiner {
         }
         byLayout.values().removeIf(mergeCandidates -> !mergeCandidates.retain(patterns));
         similarIndex.retain(patterns);
-        version0.clear();
+        legacyPatterns.clear();
         byTokens.clear();
         mergedBytes = 0;
         patterns.forEach(this::index);

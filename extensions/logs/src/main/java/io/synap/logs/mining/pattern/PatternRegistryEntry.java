@@ -14,6 +14,8 @@ final class PatternRegistryEntry {
     /** The decoded state of an open pattern, which each matching log message updates. */
     static final class OpenState {
         final PatternStatistics statistics;
+
+        /** The id and template reported for matching messages; after a user's merge, those of the merged pattern. */
         final LogPatternRegistry.Mined mined;
         /** A bit mask of the variable positions. */
         final long variables;
@@ -45,14 +47,22 @@ final class PatternRegistryEntry {
     /** The heap size last recorded by {@link PatternRegistryTable}. */
     int bytes;
 
+    /** Whether the pattern exists in storage. */
     boolean isStored;
+
+    /** Whether the pattern has changed since the registry last collected its changes. */
     boolean isDirty;
 
     private String tokenizedTemplate;
     private PatternOverrides overrides = PatternOverrides.NONE;
+
+    /** The ids that redirect to this pattern, such as those of patterns merged into it. */
     private long[] formerIds = SmallHashSets.NONE;
+
     private @Nullable OpenState open;
     private byte[] compressedStatistics = EMPTY;
+
+    /** The message count, cached while the statistics are compressed. */
     private long closedCount;
 
     PatternRegistryEntry(long id, String tokenizedTemplate, @Nullable LogPattern pattern, String splitFrom) {
@@ -106,6 +116,7 @@ final class PatternRegistryEntry {
         return !overrides.equals(PatternOverrides.NONE);
     }
 
+    /** Replaces the user edits. An edited pattern is also pinned, so that the miner does not change its template. */
     void setOverrides(PatternOverrides newOverrides) {
         overrides = newOverrides;
         if (pattern != null) {
@@ -116,12 +127,16 @@ final class PatternRegistryEntry {
         }
     }
 
-    /** The position of the variable at which it is split; -1 if it is not. */
+    /**
+     * Returns the token position of the variable at which a user split this pattern into one child per value; -1 if it
+     * is not split.
+     */
     int splitPosition() {
         if (overrides.splitVariable() == 0) {
             return -1;
         }
         long rest = open == null ? TokenizedTemplate.variables(tokenizedTemplate) : open.variables;
+        // Variables are numbered from 1. Clear the bits of those before the split variable.
         for (int i = 1; i < overrides.splitVariable(); i++) {
             rest &= rest - 1;
         }

@@ -57,6 +57,12 @@ final class PatternStatistics {
     /** The epoch minute in which the last example was received. */
     private long exampleMinute;
 
+    /**
+     * Counts one log entry.
+     *
+     * @param timeMillis the entry's own timestamp; the receive time is used if it is 0 or less
+     * @param body the entry's full text, which may be kept as an example
+     */
     void add(long timeMillis, long receivedMillis, String level, String body) {
         long time = timeMillis <= 0 ? receivedMillis : timeMillis;
         timeline.add(time, receivedMillis);
@@ -84,6 +90,7 @@ final class PatternStatistics {
             }
         }
         if (examples.size() == EXAMPLES_MAX) {
+            // Keep the first example, and drop the oldest of the others.
             examples.remove(1);
         }
         examples.add(example);
@@ -94,11 +101,11 @@ final class PatternStatistics {
         long rest = variablePositions;
         for (int i = 0; i < VARIABLES_MAX && rest != 0; i++, rest &= rest - 1) {
             int position = Long.numberOfTrailingZeros(rest);
-            variable(position).add(tokens.text(position, PatternVariableStats.CHARS_MAX), 1);
+            getOrAddVariable(position).add(tokens.text(position, PatternVariableStats.CHARS_MAX), 1);
         }
     }
 
-    private PatternVariableStats variable(int position) {
+    private PatternVariableStats getOrAddVariable(int position) {
         int index = countBitsBelow(positions, position);
         if ((positions & 1L << position) == 0) {
             positions |= 1L << position;
@@ -112,29 +119,33 @@ final class PatternStatistics {
         return Long.bitCount(bits & ((1L << position) - 1));
     }
 
-    /** Moves the variables to their positions in a wider template, and counts the words that it has replaced as values. */
-    void widen(String tokenizedTemplate, String wider) {
+    /**
+     * Adapts the statistics to a wider (more general) template after a merge. Moves each variable to its position
+     * there, and counts the literal text that became a variable as a value.
+     */
+    void widen(String tokenizedTemplate, String widerTemplate) {
         String[] texts = TokenizedTemplate.split(tokenizedTemplate);
-        int[] spans = TokenizedTemplate.spans(wider, tokenizedTemplate);
-        long formerVariables = TokenizedTemplate.variables(tokenizedTemplate);
-        List<PatternVariableStats> former = List.copyOf(variables);
-        long formerPositions = positions;
+        // Position p of the wider template covers the former tokens from spans[p] up to, but excluding, spans[p + 1].
+        int[] spans = TokenizedTemplate.spans(widerTemplate, tokenizedTemplate);
+        long formerVariableMask = TokenizedTemplate.variables(tokenizedTemplate);
+        List<PatternVariableStats> formerStats = List.copyOf(variables);
+        long formerStatsMask = positions;
         variables.clear();
         positions = 0;
-        long rest = TokenizedTemplate.variables(wider);
+        long rest = TokenizedTemplate.variables(widerTemplate);
         for (int i = 0; spans != null && count > 0 && i < VARIABLES_MAX && rest != 0; i++, rest &= rest - 1) {
             int position = Long.numberOfTrailingZeros(rest);
             int from = spans[position];
             int to = spans[position + 1];
             // If the variable replaces anything but exactly one former variable, the replaced text counts as the value
             // of all entries so far. Otherwise the former statistics carry over.
-            if (to - from != 1 || (formerVariables >>> from & 1) == 0) {
+            if (to - from != 1 || (formerVariableMask >>> from & 1) == 0) {
                 String text =
                         String.join("", Arrays.copyOfRange(texts, from, to)).stripLeading();
-                variable(position)
+                getOrAddVariable(position)
                         .add(PatternStrings.truncate(text, 0, text.length(), PatternVariableStats.CHARS_MAX), count);
-            } else if ((formerPositions >>> from & 1) != 0) {
-                variables.add(former.get(countBitsBelow(formerPositions, from)));
+            } else if ((formerStatsMask >>> from & 1) != 0) {
+                variables.add(formerStats.get(countBitsBelow(formerStatsMask, from)));
                 positions |= 1L << position;
             }
         }
@@ -157,7 +168,7 @@ final class PatternStatistics {
         addCounts(other);
         long rest = other.positions;
         for (PatternVariableStats variable : other.variables) {
-            variable(Long.numberOfTrailingZeros(rest)).addAll(variable);
+            getOrAddVariable(Long.numberOfTrailingZeros(rest)).addAll(variable);
             rest &= rest - 1;
         }
     }
@@ -203,6 +214,7 @@ final class PatternStatistics {
         List<PatternVariableStats.Summary> summaries = new ArrayList<>();
         long rest = positions;
         for (PatternVariableStats variable : variables) {
+            // Convert the token position to the variable's number in the template, counted from 1.
             summaries.add(variable.summary(
                     countBitsBelow(TokenizedTemplate.variables(tokenizedTemplate), Long.numberOfTrailingZeros(rest))
                             + 1));

@@ -36,7 +36,9 @@ final class PatternTimeline {
      */
     private static final int[] WIDTH_MINUTES = {1, 60, 1_440, 43_200, 518_400, 51_840_000};
 
+    /** The bucket limit of each tier, per lane. */
     private static final int[] BUCKETS_MAX = {150, 90, 75, 30, 15, Integer.MAX_VALUE};
+
     private static final int TIERS = WIDTH_MINUTES.length;
 
     /**
@@ -61,21 +63,21 @@ final class PatternTimeline {
     private final @Nullable SortedCountMap[] tiers = new SortedCountMap[(LANE_FAR + 1) * TIERS];
 
     void add(long timeMillis, long receivedMillis) {
-        long ahead = timeMillis - receivedMillis;
-        int lane = ahead < -NEAR_MILLIS || ahead > NEAR_MILLIS
+        long skewMillis = timeMillis - receivedMillis;
+        int lane = skewMillis < -NEAR_MILLIS || skewMillis > NEAR_MILLIS
                 ? LANE_FAR
-                : ahead > AHEAD_MILLIS ? LANE_AHEAD : LANE_CURRENT;
+                : skewMillis > AHEAD_MILLIS ? LANE_AHEAD : LANE_CURRENT;
         int minute = Math.clamp(timeMillis / MINUTE_MILLIS, 0, Integer.MAX_VALUE);
         SortedCountMap hours = tiers[lane * TIERS + 1];
         // If this hour is already rolled up, count the entry there.
         if (hours != null && hours.find(minute / WIDTH_MINUTES[1]) >= 0) {
             hours.add(minute / WIDTH_MINUTES[1], 1);
         } else {
-            add(lane * TIERS, minute, 1);
+            addToTier(lane * TIERS, minute, 1);
         }
     }
 
-    private void add(int index, int key, long count) {
+    private void addToTier(int index, int key, long count) {
         SortedCountMap buckets = tier(index);
         buckets.add(key, count);
         int tier = index % TIERS;
@@ -86,8 +88,8 @@ final class PatternTimeline {
         // Roll up until the tier is 80 % full, to amortize the work.
         while (buckets.size() > BUCKETS_MAX[tier] / 5 * 4) {
             int from = index / TIERS == LANE_FAR ? smallestGroupStart(buckets, ratio) : 0;
-            int wider = buckets.key(from) / ratio;
-            add(index + 1, wider, buckets.remove(from, groupEnd(buckets, from, ratio)));
+            int coarserKey = buckets.key(from) / ratio;
+            addToTier(index + 1, coarserKey, buckets.remove(from, groupEnd(buckets, from, ratio)));
         }
     }
 
@@ -109,6 +111,11 @@ final class PatternTimeline {
         return smallestGroupStart;
     }
 
+    /**
+     * Returns the exclusive end index of a roll-up group: the buckets that fall into the same bucket of the next tier.
+     *
+     * @param ratio the next tier's bucket width divided by this tier's
+     */
     private static int groupEnd(SortedCountMap buckets, int from, int ratio) {
         long limit = (buckets.key(from) / ratio + 1L) * ratio;
         int to = from + 1;
@@ -131,7 +138,7 @@ final class PatternTimeline {
         for (int index = 0; index < tiers.length; index++) {
             SortedCountMap buckets = other.tiers[index];
             for (int i = 0; buckets != null && i < buckets.size(); i++) {
-                add(index, buckets.key(i), buckets.count(i));
+                addToTier(index, buckets.key(i), buckets.count(i));
             }
         }
     }

@@ -54,7 +54,10 @@ final class PatternVariableStats {
     }
 
     private final List<Counter> counters = new ArrayList<>(1);
+
+    /** The HyperLogLog registers; empty while all values are counted exactly. */
     private byte[] registers = NO_REGISTERS;
+
     private @Nullable NumericValueHistogram histogram;
     private long count;
 
@@ -103,6 +106,7 @@ final class PatternVariableStats {
     }
 
     private void addToSketch(long hash) {
+        // The low bits of the hash select the register. The leading zeros of the other bits give the rank.
         int index = (int) hash & (REGISTERS - 1);
         registers[index] = (byte) Math.max(registers[index], Long.numberOfLeadingZeros(hash | REGISTERS) + 1);
     }
@@ -161,7 +165,10 @@ final class PatternVariableStats {
         return bytes;
     }
 
-    /** Serializes the statistics. In exact mode only values and counts are written, because the rest can be derived. */
+    /**
+     * Writes the array [value/count pairs, total count, weights, registers, histogram]. In exact mode only the pairs
+     * are written, because the rest can be derived.
+     */
     void write(JsonGenerator json) throws IOException {
         json.writeStartArray();
         json.writeStartArray();

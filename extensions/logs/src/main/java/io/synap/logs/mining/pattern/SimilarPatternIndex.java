@@ -30,6 +30,10 @@ final class SimilarPatternIndex {
     /** Each bucket is in LRU order; the most recently added or matched pattern is last. */
     private final Map<Integer, List<LogPattern>> buckets = new HashMap<>();
 
+    /**
+     * Returns the pattern's buckets, creating missing ones. The masks from {@link TokenRoles} have one bit per token
+     * position.
+     */
     private List<List<LogPattern>> bucketsOf(LogPattern pattern) {
         TokenRoles roles = pattern.roles();
         int fixedTokensHash = 0;
@@ -37,6 +41,8 @@ final class SimilarPatternIndex {
             fixedTokensHash = 31 * fixedTokensHash
                     + LogMessageTokens.wordHash(pattern.tokens()[Long.numberOfTrailingZeros(rest)]);
         }
+        // Literal words are the constant text of the logging call, excluding identifiers. A pattern without any is
+        // hashed by its other words.
         long literalWordPositions = roles.statementWords() & ~roles.names();
         List<List<LogPattern>> patternBuckets = new ArrayList<>(2);
         for (long rest = literalWordPositions != 0 ? literalWordPositions : roles.words();
@@ -88,6 +94,8 @@ final class SimilarPatternIndex {
                 continue;
             }
             TemplateDiff diff = TemplateDiff.of(candidate, pattern, hints);
+            // Certain means that the two templates alone justify a merge. Covered means that the candidate already has
+            // a variable at every difference.
             if (diff.isCertain() && diff.isCovered() && (isMessage || !candidate.isPinned())) {
                 return diff;
             }
@@ -109,6 +117,7 @@ final class SimilarPatternIndex {
      */
     private static boolean differFirstInOpposites(int[] one, int[] other) {
         int first = one.length == other.length ? Arrays.mismatch(one, other) : -1;
+        // Literals such as true and false are exempt, because they can be mere flag values.
         return first >= 0
                 && WordClass.OPPOSITE.contains(one[first])
                 && WordClass.OPPOSITE.contains(other[first])
@@ -124,6 +133,8 @@ final class SimilarPatternIndex {
             for (int i = bucket.size() - 1; i >= 0; i--) {
                 LogPattern candidate = bucket.get(i);
                 TokenRoles roles = candidate.roles();
+                // Estimate how many required words (those that every message of a statement contains) of one pattern
+                // are absent from the other.
                 int missing = Math.max(
                         Long.bitCount(patternRoles.requiredWordsFilter() & ~roles.allWordsFilter()),
                         Long.bitCount(roles.requiredWordsFilter() & ~patternRoles.allWordsFilter()));

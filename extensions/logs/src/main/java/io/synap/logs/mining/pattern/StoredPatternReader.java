@@ -93,7 +93,10 @@ public final class StoredPatternReader {
         return new PatternLookup(all, redirects.byFormerId());
     }
 
-    /** As {@link PatternLookup#idOf}. It keeps only the ids that have changed. */
+    /**
+     * Returns a function that maps a former pattern id to the current one. It keeps only the ids that have changed on
+     * the heap.
+     */
     public UnaryOperator<String> currentIdResolver() {
         PatternIdRedirects redirects = new PatternIdRedirects();
         stored.get().map(StoredPattern::readHead).forEach(redirects::add);
@@ -113,7 +116,7 @@ public final class StoredPatternReader {
                                 .toList()));
     }
 
-    /** As {@link #summaries}, with ids and examples. */
+    /** Streams all patterns with their ids and an example. A pattern that changes during the scan can appear twice. */
     public Stream<PatternWithExample> allWithExamples() {
         Stream<PatternWithExample.Part> all = stored.get()
                 .map(pattern -> new PatternWithExample.Part(
@@ -126,7 +129,7 @@ public final class StoredPatternReader {
         return withExample(existingParts(id));
     }
 
-    /** As {@link #getWithExample(String)}; empty if the id leads to no pattern. */
+    /** Returns the pattern that an id resolves to, or empty if there is none. */
     public Optional<PatternWithExample> find(String id) {
         return Optional.of(parts(id)).filter(parts -> !parts.isEmpty()).map(StoredPatternReader::withExample);
     }
@@ -144,8 +147,9 @@ public final class StoredPatternReader {
     /** Groups the parts of each merged pattern. Every other pattern forms a group of one. */
     private static <T> Stream<List<T>> groupMergedParts(Stream<T> patterns, Function<T, StoredPattern.Head> headOf) {
         Map<String, T> parts = new TreeMap<>();
-        Stream<List<T>> plain = patterns.mapMulti((pattern, out) -> {
+        Stream<List<T>> unmerged = patterns.mapMulti((pattern, out) -> {
             StoredPattern.Head head = headOf.apply(pattern);
+            // Hold back the latest version of each part of a merged pattern. Emit any other pattern at once.
             if (parts.compute(head.id(), (id, previous) -> head.editsOrNone().inMerge() ? pattern : null) == null) {
                 out.accept(List.of(pattern));
             }
@@ -157,7 +161,7 @@ public final class StoredPatternReader {
                                 pattern -> headOf.apply(pattern).editsOrNone().mergedInto()))
                         .values()
                         .stream());
-        return Stream.concat(plain, merged);
+        return Stream.concat(unmerged, merged);
     }
 
     private List<StoredPattern> existingParts(String id) {
@@ -183,6 +187,7 @@ public final class StoredPatternReader {
             StoredPattern.Head head = pattern.head();
             PatternStatistics statistics = PatternStatistics.decompress(pattern.statistics());
             sum.addCounts(statistics);
+            // The head's pieces are its tokenized template.
             partDetails.add(new Part(
                     head.id(),
                     TokenizedTemplate.template(head.pieces()),
@@ -224,14 +229,14 @@ public final class StoredPatternReader {
      * id.
      */
     private List<StoredPattern> parts(String id) {
-        List<StoredPattern> parts = parts(id, recent.get());
+        List<StoredPattern> parts = scanForParts(id, recent.get());
         boolean isComplete = parts.size() == 1
                 && parts.getFirst().head().id().equals(id)
                 && !parts.getFirst().head().editsOrNone().inMerge();
-        return isComplete ? parts : parts(id, stored.get());
+        return isComplete ? parts : scanForParts(id, stored.get());
     }
 
-    private static List<StoredPattern> parts(String id, Stream<byte[]> patterns) {
+    private static List<StoredPattern> scanForParts(String id, Stream<byte[]> patterns) {
         Map<String, StoredPattern> candidates = new TreeMap<>();
         patterns.forEach(pattern -> {
             // Searching the text is much faster than parsing it.

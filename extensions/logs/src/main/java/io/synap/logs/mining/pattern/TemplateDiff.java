@@ -31,6 +31,7 @@ final class TemplateDiff {
             return to - from;
         }
 
+        /** Restricts a bit mask of token positions to this range. */
         long intersect(long positions) {
             return positions & range(from, to);
         }
@@ -55,6 +56,7 @@ final class TemplateDiff {
             return from == 0 ? ' ' : pattern.tokens()[from - 1];
         }
 
+        /** Whether all tokens are at positions where programs print values, such as after an equals sign. */
         boolean isInValue() {
             return intersect(~pattern.roles().values()) == 0;
         }
@@ -63,11 +65,11 @@ final class TemplateDiff {
             return length() == 1 && LogMessageTokens.isValue(pattern.tokens()[from]);
         }
 
-        boolean isWildcard() {
+        boolean isAllVariables() {
             return length() > 0 && variableCount() == length();
         }
 
-        boolean wasSeenToVary() {
+        boolean containsLearnedWildcard() {
             return intersect(pattern.wildcards()) != 0;
         }
 
@@ -84,10 +86,19 @@ final class TemplateDiff {
 
     // Hunk costs by content type. A cost is the number of common words required to merge despite the hunk.
     private static final int COST_VALUE = 1;
+
+    /** The cost of a word in one template where the other has a variable. */
     private static final int COST_WORD_FOR_VARIABLE = 2;
+
+    /** The cost of differing identifiers, such as user or host names. */
     private static final int COST_NAME = 3;
+
+    /** The base cost of words that only one template has. */
     private static final int COST_OPTIONAL = 4;
+
+    /** The cost of replacing an ordinary literal word. */
     private static final int COST_WORD = 8;
+
     private static final int COST_PROHIBITIVE = 1_000;
 
     /** The token count from which true and false are mere flag values. In a shorter message they distinguish events. */
@@ -101,7 +112,10 @@ final class TemplateDiff {
 
     private final LogPattern existing;
     private final LogPattern other;
+
+    /** The words that other patterns have shown to be values. */
     private final PatternVariableHints hints;
+
     private final List<Hunk> hunks = new ArrayList<>();
     private int commonWords;
     private int totalCost;
@@ -117,18 +131,25 @@ final class TemplateDiff {
         int[] left = existing.tokens();
         int[] right = other.tokens();
         TemplateDiff diff = new TemplateDiff(existing, other, hints);
+        // First try to match the existing template like a glob, in which a variable can span several tokens. The result
+        // is null if that fails.
         int[] starts = WildcardSpans.of(left, right, right.length);
         diff.score(starts != null ? alignBySpans(left, starts) : align(left, left.length, right, right.length));
-        int end = existing.roles().queryStart();
-        int otherEnd = other.roles().queryStart();
+        int queryStart = existing.roles().queryStart();
+        int otherQueryStart = other.roles().queryStart();
         // Both templates end in SQL. Align only the text before it, so that the queries form a single hunk.
-        if (!diff.isCertain() && end < left.length && otherEnd < right.length) {
+        if (!diff.isCertain() && queryStart < left.length && otherQueryStart < right.length) {
             diff = new TemplateDiff(existing, other, hints);
-            diff.score(align(left, end, right, otherEnd));
+            diff.score(align(left, queryStart, right, otherQueryStart));
         }
         return diff;
     }
 
+    /**
+     * Builds the alignment for a template that already matches the other one. Variables stay unaligned (-1).
+     *
+     * @param starts each left token's start index in the other template
+     */
     private static int[] alignBySpans(int[] left, int[] starts) {
         int[] alignment = new int[left.length];
         Arrays.setAll(alignment, i -> isVariable(left[i]) ? -1 : starts[i]);
@@ -182,6 +203,11 @@ final class TemplateDiff {
         return LogMessageTokens.isMark(left) || LogMessageTokens.isMark(right) ? 0 : 1;
     }
 
+    /**
+     * Collects the hunks between the aligned tokens, and computes {@link #commonWords} and {@link #totalCost}.
+     *
+     * @param alignment each existing token's index in the other template, or -1
+     */
     private void score(int[] alignment) {
         int commonValueWords = 0;
         for (int i = 0, from = 0, otherFrom = 0; i <= alignment.length; i++) {
@@ -210,6 +236,7 @@ final class TemplateDiff {
     }
 
     private int hunkCost(Side left, Side right) {
+        // Fixed tokens, such as exception classes and routes, identify the event and must never differ.
         if (left.intersect(existing.roles().fixed()) != 0
                 || right.intersect(other.roles().fixed()) != 0
                 || areDifferentOutcomes(left, right)) {
@@ -235,6 +262,7 @@ final class TemplateDiff {
         return commonWords + 1;
     }
 
+    /** Whether the sides have different numbers of key=value pairs, and at least one has literal text. */
     private static boolean differInKeys(Side left, Side right) {
         return left.count('=') != right.count('=') && (left.statementWords() | right.statementWords()) != 0;
     }
@@ -257,9 +285,9 @@ final class TemplateDiff {
     }
 
     /** Whether only this one of the messages reports a failure, as with a further "(failed)" or error=7. */
-    private static boolean addsFailure(Side side, Side opposite) {
-        if (opposite.wasSeenToVary()
-                || opposite.intersect(opposite.pattern().roles().words()) != 0) {
+    private static boolean addsFailure(Side side, Side counterpart) {
+        if (counterpart.containsLearnedWildcard()
+                || counterpart.intersect(counterpart.pattern().roles().words()) != 0) {
             return false;
         }
         return Arrays.stream(side.pattern().tokens(), side.from(), side.to()).anyMatch(WordClass.FAILURE::contains);
@@ -270,9 +298,10 @@ final class TemplateDiff {
     }
 
     private static boolean isLearnedWildcard(Side side) {
-        return side.isWildcard() && side.wasSeenToVary();
+        return side.isAllVariables() && side.containsLearnedWildcard();
     }
 
+    /** Whether the side ends its template in SQL, and includes no literal word from before the SQL. */
     private static boolean isQuery(Side side) {
         return side.pattern().roles().queryStart() < side.to()
                 && (side.statementWords() & range(0, side.pattern().roles().queryStart())) == 0
@@ -280,7 +309,7 @@ final class TemplateDiff {
     }
 
     /** The cost of treating one side as a value that replaces the opposite side. */
-    private int substitutionCost(Side side, Side opposite) {
+    private int substitutionCost(Side side, Side counterpart) {
         TokenRoles roles = side.pattern().roles();
         // Collect the literal words that are neither identifiers nor known as values from other patterns.
         long literalWords = side.statementWords() & ~roles.names();
@@ -290,31 +319,31 @@ final class TemplateDiff {
         }
         // A word that describes the event, such as a verb, can only fill a learned wildcard.
         if ((literalWords & roles.events()) != 0) {
-            return side.length() == 1 && isLearnedWildcard(opposite) ? COST_WORD_FOR_VARIABLE : COST_PROHIBITIVE;
+            return side.length() == 1 && isLearnedWildcard(counterpart) ? COST_WORD_FOR_VARIABLE : COST_PROHIBITIVE;
         }
-        boolean replacesVariable = opposite.variableCount() > side.variableCount();
+        boolean replacesVariable = counterpart.variableCount() > side.variableCount();
         if (literalWords != 0) {
             // The opposite side has a variable for each literal word. That costs more at the start of the message.
-            if (bitCount(literalWords) <= opposite.variableCount() - side.variableCount()
-                    && opposite.statementWords() == 0) {
+            if (bitCount(literalWords) <= counterpart.variableCount() - side.variableCount()
+                    && counterpart.statementWords() == 0) {
                 return side.from() == 0 ? COST_NAME : COST_WORD_FOR_VARIABLE;
             }
             // A single word may be replaced by other words, unless it is the statement's first word.
             boolean isSubstitution = bitCount(literalWords) == 1
-                    && opposite.intersect(opposite.pattern().roles().words()) != 0;
+                    && counterpart.intersect(counterpart.pattern().roles().words()) != 0;
             return isSubstitution && literalWords != Long.lowestOneBit(roles.statementWords())
                     ? COST_WORD
                     : COST_PROHIBITIVE;
         }
         // The tokens exist in only one template, so they would be an optional part.
-        if (opposite.length() == 0 && !side.isWildcard()) {
+        if (counterpart.length() == 0 && !side.isAllVariables()) {
             return side.statementWords() == 0 ? COST_NAME : COST_OPTIONAL + bitCount(side.statementWords());
         }
         if (side.statementWords() == 0) {
-            return opposite.length() == 0 && !side.wasSeenToVary() ? COST_WORD_FOR_VARIABLE : COST_VALUE;
+            return counterpart.length() == 0 && !side.containsLearnedWildcard() ? COST_WORD_FOR_VARIABLE : COST_VALUE;
         }
         // Only identifiers and known values remain. They are cheap if anything else suggests a variable here.
-        return replacesVariable || opposite.wasSeenToVary() || side.isLikelyValue()
+        return replacesVariable || counterpart.containsLearnedWildcard() || side.isLikelyValue()
                 ? COST_WORD_FOR_VARIABLE
                 : COST_NAME + bitCount(side.statementWords()) - 1;
     }
@@ -344,9 +373,10 @@ final class TemplateDiff {
 
     /** Whether the existing template already has variables at every difference, so it need not change. */
     boolean isCovered() {
+        // A hunk past the token limit is ignored, because the template cannot grow.
         return hunks.stream()
-                .allMatch(
-                        hunk -> hunk.existing().isWildcard() || hunk.existing().from() == LogMessageTokens.COUNT_MAX);
+                .allMatch(hunk ->
+                        hunk.existing().isAllVariables() || hunk.existing().from() == LogMessageTokens.COUNT_MAX);
     }
 
     /** Gives a pattern the common tokens, with a variable for each hunk. */
@@ -355,6 +385,7 @@ final class TemplateDiff {
         List<String> tokenTexts = new ArrayList<>(List.of(TokenizedTemplate.split(existing.tokenizedTemplate())));
         List<Integer> tokens =
                 new ArrayList<>(Arrays.stream(existing.tokens()).boxed().toList());
+        // Go backwards, so that edits do not shift the positions of the remaining hunks.
         for (Hunk hunk : hunks.reversed()) {
             Side side = hunk.existing();
             int otherFrom = hunk.other().from();
@@ -384,6 +415,7 @@ final class TemplateDiff {
             }
         }
         int count = Math.min(tokens.size(), LogMessageTokens.COUNT_MAX);
+        // The template exceeds the token limit, so a final wildcard stands for the rest.
         if (count < tokens.size()) {
             tokens.set(count - 1, ANY);
             tokenTexts.set(count - 1, placeholderFor(tokenTexts.get(count - 1)));

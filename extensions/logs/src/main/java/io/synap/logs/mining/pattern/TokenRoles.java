@@ -40,6 +40,10 @@ record TokenRoles(
         return words & ~values;
     }
 
+    /**
+     * Computes the roles of one template. Tokens are {@link LogMessageTokens} codes: punctuation (a mark) is its own
+     * character, a word is a hash, and ANY is a wildcard.
+     */
     private static final class Classifier {
         private final int[] tokens;
         private final String[] tokenTexts;
@@ -53,7 +57,7 @@ record TokenRoles(
         /** The number of colons as in "key:value". */
         private int joinedColonCount;
         /** A bit mask of the paired angle brackets. */
-        private long angles;
+        private long angleBrackets;
 
         private int separatorCount;
         private long words;
@@ -68,7 +72,7 @@ record TokenRoles(
             for (int i = 0; i < tokens.length; i++) {
                 joinedColonCount += followsJoinedKey(i) ? 1 : 0;
                 pairCount += tokens[i] == '=' ? 1 : 0;
-                colonCount += tokens[i] == ':' && isWord(tokenAt(i - 1)) && !isJoined(i + 1) ? 1 : 0;
+                colonCount += tokens[i] == ':' && isWord(tokenAt(i - 1)) && !touchesPrevious(i + 1) ? 1 : 0;
             }
             long open = 0;
             for (int i = 0; i < tokens.length; i++) {
@@ -76,12 +80,14 @@ record TokenRoles(
                 // Angle brackets pair up only if they enclose one token or touch their content. This excludes
                 // comparisons and arrows.
                 if (tokens[i] == '<'
-                        && (tokenAt(i + 2) == '>' || (isJoined(i + 1) && !LogMessageTokens.isMark(tokenAt(i + 1))))) {
+                        && (tokenAt(i + 2) == '>'
+                                || (touchesPrevious(i + 1) && !LogMessageTokens.isMark(tokenAt(i + 1))))) {
                     open |= 1L << i;
                 } else if (tokens[i] == '>'
                         && open != 0
-                        && (tokenAt(i - 2) == '<' || (isJoined(i) && tokenAt(i - 1) != '-' && tokenAt(i - 1) != '='))) {
-                    angles |= Long.highestOneBit(open) | 1L << i;
+                        && (tokenAt(i - 2) == '<'
+                                || (touchesPrevious(i) && tokenAt(i - 1) != '-' && tokenAt(i - 1) != '='))) {
+                    angleBrackets |= Long.highestOneBit(open) | 1L << i;
                     open ^= Long.highestOneBit(open);
                 }
             }
@@ -91,7 +97,7 @@ record TokenRoles(
             fixed = HttpRequestTokenizer.requestPositions(tokens);
             int queryStart = tokens.length;
             for (int i = 0, depth = 0; i < tokens.length; i++) {
-                depth = Math.max(0, depth + nesting(i));
+                depth = Math.max(0, depth + bracketDepthChange(i));
                 int textWords = Long.bitCount(words & ~values);
                 // A query starts at an SQL keyword that comes after some message text but not directly after a word. A
                 // final wildcard after a colon can be a query that was already generalized.
@@ -102,7 +108,9 @@ record TokenRoles(
                 if (!isWord(tokens[i])) {
                     // Punctuation and variables are part of a value inside brackets (excluding the outermost pair) and
                     // in a delimited list.
-                    values |= (depth > 0 && depth > nesting(i)) || separatorCount >= SEPARATORS_MIN ? 1L << i : 0;
+                    values |= (depth > 0 && depth > bracketDepthChange(i)) || separatorCount >= SEPARATORS_MIN
+                            ? 1L << i
+                            : 0;
                 } else {
                     classify(i, depth > 0);
                 }
@@ -113,6 +121,7 @@ record TokenRoles(
                 fixed |= 1;
                 values = ~fixed;
             }
+            // The required words are the fixed ones, and the literal words before any SQL.
             long required = words & (fixed | (~values & ~names & WildcardSpans.range(0, queryStart)));
             return new TokenRoles(
                     words, values, names, events, fixed, queryStart, bloomFilter(required), bloomFilter(words));
@@ -121,8 +130,8 @@ record TokenRoles(
         private void classify(int index, boolean isInBrackets) {
             long bit = 1L << index;
             String word = tokenTexts[index].strip();
-            boolean isFirst = (words & ~values) == 0;
-            boolean isField = separatorCount >= SEPARATORS_MIN
+            boolean isFirstLiteralWord = (words & ~values) == 0;
+            boolean isDelimitedField = separatorCount >= SEPARATORS_MIN
                     && (isSeparator(index - 1)
                             || isSeparator(index + 1)
                             || (isSeparator(index - 2) && isSeparator(index + 2)));
@@ -134,15 +143,16 @@ record TokenRoles(
                             && LogMessageTokens.isValue(tokens[index])
                             && !isInBrackets)
                     || (tokenAt(index - 1) == '=' && WordClass.TYPE_KEY.contains(tokenAt(index - 2)) && !isInBrackets)
-                    || (isField && words == bit && Character.isUpperCase(word.charAt(0)))) {
+                    || (isDelimitedField && words == bit && Character.isUpperCase(word.charAt(0)))) {
                 fixed |= bit;
-            } else if (isInBrackets || isField || isValue(index)) {
+            } else if (isInBrackets || isDelimitedField || isValue(index)) {
                 values |= bit;
             } else if (isKey(index)) {
-                names |= pairCount >= RECORD_PAIRS_MIN && !isFirst ? bit : 0;
+                // A record's keys can be optional, so they count as names rather than required words.
+                names |= pairCount >= RECORD_PAIRS_MIN && !isFirstLiteralWord ? bit : 0;
             } else if (!LogMessageTokens.isValue(tokens[index]) && isEvent(index, word)) {
                 events |= bit;
-            } else if (!isFirst && isName(index, word)) {
+            } else if (!isFirstLiteralWord && isName(index, word)) {
                 names |= bit;
             }
         }
@@ -183,9 +193,9 @@ record TokenRoles(
         /** Whether the token follows a key and a colon with no space, like "idle" in "state:idle". */
         private boolean followsJoinedKey(int index) {
             return tokenAt(index - 1) == ':'
-                    && isJoined(index)
+                    && touchesPrevious(index)
                     && isWord(tokenAt(index - 2))
-                    && !(tokenAt(index - 3) == ':' && isJoined(index - 2))
+                    && !(tokenAt(index - 3) == ':' && touchesPrevious(index - 2))
                     && tokenAt(index) != ':'
                     && tokenAt(index + 1) != ':';
         }
@@ -194,6 +204,7 @@ record TokenRoles(
             return index == tokens.length || tokenAt(index) == ',' || tokenAt(index) == ';';
         }
 
+        /** Whether a comma follows this value, or precedes its key of one or two tokens. */
         private boolean isInCommaSeparatedPair(int index) {
             return tokenAt(index - 3) == ',' || tokenAt(index - 4) == ',' || tokenAt(index + 1) == ',';
         }
@@ -215,6 +226,7 @@ record TokenRoles(
             return WordClass.LABEL.contains(tokenAt(index - 1)) || isIdentifier(word);
         }
 
+        /** Whether the word has a non-letter or a capital after its first character, like user_id or userId. */
         private static boolean isIdentifier(String word) {
             for (int i = 1; i < word.length(); i++) {
                 if (!Character.isLetter(word.charAt(i)) || Character.isUpperCase(word.charAt(i))) {
@@ -224,23 +236,27 @@ record TokenRoles(
             return false;
         }
 
-        private int nesting(int index) {
+        private int bracketDepthChange(int index) {
             return switch (tokens[index]) {
                 case '(', '[', '{' -> 1;
                 case ')', ']', '}' -> -1;
-                case '<' -> (int) (angles >>> index & 1);
-                case '>' -> -(int) (angles >>> index & 1);
+                case '<' -> (int) (angleBrackets >>> index & 1);
+                case '>' -> -(int) (angleBrackets >>> index & 1);
                 default -> 0;
             };
         }
 
+        /**
+         * Whether the token delimits fields: a comma or semicolon, or a bar in a message without key=value pairs, with
+         * no space after it.
+         */
         private boolean isSeparator(int index) {
             return (tokenAt(index) == ',' || tokenAt(index) == ';' || (tokenAt(index) == '|' && pairCount == 0))
-                    && isJoined(index + 1);
+                    && touchesPrevious(index + 1);
         }
 
         /** Whether the token has no leading space. */
-        private boolean isJoined(int index) {
+        private boolean touchesPrevious(int index) {
             return index < tokens.length && !tokenTexts[index].startsWith(" ");
         }
 

@@ -13,9 +13,11 @@ import io.synap.logs.parse.KeywordSet;
  * addresses, paths and quoted text. It also flags words that are probably values. It reads each character a bounded
  * number of times. Confined to one thread.
  *
- * <p>A mark is a punctuation token, and a run is a sequence of word characters. Structure means nested log headers,
- * message codes, HTTP requests and quoted messages. The legacy (version 0) rules, which are kept to match patterns
- * stored under them, ignore structure.
+ * <p>A mark is a punctuation token, and a run is a sequence of word characters. {@code kind(c)} returns a character's
+ * class bits, such as LETTER and DIGIT; 0 means that it is not a word character.
+ *
+ * <p>Structure means nested log headers, message codes such as %LINK-3-UPDOWN, HTTP requests and quoted messages. The
+ * legacy (version 0) rules, which are kept to match patterns stored under them, ignore structure.
  */
 final class VariableMasker {
     /** The first code point of the CJK blocks. */
@@ -38,7 +40,7 @@ final class VariableMasker {
             new KeywordSet("b kb mb gb tb kib mib gib tib byte bytes ns us ms s sec secs %");
     private static final KeywordSet ZONES =
             new KeywordSet("utc gmt cet cest est edt cst cdt mst mdt pst pdt bst ist jst am pm");
-    private static final KeywordSet FAILURES = new KeywordSet(
+    private static final KeywordSet FAILURE_WORDS = new KeywordSet(
             "not cannot unable invalid error errors fail fails failed failure exception reason cause because");
 
     private final LogMessageTokens tokens = new LogMessageTokens();
@@ -60,6 +62,8 @@ final class VariableMasker {
     private boolean readsStructure;
 
     private boolean hasStructure;
+
+    /** Whether an HTTP request has been read in this message, so that the rest consists of access log fields. */
     private boolean hasRequest;
 
     static boolean isBlank(char character) {
@@ -177,6 +181,7 @@ final class VariableMasker {
         return to;
     }
 
+    /** Returns 1 for an opening bracket, -1 for a closing one, and 0 otherwise. */
     static int nesting(char character) {
         return switch (character) {
             case '(', '[', '{' -> 1;
@@ -215,6 +220,7 @@ final class VariableMasker {
     }
 
     private int readQuoted(int open, char quote) {
+        // A quote directly after a letter or digit is an apostrophe or a closing quote.
         if (isAlphanumeric(open - 1)) {
             return emitMark(open);
         }
@@ -222,11 +228,13 @@ final class VariableMasker {
         if (close < 0 || isAlphanumeric(close + 1)) {
             return emitMark(open);
         }
-        int method = runEnd(open + 1);
-        if (charAt(method) == ' ' && charAt(method + 1) == '/' && line.indexOf(" HTTP/", method, close + 1) > 0) {
+        int methodEnd = runEnd(open + 1);
+        if (charAt(methodEnd) == ' '
+                && charAt(methodEnd + 1) == '/'
+                && line.indexOf(" HTTP/", methodEnd, close + 1) > 0) {
             // Keep the HTTP method as a constant, because it identifies the event.
-            tokens.addWord(emitMark(open), method, method);
-            return emitMark(emitVariable(method + 1, close));
+            tokens.addWord(emitMark(open), methodEnd, methodEnd);
+            return emitMark(emitVariable(methodEnd + 1, close));
         }
         return emitEnclosedVariable(open, close);
     }
@@ -258,7 +266,7 @@ final class VariableMasker {
             }
             kinds |= c == ':' ? NAME_SEPARATOR : kind(c);
         }
-        next = withoutSentenceEnd(from, next);
+        next = trimSentencePunctuation(from, next);
         boolean isValue = depth <= 0 && (kinds & (DIGIT | NAME_SEPARATOR)) != 0 && !isPlainWord(from, next);
         return isValue ? emitVariable(from, next) : from;
     }
@@ -286,29 +294,32 @@ final class VariableMasker {
         return next;
     }
 
-    private int withoutSentenceEnd(int from, int to) {
-        int last = to;
-        while (last > from && (charAt(last - 1) == '.' || charAt(last - 1) == '!' || charAt(last - 1) == '?')) {
-            last--;
+    private int trimSentencePunctuation(int from, int to) {
+        int trimmedEnd = to;
+        while (trimmedEnd > from
+                && (charAt(trimmedEnd - 1) == '.' || charAt(trimmedEnd - 1) == '!' || charAt(trimmedEnd - 1) == '?')) {
+            trimmedEnd--;
         }
-        return last;
+        return trimmedEnd;
     }
 
+    /** Reads a run and classifies it as a word, URL or path, address, number, unit, punctuation or dotted name. */
     private int readRun(int from) {
-        int letters = from;
+        int lettersEnd = from;
         // Scan ASCII letters. OR with a space (0x20) converts a letter to lower case.
-        while (letters < end && (char) ((line.charAt(letters) | ' ') - 'a') <= 'z' - 'a') {
-            letters++;
+        while (lettersEnd < end && (char) ((line.charAt(lettersEnd) | ' ') - 'a') <= 'z' - 'a') {
+            lettersEnd++;
         }
-        if (charAt(letters) == ' ' && letters - from <= WORD_CHARS_MAX && !isUnitOrZone(from, letters)) {
+        if (charAt(lettersEnd) == ' ' && lettersEnd - from <= WORD_CHARS_MAX && !isUnitOrZone(from, lettersEnd)) {
             // Most runs are plain words, which need none of the other checks.
-            return readWord(from, letters);
+            return readWord(from, lettersEnd);
         }
         int fullEnd = runEnd(from);
         if (isUrlOrPath(from, fullEnd)) {
             return emitVariable(from, urlOrPathEnd(from));
         }
-        int to = withoutSentenceEnd(from, fullEnd);
+        int to = trimSentencePunctuation(from, fullEnd);
+        // Only sentence punctuation is here, such as "...". Repeats of the character form one token.
         if (to == from) {
             int next = from + 1;
             while (charAt(next) == charAt(from)) {
@@ -359,7 +370,7 @@ final class VariableMasker {
         while (!isBlank(charAt(next)) && ",;\"'()[]{}<>".indexOf(charAt(next)) < 0) {
             next++;
         }
-        return Math.max(from + 1, withoutSentenceEnd(from, charAt(next - 1) == ':' ? next - 1 : next));
+        return Math.max(from + 1, trimSentencePunctuation(from, charAt(next - 1) == ':' ? next - 1 : next));
     }
 
     /** The end of a hardware or IPv6 address; {@code from} if none starts there. */
@@ -376,27 +387,29 @@ final class VariableMasker {
 
     /** A name with a short number, such as eth0, is a word; all else with a digit is a variable. */
     private int readWithDigit(int from, int to, int kinds) {
-        int letters = from;
-        while (letters < to && (kind(line.charAt(letters)) & LETTER) != 0) {
-            letters++;
+        int lettersEnd = from;
+        while (lettersEnd < to && (kind(line.charAt(lettersEnd)) & LETTER) != 0) {
+            lettersEnd++;
         }
-        int digits = letters;
-        while (digits < to && kind(line.charAt(digits)) == DIGIT) {
-            digits++;
+        int digitsEnd = lettersEnd;
+        while (digitsEnd < to && kind(line.charAt(digitsEnd)) == DIGIT) {
+            digitsEnd++;
         }
-        boolean isName = (kinds & NOT_HEX) != 0 && digits == to && letters - from >= 2 && to - letters <= 3;
+        // A name has at least two letters followed by at most three digits, and is not a hexadecimal number.
+        boolean isName = (kinds & NOT_HEX) != 0 && digitsEnd == to && lettersEnd - from >= 2 && to - lettersEnd <= 3;
         if (!isName || to - from > WORD_CHARS_MAX) {
             return emitVariable(from, to);
         }
-        tokens.addWord(from, letters, to);
+        tokens.addWord(from, lettersEnd, to);
         return to;
     }
 
     /** Whether this is the unit or the time zone of the number before it. */
     private boolean isUnitOrZone(int from, int to) {
-        if (tokens.last(1) != LogMessageTokens.VARIABLE) {
+        if (tokens.codeFromEnd(1) != LogMessageTokens.VARIABLE) {
             return false;
         }
+        // A one-letter unit, such as "s", counts only after a digit.
         boolean followsValue = to - from > 1 ? isAlphanumeric(from - 2) : kind(charAt(from - 2)) == DIGIT;
         // A word before '=' or ':' is a key. A time zone counts only after a time that ends in ":mm" or ":ss".
         return followsValue
@@ -412,7 +425,7 @@ final class VariableMasker {
     private int readDottedName(int from, int to) {
         hasDottedNames = true;
         boolean isEvent = keepsDottedNames
-                || isConstant(from, to)
+                || endsWithConstantName(from, to)
                 || (charAt(to) == '(' && charAt(to + 1) == ')')
                 || line.startsWith("Exception", to - "Exception".length())
                 || line.startsWith("Error", to - "Error".length());
@@ -424,7 +437,7 @@ final class VariableMasker {
     }
 
     /** Whether the name ends as android.intent.action.SCREEN_ON does. */
-    private boolean isConstant(int from, int to) {
+    private boolean endsWithConstantName(int from, int to) {
         int part = to;
         while (part > from && (Character.isUpperCase(charAt(part - 1)) || charAt(part - 1) == '_')) {
             part--;
@@ -432,37 +445,46 @@ final class VariableMasker {
         return to - part > 3 && charAt(part - 1) == '.' && Character.isLowerCase(charAt(from));
     }
 
+    /**
+     * Adds a word as a variable if it is part of a date; as a probable value if it starts an error reason, is assigned
+     * inside brackets or is an upper-case constant; otherwise as literal text.
+     */
     private int readWord(int from, int to) {
         if (KeywordSet.DATES.contains(line, from, to) && continuesDate(to)) {
             return emitVariable(from, to);
         }
-        int reasonEnd = startsReason(from, to) ? phraseEnd(from, to) : from;
-        if (reasonEnd > from || (openBrackets > 0 && tokens.last(1) == '=') || isUpperCaseConstant(from, to)) {
+        int reasonEnd = startsErrorReason(from, to) ? phraseEnd(from, to) : from;
+        if (reasonEnd > from || (openBrackets > 0 && tokens.codeFromEnd(1) == '=') || isUpperCaseConstant(from, to)) {
             tokens.addValue(from, Math.max(to, reasonEnd));
             return Math.max(to, reasonEnd);
         }
         // A contraction such as "can't" also signals a failure.
-        hasFailure |= FAILURES.contains(line, from, to) || (charAt(to) == '\'' && charAt(to + 1) == 't');
+        hasFailure |= FAILURE_WORDS.contains(line, from, to) || (charAt(to) == '\'' && charAt(to + 1) == 't');
         hasLowerCase |= Character.isLowerCase(charAt(to - 1));
-        int last = to;
+        int wordEnd = to;
         // A name such as Alice Smith is one word, so that it can vary at one position.
-        while (isCapitalized(from) && charAt(last) == ' ' && isCapitalized(last + 1) && last - from < WORD_CHARS_MAX) {
-            int next = withoutSentenceEnd(last + 1, runEnd(last + 1));
-            if (tokens.last(1) == ' '
-                    || !isPlainWord(last + 1, next)
-                    || KeywordSet.DATES.contains(line, last + 1, next)) {
+        while (isCapitalized(from)
+                && charAt(wordEnd) == ' '
+                && isCapitalized(wordEnd + 1)
+                && wordEnd - from < WORD_CHARS_MAX) {
+            int next = trimSentencePunctuation(wordEnd + 1, runEnd(wordEnd + 1));
+            // A space as the previous token means that this is the message's first word, whose capital does not
+            // indicate a name.
+            if (tokens.codeFromEnd(1) == ' '
+                    || !isPlainWord(wordEnd + 1, next)
+                    || KeywordSet.DATES.contains(line, wordEnd + 1, next)) {
                 break;
             }
-            if (readsStructure && tokens.last(1) == ']') {
+            if (readsStructure && tokens.codeFromEnd(1) == ']') {
                 // After a bracketed prefix such as "[main]", the capital starts a sentence rather than a multi-word
                 // name.
                 hasStructure = true;
                 break;
             }
-            last = next;
+            wordEnd = next;
         }
-        tokens.addWord(from, last, last);
-        return last;
+        tokens.addWord(from, wordEnd, wordEnd);
+        return wordEnd;
     }
 
     /** Whether the word is in UPPER_SNAKE_CASE, in a message that is not all upper case. */
@@ -475,10 +497,10 @@ final class VariableMasker {
     }
 
     /** Whether the text of an error can start with this word, as in "cannot open the file: Is a directory". */
-    private boolean startsReason(int from, int to) {
-        int before = tokens.last(1);
+    private boolean startsErrorReason(int from, int to) {
+        int before = tokens.codeFromEnd(1);
         boolean followsDelimiter = switch (before) {
-            case ':' -> tokens.last(2) != ':';
+            case ':' -> tokens.codeFromEnd(2) != ':';
             case '=', '>', '-' -> charAt(from - 1) == ' ';
             case '(' -> charAt(from - 2) == ' ';
             default -> false;
@@ -493,7 +515,8 @@ final class VariableMasker {
         return followsDelimiter
                 && isSentence
                 && (before == '='
-                        || !(LogMessageTokens.isMark(tokens.last(2)) || LogMessageTokens.isMark(tokens.last(3))))
+                        || !(LogMessageTokens.isMark(tokens.codeFromEnd(2))
+                                || LogMessageTokens.isMark(tokens.codeFromEnd(3))))
                 && !line.startsWith("ing", to - 3)
                 && !line.startsWith("ed", to - 2)
                 && tokens.wordCount() > 1;
@@ -501,25 +524,28 @@ final class VariableMasker {
 
     /** The end of a few plain words that end a clause; {@code from} if something else follows them. */
     private int phraseEnd(int from, int firstEnd) {
-        int last = firstEnd;
-        while (charAt(last) == ' ' && isAlphanumeric(last + 1)) {
-            int next = withoutSentenceEnd(last + 1, runEnd(last + 1));
-            if (next - from > PHRASE_CHARS_MAX || !isPlainWord(last + 1, next)) {
+        int wordEnd = firstEnd;
+        while (charAt(wordEnd) == ' ' && isAlphanumeric(wordEnd + 1)) {
+            int next = trimSentencePunctuation(wordEnd + 1, runEnd(wordEnd + 1));
+            if (next - from > PHRASE_CHARS_MAX || !isPlainWord(wordEnd + 1, next)) {
                 return from;
             }
-            last = next;
+            wordEnd = next;
         }
-        boolean endsClause = charAt(last) == ' '
-                ? last + 1 >= end || charAt(last + 1) == '('
-                : ".,;)]!".indexOf(charAt(last)) >= 0
-                        || (charAt(last) == ':' && hasFailure && last > firstEnd && isCapitalized(from));
-        return endsClause ? last : from;
+        // A clause ends at the end of the message, before " (" or at closing punctuation. A colon ends only a
+        // capitalized multi-word phrase after a failure keyword.
+        boolean endsClause = charAt(wordEnd) == ' '
+                ? wordEnd + 1 >= end || charAt(wordEnd + 1) == '('
+                : ".,;)]!".indexOf(charAt(wordEnd)) >= 0
+                        || (charAt(wordEnd) == ':' && hasFailure && wordEnd > firstEnd && isCapitalized(from));
+        return endsClause ? wordEnd : from;
     }
 
     private boolean isCapitalized(int index) {
         return Character.isUpperCase(charAt(index)) && Character.isLowerCase(charAt(index + 1));
     }
 
+    /** Whether a number, month or weekday follows the word that ends at this index. */
     private boolean continuesDate(int index) {
         int next = charAt(index) == ',' ? index + 1 : index;
         next += charAt(next + 1) == ' ' ? 2 : 1;

@@ -21,7 +21,11 @@ final class Version0Patterns {
     private static final int COLUMNS_MAX = 16;
 
     private final VariableMasker masker;
+
+    /** The legacy patterns, keyed by the token hashes of their templates and of messages that matched them. */
     private final Map<Long, LogPattern> byTokens = new HashMap<>();
+
+    /** The wildcard positions of the legacy patterns, keyed by a hash of token count and punctuation. */
     private final Map<Long, PatternMergeCandidates> byLayout = new HashMap<>();
     /** The column from which the last line matched, which is tried first. */
     private int lastColumn;
@@ -59,7 +63,8 @@ final class Version0Patterns {
     }
 
     /**
-     * A fast path that avoids tokenizing each message under both rule versions. If it returns null, call {@link #find}.
+     * If the previous message matched a legacy pattern, looks this one up by its legacy token hash. This avoids
+     * tokenizing each message under both rule versions. If it returns null, call {@link #find}.
      */
     @Nullable
     LogPattern findIfLikely(String message) {
@@ -99,10 +104,10 @@ final class Version0Patterns {
         String line = lineEnd < 0 ? body : body.substring(0, lineEnd);
         int messageStart = line.indexOf(message);
         // In version 0, the message of an auditd record starts at a later column.
-        int last = messageStart < 0 || line.contains(" msg=audit(") ? line.length() - 1 : messageStart;
+        int lastStartIndex = messageStart < 0 || line.contains(" msg=audit(") ? line.length() - 1 : messageStart;
         int[] starts = new int[COLUMNS_MAX];
         int count = 0;
-        for (int i = 0; i <= last && i < line.length() && count < COLUMNS_MAX; i++) {
+        for (int i = 0; i <= lastStartIndex && i < line.length() && count < COLUMNS_MAX; i++) {
             if (i == 0 || (line.charAt(i - 1) <= ' ' && line.charAt(i) > ' ')) {
                 starts[count++] = i;
             }
@@ -119,6 +124,10 @@ final class Version0Patterns {
         return null;
     }
 
+    /**
+     * Looks up the tokens exactly, then through wildcards, and caches a match. Both steps also try simplified variants,
+     * in which a token group such as LOCAL(0) is one variable. Returns null if nothing matches.
+     */
     private @Nullable LogPattern match(LogMessageTokens tokens) {
         LogPattern pattern = byTokens.get(tokens.hash());
         if (pattern != null) {

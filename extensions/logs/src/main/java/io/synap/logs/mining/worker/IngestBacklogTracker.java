@@ -35,7 +35,11 @@ import org.slf4j.LoggerFactory;
  */
 final class IngestBacklogTracker implements AutoCloseable {
     interface Listener {
-        /** Called when an assigned project has input. Must not block. */
+        /**
+         * Called when an assigned project has input. Must not block.
+         *
+         * @param isRegularCheck true if the periodic poll found the input, false if pub/sub announced it
+         */
         void onInput(String project, boolean isRegularCheck);
 
         /** Called after each successful check, about once a second. */
@@ -51,7 +55,7 @@ final class IngestBacklogTracker implements AutoCloseable {
     private final LogAnalysisCounters counters;
     private final Listener listener;
     private final String workerId = UUID.randomUUID().toString();
-    private final Set<String> projects = ConcurrentHashMap.newKeySet();
+    private final Set<String> projectsToPoll = ConcurrentHashMap.newKeySet();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("synap-logs-backlog").daemon().factory());
     private volatile List<String> workers = List.of();
@@ -88,7 +92,7 @@ final class IngestBacklogTracker implements AutoCloseable {
             // A subscription starts in the background, so the second scan finds what it has missed.
             if (++checkCount <= 2 || checkCount % CHECKS_PER_SCAN == 0 || mustScan || failing) {
                 mustScan = false;
-                ProjectMetadataStore.projectIds(client).forEach(projects::add);
+                ProjectMetadataStore.projectIds(client).forEach(projectsToPoll::add);
             }
             pollBacklogs();
             listener.onCheckCompleted();
@@ -116,6 +120,7 @@ final class IngestBacklogTracker implements AutoCloseable {
                 || (current != null && !current.ended().toCompletableFuture().isDone())) {
             return current;
         }
+        // Restart the count, so that the next two checks scan all projects.
         checkCount = 0;
         Listening opened = opener.get();
         var _ = opened.ended().whenComplete((_, reason) -> LOG.debug("the next check subscribes again", reason));
@@ -123,8 +128,9 @@ final class IngestBacklogTracker implements AutoCloseable {
     }
 
     private void onMessage(PubSubItem<String> item) {
-        if (item instanceof PubSubItem.Message<String> message && projects.size() < ProjectMetadataStore.ITEMS_MAX) {
-            projects.add(message.payload());
+        if (item instanceof PubSubItem.Message<String> message
+                && projectsToPoll.size() < ProjectMetadataStore.ITEMS_MAX) {
+            projectsToPoll.add(message.payload());
             notifyIfAssigned(message.payload(), /* isRegularCheck= */ false);
         } else {
             mustScan = true;
@@ -132,13 +138,13 @@ final class IngestBacklogTracker implements AutoCloseable {
     }
 
     private void notifyIfAssigned(String project, boolean isRegularCheck) {
-        long ownWeight = weight(workerId, project);
-        if (consumes && workers.stream().allMatch(other -> weight(other, project) <= ownWeight)) {
+        long ownWeight = rendezvousWeight(workerId, project);
+        if (consumes && workers.stream().allMatch(other -> rendezvousWeight(other, project) <= ownWeight)) {
             listener.onInput(project, isRegularCheck);
         }
     }
 
-    private static long weight(String worker, String project) {
+    private static long rendezvousWeight(String worker, String project) {
         long mixed = ((long) worker.hashCode() << 32 ^ project.hashCode()) * 0x9E3779B97F4A7C15L;
         return (mixed ^ mixed >>> 32) * 0x9E3779B97F4A7C15L;
     }
@@ -147,14 +153,15 @@ final class IngestBacklogTracker implements AutoCloseable {
         long bytes = 0;
         Instant now = Instant.now();
         Instant oldest = now;
-        for (String project : List.copyOf(projects)) {
+        for (String project : List.copyOf(projectsToPoll)) {
             // Remove first, so that a notification during the calls below re-adds the project.
-            projects.remove(project);
+            projectsToPoll.remove(project);
             try {
                 LogProjectRooms rooms = new LogProjectRooms(client, project);
                 RoomInfo input = rooms.backlog();
+                // A project also has work while it is re-mining (rebuilding its patterns from stored records).
                 if (input.length() > 0 || rooms.checkpoint().remineOffset() >= 0) {
-                    projects.add(project);
+                    projectsToPoll.add(project);
                     bytes += input.bytes();
                     oldest = input.oldest().filter(oldest::isAfter).orElse(oldest);
                     notifyIfAssigned(project, /* isRegularCheck= */ true);

@@ -21,10 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes the input of all projects, or a share of them if there are other workers. Projects get time slices on a
- * small thread pool, and loaded projects form an LRU cache. Thread-safe.
+ * Runs log pattern mining on the input of all projects, or a share of them if there are other workers. Projects get
+ * time slices on a small thread pool. Thread-safe.
  *
- * <p>Loading a large project takes seconds, so if the active projects exceed the heap limit, the largest ones evict
+ * <p>A loaded project has a {@link ProjectLogConsumer} in memory. It is running during a time slice and idle otherwise;
+ * idle consumers form an LRU cache. An idle project still counts as active if it ran within {@link #ACTIVE_WINDOW}.
+ * Loading a large project takes seconds, so if the active projects exceed the heap limit, the largest ones evict
  * patterns and stay loaded.
  *
  * <p>After any error the worker discards the project's in-memory state, and resumes from the committed offset a second
@@ -160,7 +162,10 @@ public final class LogMiningWorker implements AutoCloseable {
         return share;
     }
 
-    /** The max-min fair share of the active projects; Long.MAX_VALUE if they fit. */
+    /**
+     * Records a running project's heap usage, and returns the max-min fair share of the active projects in bytes;
+     * Long.MAX_VALUE if they all fit.
+     */
     private synchronized long fairShare(String project, long bytes) {
         runningBytes.put(project, bytes);
         if (loadedBytes() <= memoryBytesMax) {
@@ -187,6 +192,10 @@ public final class LogMiningWorker implements AutoCloseable {
         return Long.MAX_VALUE;
     }
 
+    /**
+     * Removes and returns the recently active idle consumers that exceed this size, so that the caller can shrink them
+     * outside the lock.
+     */
     private synchronized List<IdleConsumer> takeActiveAbove(long bytes) {
         List<IdleConsumer> oversized = bytes > idleBytes
                 ? List.of()

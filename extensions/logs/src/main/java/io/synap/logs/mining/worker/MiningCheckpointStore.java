@@ -59,14 +59,14 @@ final class MiningCheckpointStore {
 
     private final LogProjectRooms rooms;
     /** The prefix of all stream ids. It is greater in a recreated project. */
-    private final String generation;
+    private final String streamIdPrefix;
 
     /** The event offset of each live key; -1 for a key that is staged but not yet written. */
     private final Map<String, Long> offsets = new HashMap<>();
 
     private final List<Change> changes = new ArrayList<>();
-    private final List<Long> obsolete = new ArrayList<>();
-    private final MiningCheckpoint loaded;
+    private final List<Long> obsoleteOffsets = new ArrayList<>();
+    private final MiningCheckpoint loadedCheckpoint;
     /** The sizes of the values larger than {@link #SMALL_BYTES}, by key. */
     private final Map<String, Integer> largeValueSizes = new HashMap<>();
 
@@ -77,13 +77,13 @@ final class MiningCheckpointStore {
     MiningCheckpointStore(LogProjectRooms rooms, Consumer<RoomEvent<byte[]>> restore) {
         this.rooms = rooms;
         String last = rooms.state().info().lastStreamId();
-        generation = last.substring(0, last.indexOf('-') + 1);
+        streamIdPrefix = last.substring(0, last.indexOf('-') + 1);
         // Read the checkpoint first. If another worker writes during the load, it is stale and the next write is fenced
         // off.
-        loaded = rooms.checkpoint();
+        loadedCheckpoint = rooms.checkpoint();
         rooms.state().events(From.first()).forEach(event -> {
-            if (loaded.isObsolete(event.offset())) {
-                obsolete.add(event.offset());
+            if (loadedCheckpoint.isObsolete(event.offset())) {
+                obsoleteOffsets.add(event.offset());
             } else if (!event.type().orElse("").equals(LogProjectRooms.CHECKPOINT)) {
                 offsets.put(event.key().orElse(""), event.offset());
                 trackSize(event.key().orElse(""), event.value().length);
@@ -93,7 +93,7 @@ final class MiningCheckpointStore {
     }
 
     MiningCheckpoint loaded() {
-        return loaded;
+        return loadedCheckpoint;
     }
 
     /** Stages an upsert for the next checkpoint. */
@@ -111,6 +111,8 @@ final class MiningCheckpointStore {
 
     /** Whether the changes of one more batch could overflow the append command. */
     boolean isFull(int changedCount, int nextLines) {
+        // This is an upper estimate: every change counts as a small value, plus as many large values as could be among
+        // the changes.
         long bytes = (long) changedCount * SMALL_BYTES + Math.min(largeBytes, (long) changedCount * largestBytes);
         // Each line can change one pattern. The two further events are the batch's source and the checkpoint.
         return changedCount + nextLines + 2 > EVENTS_MAX || bytes > CHANGED_BYTES_MAX;
@@ -121,7 +123,7 @@ final class MiningCheckpointStore {
         trackSize(key, 0);
         Long offset = offsets.remove(key);
         if (offset != null) {
-            obsolete.add(offset);
+            obsoleteOffsets.add(offset);
         }
     }
 
@@ -144,13 +146,13 @@ final class MiningCheckpointStore {
      * {@link MiningCheckpoint#obsolete}.
      */
     List<Long> obsoleteRanges() {
-        obsolete.sort(null);
-        boolean spansGaps = obsolete.size() > SINGLE_OFFSETS_MAX;
+        obsoleteOffsets.sort(null);
+        boolean spansGaps = obsoleteOffsets.size() > SINGLE_OFFSETS_MAX;
         long[] live = spansGaps
                 ? offsets.values().stream().mapToLong(offset -> offset).sorted().toArray()
                 : new long[0];
         List<Long> bounds = new ArrayList<>();
-        for (long offset : obsolete) {
+        for (long offset : obsoleteOffsets) {
             // Equal insertion points mean that no live offset lies between the last range and this offset.
             boolean extendsLast = !bounds.isEmpty()
                     && (bounds.getLast() == offset
@@ -176,7 +178,7 @@ final class MiningCheckpointStore {
             // Each checkpoint number owns a block of sequence numbers, so a second writer of the same checkpoint
             // repeats its ids and is rejected.
             long sequence = (checkpoint.number() << SEQUENCE_BITS_PER_CHECKPOINT) + events.size();
-            events.add(change.event().key(change.key()).streamId(generation + sequence));
+            events.add(change.event().key(change.key()).streamId(streamIdPrefix + sequence));
         }
         List<PublishedEvent> written = rooms.state().publishAll(events);
         for (int i = 0; i < changes.size() - 1; i++) {
@@ -188,9 +190,9 @@ final class MiningCheckpointStore {
 
     /** Deletes obsolete events. The next checkpoint lists again any that a crash leaves behind. */
     private void removeObsolete() {
-        for (int from = 0; from < obsolete.size(); from += REMOVAL_BATCH_SIZE) {
+        for (int from = 0; from < obsoleteOffsets.size(); from += REMOVAL_BATCH_SIZE) {
             List<CompletionStage<Void>> removals =
-                    obsolete.subList(from, Math.min(obsolete.size(), from + REMOVAL_BATCH_SIZE)).stream()
+                    obsoleteOffsets.subList(from, Math.min(obsoleteOffsets.size(), from + REMOVAL_BATCH_SIZE)).stream()
                             .map(rooms.state()::removeAsync)
                             .toList();
             for (CompletionStage<Void> removal : removals) {
@@ -199,6 +201,6 @@ final class MiningCheckpointStore {
                 StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> Caller.await(removal));
             }
         }
-        obsolete.clear();
+        obsoleteOffsets.clear();
     }
 }

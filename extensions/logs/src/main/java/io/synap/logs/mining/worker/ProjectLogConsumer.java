@@ -67,6 +67,7 @@ final class ProjectLogConsumer {
     /** The statistics of the least recently active source are evicted for a new one. */
     private static final int SOURCES_MAX = 10_000;
 
+    /** A stream id that is ahead of its event's timestamp by more than this shows that the clock was set back. */
     private static final long CLOCK_STEP_MILLIS_MIN = 60_000;
     /** The pattern memory that a project keeps even if other projects exhaust the budget. */
     private static final long PATTERN_BYTES_MIN = 256 << 10;
@@ -96,7 +97,9 @@ final class ProjectLogConsumer {
      */
     private final TreeMap<Long, MiningCheckpoint.Refusal> refusals;
 
+    /** The estimated heap usage of all sources' line parsers. */
     private long parserBytes;
+
     private long uncommittedBytes;
     private long restoredPatterns;
     private long checkpointNumber;
@@ -112,7 +115,7 @@ final class ProjectLogConsumer {
     private String remineEnd;
 
     private long evictedPatterns;
-    /** The stream id of the last event of the input that was processed; empty if the input is trimmed. */
+    /** The stream id of the last input event that this consumer processed; empty before the first. */
     private String processedId = "";
 
     /**
@@ -229,7 +232,7 @@ final class ProjectLogConsumer {
             }
         }
         if (remineOffset >= 0) {
-            remine();
+            remineNextPage();
         }
         if (System.nanoTime() - dirtySinceNanos >= TimeUnit.MILLISECONDS.toNanos(COMMIT_MILLIS)) {
             commit();
@@ -255,7 +258,7 @@ final class ProjectLogConsumer {
         for (MiningControlMessage control : MiningControlMessage.values()) {
             if (control.type().equals(type)) {
                 commitIfFull(RawLineBatch.LINES_MAX);
-                apply(control, event);
+                applyControlMessage(control, event);
                 controlOffset = event.offset();
                 return true;
             }
@@ -292,6 +295,7 @@ final class ProjectLogConsumer {
         counters.processed.add(miner.counts.lines);
         putSource(batch.source(), source);
         changedSources.add(batch.source());
+        // Evict the least recently active source that has no read position to resume from.
         if (sources.size() > SOURCES_MAX) {
             sources.entrySet().stream()
                     .filter(entry -> !entry.getValue().hasPosition())
@@ -305,11 +309,17 @@ final class ProjectLogConsumer {
      * until the clock catches up.
      */
     private static long receivedMillis(RoomEvent<byte[]> input) {
-        long byId = LogProjectRooms.receivedMillis(input);
-        long byClock = input.timestamp().toEpochMilli();
-        return byId - byClock > CLOCK_STEP_MILLIS_MIN ? byClock : byId;
+        long streamIdMillis = LogProjectRooms.receivedMillis(input);
+        long eventMillis = input.timestamp().toEpochMilli();
+        return streamIdMillis - eventMillis > CLOCK_STEP_MILLIS_MIN ? eventMillis : streamIdMillis;
     }
 
+    /**
+     * Appends a batch's records as one event.
+     *
+     * @param newPatternIndexes the indexes of the records that are their pattern's first occurrence, as text; empty
+     *     if none
+     */
     private void publish(
             RawLineBatch batch,
             String streamId,
@@ -358,7 +368,7 @@ final class ProjectLogConsumer {
                                 newPatternIndexes.isEmpty() ? timed : timed.field(LogRecord.FIRST, newPatternIndexes)));
     }
 
-    private void apply(MiningControlMessage control, RoomEvent<byte[]> event) {
+    private void applyControlMessage(MiningControlMessage control, RoomEvent<byte[]> event) {
         byte[] data = event.data().orElse(new byte[0]);
         switch (control) {
             case EDIT -> edit(data, event.offset());
@@ -377,11 +387,11 @@ final class ProjectLogConsumer {
             patterns.edit(edit);
         } catch (RuntimeException e) {
             ErrorCode code = e instanceof SynapException error ? error.code() : ErrorCode.INVALID_ARGUMENT;
-            refuse(offset, code, String.valueOf(e.getMessage()));
+            recordRefusal(offset, code, String.valueOf(e.getMessage()));
         }
     }
 
-    private void refuse(long offset, ErrorCode code, String message) {
+    private void recordRefusal(long offset, ErrorCode code, String message) {
         refusals.put(offset, new MiningCheckpoint.Refusal(code.name(), message));
         if (refusals.size() > REFUSALS_MAX) {
             refusals.pollFirstEntry();
@@ -393,15 +403,16 @@ final class ProjectLogConsumer {
      * retrying here would block the input.
      */
     private void purge(String source, RoomEvent<byte[]> request) {
-        if (!StorageCalls.runIgnoring(ErrorCode.HISTORY_UNREADABLE, () -> purge(source, request.streamId()))) {
-            refuse(
+        if (!StorageCalls.runIgnoring(
+                ErrorCode.HISTORY_UNREADABLE, () -> removeRecordsBefore(source, request.streamId()))) {
+            recordRefusal(
                     request.offset(),
                     ErrorCode.HISTORY_UNREADABLE,
                     "a history file of the project is damaged or missing");
         }
     }
 
-    private void purge(String source, String beforeId) {
+    private void removeRecordsBefore(String source, String beforeId) {
         LogSourceParseState parseState = sources.get(source);
         From start = parseState == null
                 ? From.first()
@@ -426,6 +437,10 @@ final class ProjectLogConsumer {
         return source;
     }
 
+    /**
+     * Makes a source the most recently active one. If the parsers exceed their heap limit, discards those of the least
+     * recently active sources.
+     */
     private void putSource(String id, LogSourceParseState source) {
         sources.put(id, source);
         parserBytes += source.streamBytes();
@@ -441,7 +456,7 @@ final class ProjectLogConsumer {
     }
 
     /** Re-mines one page of the records stored before the request. Later records are counted as they arrive. */
-    private void remine() {
+    private void remineNextPage() {
         EventPage<byte[]> page = StorageCalls.find(
                         ErrorCode.HISTORY_UNREADABLE, () -> read(rooms.records(), remineOffset))
                 .orElseGet(this::skipUnreadable);
@@ -452,7 +467,7 @@ final class ProjectLogConsumer {
                 break;
             }
             commitIfFull(RawLineBatch.LINES_MAX);
-            remine(event);
+            remineEvent(event);
             remineOffset = event.offset() + 1;
             markDirty();
         }
@@ -472,7 +487,7 @@ final class ProjectLogConsumer {
         return new EventPage<>(next, OptionalLong.empty(), !next.isEmpty());
     }
 
-    private void remine(RoomEvent<byte[]> event) {
+    private void remineEvent(RoomEvent<byte[]> event) {
         try {
             for (LogRecord record : LogRecord.decode(event.value())) {
                 if (!record.patternId().isEmpty()) {
@@ -490,6 +505,7 @@ final class ProjectLogConsumer {
         counters.problem(IngestProblem.FAILED, 1);
     }
 
+    /** Commits first if the changes from this many more lines might not fit in one checkpoint write. */
     private void commitIfFull(int nextLines) {
         if (checkpointStore.isFull(patterns.changedCount() + changedSources.size(), nextLines)) {
             commit();
@@ -509,6 +525,8 @@ final class ProjectLogConsumer {
             checkpointStore.put(LogProjectRooms.SOURCE, SOURCE_KEY_PREFIX + id, SnakeCaseJson.write(source.progress()));
         }
         evictedPatterns += changes.evicted();
+        // Stored keys are either patterns or sources, so subtracting the sources gives the pattern count. Unchanged
+        // sources are listed by offset; changed ones are written with this checkpoint and only counted.
         checkpointStore.write(new MiningCheckpoint(
                 ++checkpointNumber,
                 inputOffset,

@@ -25,8 +25,8 @@ final class IndexTokenizer {
     private static final Pattern ESCAPE =
             Pattern.compile("((?:\\e|\\\\u001[bB])\\[[0-9;]{0,32}m)|\\\\u(\\p{XDigit}{4})|\\\\[nrt\\\\]");
 
-    private static final int FIRST_WITHOUT_BLANKS = 0xe00;
-    private static final Set<Character.UnicodeScript> WITHOUT_BLANKS = Set.of(
+    private static final int FIRST_UNSPACED_CODE_POINT = 0xe00;
+    private static final Set<Character.UnicodeScript> UNSPACED_SCRIPTS = Set.of(
             Character.UnicodeScript.HAN,
             Character.UnicodeScript.HIRAGANA,
             Character.UnicodeScript.KATAKANA,
@@ -62,6 +62,10 @@ final class IndexTokenizer {
                 : Stream.concat(texts.stream(), Stream.of(entry.message())).toList();
     }
 
+    /**
+     * Returns the replacement for an escape: nothing for a colour code, the character for a Unicode escape, and a space
+     * for a line break or tab. An escaped backslash stays.
+     */
     private static String unescaped(MatchResult escape) {
         if (escape.group(1) != null) {
             return "";
@@ -86,7 +90,7 @@ final class IndexTokenizer {
     static boolean isWordPart(int codePoint) {
         return codePoint < 0x80
                 ? (codePoint >= '0' && codePoint <= '9') || ((codePoint | 0x20) >= 'a' && (codePoint | 0x20) <= 'z')
-                : isText(codePoint) && !standsAlone(codePoint);
+                : isText(codePoint) && !isSingleCharacterWord(codePoint);
     }
 
     private static boolean isText(int codePoint) {
@@ -96,14 +100,14 @@ final class IndexTokenizer {
                 || type == Character.COMBINING_SPACING_MARK;
     }
 
-    private static boolean standsAlone(int codePoint) {
-        return codePoint >= FIRST_WITHOUT_BLANKS
-                && ((isText(codePoint) && WITHOUT_BLANKS.contains(Character.UnicodeScript.of(codePoint)))
+    private static boolean isSingleCharacterWord(int codePoint) {
+        return codePoint >= FIRST_UNSPACED_CODE_POINT
+                && ((isText(codePoint) && UNSPACED_SCRIPTS.contains(Character.UnicodeScript.of(codePoint)))
                         || Character.isEmojiPresentation(codePoint));
     }
 
-    void start(String other) {
-        text = other;
+    void start(String newText) {
+        text = newText;
         end = 0;
     }
 
@@ -119,7 +123,7 @@ final class IndexTokenizer {
                 }
                 return true;
             }
-            if (standsAlone(codePoint)) {
+            if (isSingleCharacterWord(codePoint)) {
                 return true;
             }
         }

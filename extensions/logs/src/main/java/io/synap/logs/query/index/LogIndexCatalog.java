@@ -43,8 +43,8 @@ final class LogIndexCatalog implements Closeable {
     /** Silences Lucene's startup notice about an incubator module. The strong reference preserves the log level. */
     private static final java.util.logging.Logger LUCENE = java.util.logging.Logger.getLogger("org.apache.lucene");
 
-    private static final String FORMAT = "format";
-    private static final String PROJECT = "project/";
+    private static final String FORMAT_KEY = "format";
+    private static final String PROJECT_KEY_PREFIX = "project/";
     private static final double BUFFER_MEGABYTES = 16;
     private static final int WRITERS_MAX = 2;
 
@@ -110,21 +110,23 @@ final class LogIndexCatalog implements Closeable {
             IOUtils.rm(partition.folder);
         }
         slices.forEach((project, stored) -> {
-            ProjectCoverage coverage = of(project);
+            ProjectCoverage coverage = coverageOf(project);
             BatchRange range = stored.checkpoint().range();
             // A crash can interrupt slice deletion. Give conflicting slices a state that matches no room, so they are
             // deleted again.
             boolean conflicts = coverage.slices().stream()
                     .anyMatch(other -> other.range().overlapsOffsets(range)
                             || coverage.room().epoch() != stored.room().epoch());
+            // Without a conflict, the slice with the highest offsets has the most recent room state.
             RoomState room = conflicts
                     ? ProjectCoverage.NONE.room()
                     : range.next() >= coverage.next() ? stored.room() : coverage.room();
-            put(project, coverage.with(room));
-            put(project, new Slice(partition, stored.checkpoint()));
+            putCoverage(project, coverage.with(room));
+            putSlice(project, new Slice(partition, stored.checkpoint()));
         });
     }
 
+    /** Reads the latest Lucene commit, and updates the partition's document count and size from it. */
     private static SegmentInfos readCommit(LogIndexPartition partition, Directory directory) throws IOException {
         SegmentInfos commit = SegmentInfos.readLatestCommit(directory);
         partition.documents = commit.totalMaxDoc();
@@ -136,14 +138,14 @@ final class LogIndexCatalog implements Closeable {
     }
 
     private static Map<String, StoredSlice> slicesOf(SegmentInfos commit) throws IOException {
-        if (!LuceneDocumentBuilder.FORMAT.equals(commit.getUserData().get(FORMAT))) {
+        if (!LuceneDocumentBuilder.FORMAT.equals(commit.getUserData().get(FORMAT_KEY))) {
             throw new IOException("another version has written it");
         }
         Map<String, StoredSlice> slices = new HashMap<>();
         commit.getUserData().forEach((key, value) -> {
-            if (key.startsWith(PROJECT)) {
+            if (key.startsWith(PROJECT_KEY_PREFIX)) {
                 byte[] json = value.getBytes(StandardCharsets.UTF_8);
-                slices.put(key.substring(PROJECT.length()), SnakeCaseJson.read(json, StoredSlice.class));
+                slices.put(key.substring(PROJECT_KEY_PREFIX.length()), SnakeCaseJson.read(json, StoredSlice.class));
             }
         });
         return slices;
@@ -163,27 +165,27 @@ final class LogIndexCatalog implements Closeable {
         return new HashMap<>(projects);
     }
 
-    ProjectCoverage of(String project) {
+    ProjectCoverage coverageOf(String project) {
         return projects.getOrDefault(project, ProjectCoverage.NONE);
     }
 
     /** Replaces a project's coverage. The slices must be unchanged. */
-    void put(String project, ProjectCoverage coverage) {
+    void putCoverage(String project, ProjectCoverage coverage) {
         projects.put(project, coverage);
     }
 
     /** Adds or replaces a slice, which is persisted with its partition's next commit. */
-    void put(String project, Slice slice) {
-        projects.put(project, of(project).with(slice));
+    void putSlice(String project, Slice slice) {
+        projects.put(project, coverageOf(project).with(slice));
         partitions.computeIfAbsent(slice.partition(), _ -> new HashSet<>()).add(project);
     }
 
     /**
-     * Returns the slice that receives a day's events from this offset. It may be empty and not yet registered with
-     * {@code put}.
+     * Returns the slice that receives a day's events from this offset, creating a partition if needed. The slice may be
+     * empty and not yet registered with {@link #putSlice}.
      */
     Slice sliceFor(String project, long day, long offset) throws IOException {
-        ProjectCoverage coverage = of(project);
+        ProjectCoverage coverage = coverageOf(project);
         for (Slice each : coverage.slices()) {
             if (each.range().next() == offset && accepts(each.partition(), day)) {
                 return each;
@@ -230,6 +232,7 @@ final class LogIndexCatalog implements Closeable {
         try (LogIndexWriter open = Objects.requireNonNull(writers.remove(partition));
                 Directory directory = FSDirectory.open(partition.folder)) {
             commit(partition, open);
+            // Switch searches from the writer's near-real-time reader to the commit.
             partition.unpin();
             var _ = readCommit(partition, directory);
         }
@@ -250,8 +253,8 @@ final class LogIndexCatalog implements Closeable {
      * @param deletesDocuments false to leave the documents until the partition is removed, which needs no disk
      *     space
      */
-    void remove(String project, LogIndexPartition partition, boolean deletesDocuments) throws IOException {
-        projects.put(project, of(project).without(partition));
+    void removeSlice(String project, LogIndexPartition partition, boolean deletesDocuments) throws IOException {
+        projects.put(project, coverageOf(project).without(partition));
         Set<String> others = partitions.getOrDefault(partition, new HashSet<>());
         others.remove(project);
         if (others.isEmpty()) {
@@ -265,9 +268,9 @@ final class LogIndexCatalog implements Closeable {
     }
 
     /** Removes all slices of a project, the oldest first. */
-    void remove(String project) throws IOException {
-        for (Slice each : of(project).slices()) {
-            remove(project, each.partition(), /* deletesDocuments= */ true);
+    void removeProject(String project) throws IOException {
+        for (Slice each : coverageOf(project).slices()) {
+            removeSlice(project, each.partition(), /* deletesDocuments= */ true);
         }
         projects.remove(project);
     }
@@ -310,12 +313,12 @@ final class LogIndexCatalog implements Closeable {
     }
 
     private void commit(LogIndexPartition partition, LogIndexWriter writer) throws IOException {
-        Map<String, String> data = new HashMap<>(Map.of(FORMAT, LuceneDocumentBuilder.FORMAT));
+        Map<String, String> data = new HashMap<>(Map.of(FORMAT_KEY, LuceneDocumentBuilder.FORMAT));
         for (String project : partitions.getOrDefault(partition, Set.of())) {
-            ProjectCoverage coverage = of(project);
+            ProjectCoverage coverage = coverageOf(project);
             StoredSlice stored = new StoredSlice(
                     coverage.room(), coverage.in(partition).orElseThrow().checkpoint());
-            data.put(PROJECT + project, new String(SnakeCaseJson.write(stored), StandardCharsets.UTF_8));
+            data.put(PROJECT_KEY_PREFIX + project, new String(SnakeCaseJson.write(stored), StandardCharsets.UTF_8));
         }
         writer.commit(data);
     }

@@ -129,9 +129,9 @@ final class LogIndexPartition {
         isVerified = true;
     }
 
-    private static void checkIntegrity(@Nullable DirectoryReader all) throws IOException {
-        if (all != null) {
-            for (LeafReaderContext each : all.leaves()) {
+    private static void checkIntegrity(@Nullable DirectoryReader indexReader) throws IOException {
+        if (indexReader != null) {
+            for (LeafReaderContext each : indexReader.leaves()) {
                 each.reader().checkIntegrity();
             }
         }
@@ -165,7 +165,9 @@ final class LogIndexPartition {
         closeCachedReader();
     }
 
-    /** The files are unmapped when the last search has released them. */
+    /**
+     * Releases the cached reader unless it is pinned. The files are unmapped when the last search has released them.
+     */
     synchronized void closeCachedReader() {
         DirectoryReader before = reader;
         if (before != null && !isPinned) {

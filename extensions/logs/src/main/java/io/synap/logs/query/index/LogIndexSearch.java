@@ -19,8 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One search over a snapshot of the index. On timeout or index corruption, methods return early and {@link #isPartial}
- * becomes true. Confined to one thread; methods may block. Must be closed.
+ * One search over a snapshot of the Lucene log index. The index yields candidates: a verified one matches by the index
+ * alone, while an unverified one must be fetched from storage (as a {@code Found} record) and tested. On timeout or
+ * index corruption, methods return early and {@link #isPartial} becomes true. Confined to one thread; methods may
+ * block. Must be closed.
  */
 public final class LogIndexSearch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogIndexSearch.class);
@@ -42,11 +44,11 @@ public final class LogIndexSearch implements AutoCloseable {
         boolean read(Found record, SearchHit hit);
     }
 
-    private interface PartWork {
-        void run(SliceSearcher.SegmentCandidates part) throws IOException;
+    private interface SegmentTask {
+        void run(SliceSearcher.SegmentCandidates segmentCandidates) throws IOException;
     }
 
-    private interface Work {
+    private interface SearchTask {
         void run() throws IOException;
     }
 
@@ -64,7 +66,7 @@ public final class LogIndexSearch implements AutoCloseable {
 
     private boolean isTimedOut;
     private boolean isDamaged;
-    private @Nullable SearchHit reached;
+    private @Nullable SearchHit lastExaminedHit;
 
     /**
      * A search's scope in its project.
@@ -88,18 +90,18 @@ public final class LogIndexSearch implements AutoCloseable {
                 .toList();
     }
 
-    private void forEachSegment(PartWork work) {
+    private void forEachSegment(SegmentTask work) {
         runHandlingFailures(() -> {
             for (SliceSearcher slice : slices) {
-                for (SliceSearcher.SegmentCandidates part : slice.open()) {
-                    work.run(part);
+                for (SliceSearcher.SegmentCandidates segmentCandidates : slice.open()) {
+                    work.run(segmentCandidates);
                 }
                 slice.close();
             }
         });
     }
 
-    private void runHandlingFailures(Work work) {
+    private void runHandlingFailures(SearchTask work) {
         try {
             if (!isTimedOut && !isDamaged) {
                 work.run();
@@ -152,24 +154,28 @@ public final class LogIndexSearch implements AutoCloseable {
 
     /** The last record that {@link #read} has examined; null if there is none. */
     public @Nullable SearchHit reached() {
-        return reached;
+        return lastExaminedHit;
     }
 
-    /** @param after null to start with the first record */
+    /**
+     * Passes the matching records to the reader in time order.
+     *
+     * @param after the hit after which to resume; null to start with the first record
+     */
     public void read(boolean newestFirst, @Nullable SearchHit after, Reader reader) {
         runHandlingFailures(() -> {
-            TimeOrderedHitIterator order = new TimeOrderedHitIterator(slices, newestFirst, after);
-            for (List<TimeOrderedHitIterator.Next> all = order.next(fetcher.prefetchCount());
-                    !all.isEmpty();
-                    all = order.next(fetcher.prefetchCount())) {
-                fetcher.expect(all.stream().map(each -> each.hit().position()).toList());
-                for (TimeOrderedHitIterator.Next each : all) {
+            TimeOrderedHitIterator hitIterator = new TimeOrderedHitIterator(slices, newestFirst, after);
+            for (List<TimeOrderedHitIterator.Next> hits = hitIterator.next(fetcher.prefetchCount());
+                    !hits.isEmpty();
+                    hits = hitIterator.next(fetcher.prefetchCount())) {
+                fetcher.expect(hits.stream().map(each -> each.hit().position()).toList());
+                for (TimeOrderedHitIterator.Next each : hits) {
                     // A query can take seconds for one record. The first is always read, so that a cursor advances.
-                    if (reached != null) {
+                    if (lastExaminedHit != null) {
                         LuceneSegmentSearcher.checkDeadline(deadlineNanos);
                     }
                     Found record = fetcher.get(each.hit().position());
-                    reached = each.hit();
+                    lastExaminedHit = each.hit();
                     if (record != null
                             && (!each.isUnverified() || criteria.searchPredicate.test(record))
                             && !reader.read(record, each.hit())) {
@@ -182,9 +188,9 @@ public final class LogIndexSearch implements AutoCloseable {
 
     public long count() {
         long[] count = {0};
-        forEachSegment(part -> {
-            count[0] += part.match().verified().cardinality();
-            readEach(part, part.match().unverified(), record -> count[0]++);
+        forEachSegment(segmentCandidates -> {
+            count[0] += segmentCandidates.match().verified().cardinality();
+            readEach(segmentCandidates, segmentCandidates.match().unverified(), record -> count[0]++);
         });
         return count[0];
     }
@@ -195,12 +201,12 @@ public final class LogIndexSearch implements AutoCloseable {
     /** The search's time range. An open end is replaced by the time of the outermost candidate record. */
     public Span span() {
         Span span = new Span(
-                criteria.fromNanos == Long.MIN_VALUE ? outermost(false) : criteria.fromNanos,
-                criteria.toNanos == Long.MAX_VALUE ? outermost(true) : criteria.toNanos - 1);
+                criteria.fromNanos == Long.MIN_VALUE ? newestOrOldestNanos(false) : criteria.fromNanos,
+                criteria.toNanos == Long.MAX_VALUE ? newestOrOldestNanos(true) : criteria.toNanos - 1);
         return span.firstNanos() > span.lastNanos() || isTimedOut || isDamaged ? new Span(0, -1) : span;
     }
 
-    private long outermost(boolean newest) {
+    private long newestOrOldestNanos(boolean newest) {
         long[] time = {newest ? Long.MIN_VALUE : Long.MAX_VALUE};
         runHandlingFailures(() -> new TimeOrderedHitIterator(slices, newest, null)
                 .next(1)
@@ -232,18 +238,19 @@ public final class LogIndexSearch implements AutoCloseable {
     }
 
     private void countBy(String key, Function<Found, String> valueOf, Function<String, Counter> counters) {
-        forEachSegment(part -> {
-            LuceneSegmentSearcher segment = part.segment;
-            FixedBitSet unverified =
-                    SearchPredicate.Value.unindexed(segment, key, part.match().candidates());
-            unverified.or(part.match().unverified());
-            FixedBitSet verified = part.match().candidates().clone();
+        forEachSegment(segmentCandidates -> {
+            LuceneSegmentSearcher segment = segmentCandidates.segment;
+            // Records whose grouping value is not indexed must also be fetched. The rest are counted from the index.
+            FixedBitSet unverified = SearchPredicate.Value.unindexed(
+                    segment, key, segmentCandidates.match().candidates());
+            unverified.or(segmentCandidates.match().unverified());
+            FixedBitSet verified = segmentCandidates.match().candidates().clone();
             verified.andNot(unverified);
             if (!verified.scanIsEmpty()) {
                 new LuceneFacetCounter(segment).countBy(key, verified, counters);
             }
             readEach(
-                    part,
+                    segmentCandidates,
                     unverified,
                     record -> counters.apply(valueOf.apply(record))
                             .add(record.timeNanos(), LuceneDocumentBuilder.bytesOf(record)));
@@ -251,9 +258,10 @@ public final class LogIndexSearch implements AutoCloseable {
     }
 
     /** Fetches the documents' records and passes the matching ones to the consumer. */
-    private void readEach(SliceSearcher.SegmentCandidates part, FixedBitSet documents, Consumer<Found> matchConsumer)
+    private void readEach(
+            SliceSearcher.SegmentCandidates segmentCandidates, FixedBitSet documents, Consumer<Found> matchConsumer)
             throws IOException {
-        NumericDocValues positions = part.segment.numbers(LuceneDocumentBuilder.POSITION);
+        NumericDocValues positions = segmentCandidates.segment.numbers(LuceneDocumentBuilder.POSITION);
         for (int at = LuceneSegmentSearcher.next(documents, 0); at < documents.length(); ) {
             List<Long> next = new ArrayList<>();
             for (int count = fetcher.prefetchCount();
@@ -263,7 +271,7 @@ public final class LogIndexSearch implements AutoCloseable {
             }
             fetcher.expect(next);
             for (long position : next) {
-                part.segment.checkDeadline();
+                segmentCandidates.segment.checkDeadline();
                 Found record = fetcher.get(position);
                 if (record != null && criteria.searchPredicate.test(record)) {
                     matchConsumer.accept(record);

@@ -38,13 +38,13 @@ final class LogIndexer implements AutoCloseable {
 
     private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(2);
     /** With many projects, the sweep interval is this multiple of the time taken to list them. */
-    private static final int PAUSE_FACTOR = 100;
+    private static final int SWEEP_INTERVAL_FACTOR = 100;
 
     /**
      * While indexing lags far behind, searches reuse a view up to this age, so that a burst of queries does not force
      * one refresh each.
      */
-    private static final Duration FAR_VIEW_AGE_MAX = Duration.ofMillis(500);
+    private static final Duration LAGGING_VIEW_AGE_MAX = Duration.ofMillis(500);
 
     private static final Duration PUBLISH_INTERVAL = Duration.ofSeconds(5);
     private static final Duration COMMIT_INTERVAL = Duration.ofSeconds(30);
@@ -52,7 +52,7 @@ final class LogIndexer implements AutoCloseable {
 
     private final LogProjectStore store;
     private final LogIndexSettings settings;
-    private final IndexRefreshCoordinator refreshCoordinator = new IndexRefreshCoordinator(FAR_VIEW_AGE_MAX);
+    private final IndexRefreshCoordinator refreshCoordinator = new IndexRefreshCoordinator(LAGGING_VIEW_AGE_MAX);
     private final Thread thread =
             Thread.ofPlatform().name("synap-logs-index").daemon().unstarted(this::run);
     private final Instant started;
@@ -64,7 +64,11 @@ final class LogIndexer implements AutoCloseable {
     /** The time since which each project has continuously had pending work. */
     private final Map<String, Long> laggingSinceNanos = new HashMap<>();
 
-    private @Nullable TemporaryIndexDirectory temporary;
+    private @Nullable TemporaryIndexDirectory temporaryDirectory;
+
+    /**
+     * The open index: its daily partitions and the offsets that they cover. Null before first use and after a failure.
+     */
     private @Nullable LogIndexCatalog catalog;
     /** The catalog of the published view. After a failure it serves searches until the next one is published. */
     private @Nullable LogIndexCatalog publishedCatalog;
@@ -77,9 +81,11 @@ final class LogIndexer implements AutoCloseable {
 
     private boolean isCommitted = true;
     private long nextSweepNanos = System.nanoTime();
+
+    /** When the index was last committed or opened; 0 if this process has never opened it. */
     private long committedNanos;
     /** When a project last had work left after its time slice. */
-    private long unfinishedNanos = System.nanoTime();
+    private long lastBusyNanos = System.nanoTime();
 
     private Duration retryPause = Duration.ZERO;
 
@@ -125,16 +131,16 @@ final class LogIndexer implements AutoCloseable {
         boolean hasDiskSpace = Files.getFileStore(folder()).getUsableSpace() >= settings.freeBytesMin();
         // Index one unrequested project per round, so that searches neither wait long nor starve other projects.
         Set<String> scheduledProjects = new LinkedHashSet<>(requestedProjects);
-        mostUrgent().ifPresent(scheduledProjects::add);
+        mostUrgentProject().ifPresent(scheduledProjects::add);
         for (String project : scheduledProjects) {
-            step(openCatalog, project, hasDiskSpace, requestedProjects.contains(project));
+            indexProject(openCatalog, project, hasDiskSpace, requestedProjects.contains(project));
         }
         // A rebuild ends once no room lags, unless indexing has merely stopped for lack of disk space.
         isRebuilding &= !hasDiskSpace || !laggingRooms.isEmpty();
         boolean endsRebuild = !isRebuilding && refreshCoordinator.status().state() == State.REBUILDING;
         // Update the status before publishing, so that the first search responses do not report STARTING.
         if (refreshCoordinator.status().state() == State.STARTING) {
-            report(hasDiskSpace);
+            reportCurrentState(hasDiskSpace);
         }
         if (refreshCoordinator.needsRefresh(
                 requestedProjects.isEmpty() && !endsRebuild ? PUBLISH_INTERVAL : Duration.ZERO)) {
@@ -148,11 +154,11 @@ final class LogIndexer implements AutoCloseable {
             retryPause = Duration.ZERO;
         }
         if (!isRecovering) {
-            report(hasDiskSpace);
+            reportCurrentState(hasDiskSpace);
         }
     }
 
-    private Optional<String> mostUrgent() {
+    private Optional<String> mostUrgentProject() {
         String mostUrgentProject = null;
         long highest = Long.MIN_VALUE;
         for (Map.Entry<String, RoomInfo> each : laggingRooms.entrySet()) {
@@ -173,6 +179,10 @@ final class LogIndexer implements AutoCloseable {
         return System.nanoTime() - sinceNanos >= time.toNanos();
     }
 
+    /**
+     * Lists all rooms, queues those that lag, removes deleted projects from the index and updates the lag metrics. When
+     * indexing is idle, also verifies one partition and closes unused writers.
+     */
     private void sweep() throws IOException {
         long start = System.nanoTime();
         Set<String> projects = new HashSet<>();
@@ -186,8 +196,9 @@ final class LogIndexer implements AutoCloseable {
                     enqueueIfLagging(project, room);
                 });
         long end = System.nanoTime();
-        nextSweepNanos =
-                end + Math.clamp((end - start) * PAUSE_FACTOR, SWEEP_INTERVAL.toNanos(), COMMIT_INTERVAL.toNanos());
+        nextSweepNanos = end
+                + Math.clamp(
+                        (end - start) * SWEEP_INTERVAL_FACTOR, SWEEP_INTERVAL.toNanos(), COMMIT_INTERVAL.toNanos());
         projectIndexers.keySet().retainAll(projects);
         laggingRooms.keySet().retainAll(projects);
         laggingSinceNanos.keySet().retainAll(isRecovering ? projects : laggingRooms.keySet());
@@ -197,14 +208,14 @@ final class LogIndexer implements AutoCloseable {
         if (catalog != null) {
             for (String project : catalog.projects().keySet()) {
                 if (!projects.contains(project)) {
-                    catalog.remove(project);
+                    catalog.removeProject(project);
                     markDirty();
                 }
             }
             for (Map.Entry<String, RoomInfo> each : laggingRooms.entrySet()) {
-                batches += catalog.of(each.getKey()).unindexedEventCount(each.getValue());
+                batches += catalog.coverageOf(each.getKey()).unindexedEventCount(each.getValue());
             }
-            if (!isRecovering && hasElapsed(unfinishedNanos, SWEEP_INTERVAL)) {
+            if (!isRecovering && hasElapsed(lastBusyNanos, SWEEP_INTERVAL)) {
                 catalog.verifyNext();
                 catalog.closeIdleWriters(store.nowMillis() / ProjectLogIndexer.DAY_MILLIS);
             }
@@ -227,7 +238,7 @@ final class LogIndexer implements AutoCloseable {
         }
     }
 
-    private void step(LogIndexCatalog openCatalog, String project, boolean hasDiskSpace, boolean isRequested)
+    private void indexProject(LogIndexCatalog openCatalog, String project, boolean hasDiskSpace, boolean isRequested)
             throws IOException {
         RoomInfo polledRoom = laggingRooms.remove(project);
         if (polledRoom == null) {
@@ -243,7 +254,7 @@ final class LogIndexer implements AutoCloseable {
             projectIndexers.put(project, logIndexer);
             if (hasDiskSpace && logIndexer.hasWork(room)) {
                 laggingRooms.put(project, room);
-                unfinishedNanos = System.nanoTime();
+                lastBusyNanos = System.nanoTime();
             } else if (!isRecovering && !logIndexer.hasWork(room)) {
                 laggingSinceNanos.remove(project);
             }
@@ -263,6 +274,7 @@ final class LogIndexer implements AutoCloseable {
     private void publish(LogIndexCatalog openCatalog) throws IOException {
         openCatalog.refresh();
         Map<String, ProjectCoverage> validatedCoverage = openCatalog.projects();
+        // Publish only projects whose indexer has compared the stored index with their room.
         validatedCoverage.keySet().retainAll(projectIndexers.keySet());
         store.counters().indexBytes.set(openCatalog.bytes());
         refreshCoordinator.publish(new LogIndexView(validatedCoverage));
@@ -272,7 +284,7 @@ final class LogIndexer implements AutoCloseable {
         publishedCatalog = openCatalog;
     }
 
-    private void report(boolean hasDiskSpace) {
+    private void reportCurrentState(boolean hasDiskSpace) {
         LogIndexStatus before = refreshCoordinator.status();
         LogIndexStatus next = !hasDiskSpace
                 ? before.with(State.PAUSED, "the disk has less free space than logs.index_free_bytes_min")
@@ -280,10 +292,10 @@ final class LogIndexer implements AutoCloseable {
         if (next.state() == State.READY && before.state() != State.READY && before.state() != State.STARTING) {
             LOG.info("search indexing has resumed");
         }
-        report(next);
+        reportStatus(next);
     }
 
-    private void report(LogIndexStatus next) {
+    private void reportStatus(LogIndexStatus next) {
         if (next.state() == State.PAUSED && !next.equals(refreshCoordinator.status())) {
             LOG.warn("the search index is paused: {}", next.reason());
         }
@@ -300,10 +312,10 @@ final class LogIndexer implements AutoCloseable {
         if (settings.folder().isPresent()) {
             return settings.folder().get();
         }
-        if (temporary == null) {
-            temporary = TemporaryIndexDirectory.createIn(Path.of(System.getProperty("java.io.tmpdir")));
+        if (temporaryDirectory == null) {
+            temporaryDirectory = TemporaryIndexDirectory.createIn(Path.of(System.getProperty("java.io.tmpdir")));
         }
-        return temporary.index();
+        return temporaryDirectory.index();
     }
 
     private LogIndexCatalog open() throws IOException {
@@ -316,21 +328,21 @@ final class LogIndexer implements AutoCloseable {
                         .anyMatch(room -> room.oldest().filter(started::isAfter).isPresent());
         if (!openCatalog.rebuildReason().isEmpty()) {
             LOG.warn("the search index is rebuilt from the records, because {}", openCatalog.rebuildReason());
-            rebuild(openCatalog.rebuildReason());
+            markRebuilding(openCatalog.rebuildReason());
         } else if (openCatalog.isNew() && hadRecords && !isRebuilding) {
             LOG.warn("the search index is missing, and is built from the records");
-            rebuild("the index was missing");
+            markRebuilding("the index was missing");
         }
         committedNanos = System.nanoTime();
         markDirty();
         return openCatalog;
     }
 
-    private void rebuild(String reason) {
+    private void markRebuilding(String reason) {
         isRebuilding = true;
         isRecovering = false;
         store.counters().indexRebuilds.increment();
-        report(new LogIndexStatus(State.REBUILDING, reason, store.nowMillis(), reason));
+        reportStatus(new LogIndexStatus(State.REBUILDING, reason, store.nowMillis(), reason));
     }
 
     /** Closes the index. The next round opens its last commit, and finds out whether that is damaged. */
@@ -341,24 +353,24 @@ final class LogIndexer implements AutoCloseable {
                 refreshCoordinator.publish(LogIndexView.NONE);
                 LOG.warn("the search index is damaged, and is rebuilt from the records: {}", failure.getMessage());
                 IOUtils.rm(damaged.folder);
-                rebuild("the index was damaged");
+                markRebuilding("the index was damaged");
             } else {
-                pause(failure);
+                markPaused(failure);
             }
         } catch (IOException | RuntimeException e) {
             e.addSuppressed(failure);
-            pause(e);
+            markPaused(e);
         }
         refreshCoordinator.pause(retryPause);
         retryPause = Collections.min(List.of(retryPause.multipliedBy(2).plusSeconds(1), RETRY_PAUSE_MAX));
     }
 
-    private void pause(Throwable failure) {
+    private void markPaused(Throwable failure) {
         isRecovering = true;
         // Every search user sees the status reason, so file names go only to the server log.
         LOG.warn("the search index cannot be written: {}", failure.toString());
         LOG.debug("the failure of the search index", failure);
-        report(refreshCoordinator
+        reportStatus(refreshCoordinator
                 .status()
                 .with(State.PAUSED, "its files cannot be written; the server's log has the cause"));
     }
@@ -384,14 +396,14 @@ final class LogIndexer implements AutoCloseable {
                 publishedCatalog.closeReaders();
             }
             try {
-                if (catalog != null && temporary == null && !isCommitted) {
+                if (catalog != null && temporaryDirectory == null && !isCommitted) {
                     catalog.commit();
                 }
             } finally {
                 closeCatalog();
             }
-            if (temporary != null) {
-                temporary.close();
+            if (temporaryDirectory != null) {
+                temporaryDirectory.close();
             }
         } catch (IOException | RuntimeException e) {
             LOG.warn(

@@ -88,6 +88,7 @@ public final class LogSearchCriteria {
         long to = Long.MAX_VALUE;
         List<SearchPredicate> conjuncts = new ArrayList<>();
         for (Map.Entry<String, JsonNode> each : arguments.properties()) {
+            // Normalize each argument name to the form field__operator.
             String name = switch (each.getKey()) {
                 case "from" -> "time_ms__gte";
                 case "to" -> "time_ms__lt";
@@ -102,6 +103,7 @@ public final class LogSearchCriteria {
             }
             if (field.equals("time_ms") && BOUNDS.contains(operator)) {
                 long millis = ListQuerySchema.parseMillis(field, each.getValue().asText());
+                // The range is half-open, so "gt" and "lte" move their bound by one millisecond.
                 long nanos = nanos(millis, operator.equals("gt") || operator.equals("lte") ? 1 : 0);
                 from = operator.startsWith("g") ? Math.max(from, nanos) : from;
                 to = operator.startsWith("l") ? Math.min(to, nanos) : to;
@@ -120,6 +122,7 @@ public final class LogSearchCriteria {
             alternatives.add(filters.compilePatternFilter(patternIds));
         }
         conjuncts.add(SearchPredicate.any(alternatives));
+        // The index only narrows the candidates for "search". Each candidate record is then tested.
         if (arguments.hasNonNull("search")) {
             Stream.of(arguments.get("search").asText().split("\\s+"))
                     .map(PhrasePredicate::hint)
@@ -143,6 +146,7 @@ public final class LogSearchCriteria {
         return arguments.path("q").asText("");
     }
 
+    /** Converts {@code millis + extraMillis} to nanoseconds, clamping instead of overflowing. */
     static long nanos(long millis, int extraMillis) {
         return (Math.clamp(millis, Long.MIN_VALUE / NANOS_PER_MILLI, Long.MAX_VALUE / NANOS_PER_MILLI - 1)
                         + extraMillis)

@@ -15,8 +15,11 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's search index for all projects. The indexer thread starts with the first search or with {@link #start}. A
- * search waits up to 5 seconds for unindexed records, unless the lag is large. Thread-safe; methods block.
+ * A node's log search index for all projects. Each project's records are stored as events in a room (a stream). Its
+ * coverage lists the indexed offset ranges; the unindexed events after them are the tail, and earlier ones are gaps.
+ *
+ * <p>The indexer thread starts with the first search or with {@link #start}. A search waits up to 5 seconds for
+ * unindexed records, unless the lag is large. Thread-safe; methods block.
  *
  * <p>Times are epoch nanoseconds, and ranges are half-open. Methods throw PROJECT_NOT_FOUND.
  */
@@ -48,10 +51,10 @@ public final class LogSearchIndex implements AutoCloseable {
 
     /** Starts the indexer. Idempotent. */
     public void start() {
-        var _ = refreshCoordinator();
+        var _ = ensureStarted();
     }
 
-    private synchronized IndexRefreshCoordinator refreshCoordinator() {
+    private synchronized IndexRefreshCoordinator ensureStarted() {
         if (refreshCoordinator == null) {
             refreshCoordinator = indexer.start();
         }
@@ -73,7 +76,7 @@ public final class LogSearchIndex implements AutoCloseable {
         LogProjectRooms rooms = store.rooms(project);
         Set<String> hiddenSources = UploadedFileMetadata.deletedIds(store.metadata(), project);
         RoomInfo room = rooms.records().info();
-        IndexRefreshCoordinator coordinator = refreshCoordinator();
+        IndexRefreshCoordinator coordinator = ensureStarted();
         LogIndexView view = coordinator.view(
                 project,
                 each -> each.of(project, room).isCaughtUpWith(room),
@@ -87,7 +90,7 @@ public final class LogSearchIndex implements AutoCloseable {
         boolean isIncomplete =
                 (coverage.tailEventCount(room) > 0 && (!isReady || coverage.equals(ProjectCoverage.NONE)))
                         || coverage.hasGapAt(room, criteria.fromNanos, criteria.toNanos)
-                        || (coverage.hasRemoved(room) && !waitMax.isZero());
+                        || (coverage.mayContainPurgedEvents(room) && !waitMax.isZero());
         if (isReady && coverage.unindexedEventCount(room) > coverage.tailEventCount(room)) {
             status = status.with(LogIndexStatus.State.REBUILDING, "earlier days are being indexed");
         }
@@ -113,6 +116,7 @@ public final class LogSearchIndex implements AutoCloseable {
                 && events * (room.bytes() / Math.max(1, room.length())) > AWAITED_BYTES_MAX;
     }
 
+    /** Returns the age of the tail's oldest event; 0 if the tail is empty. */
     private long millisBehind(LogProjectRooms rooms, ProjectCoverage coverage, RoomInfo room) {
         if (coverage.tailEventCount(room) == 0) {
             return 0;

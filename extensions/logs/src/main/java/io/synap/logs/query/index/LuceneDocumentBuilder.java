@@ -106,10 +106,10 @@ final class LuceneDocumentBuilder {
         words.texts = IndexTokenizer.textsOf(record.entry());
         keys.count = 0;
         keys.add("", PROJECT, record.project());
-        Map<String, String> next = record.labels();
-        if (!next.equals(labels)) {
-            labels = next;
-            stream = streamOf(next);
+        Map<String, String> recordLabels = record.labels();
+        if (!recordLabels.equals(labels)) {
+            labels = recordLabels;
+            stream = streamOf(recordLabels);
         }
         keys.add("", STREAM, stream);
         for (String field : FIELDS) {
@@ -137,7 +137,7 @@ final class LuceneDocumentBuilder {
         return record.entry().body().getBytes(StandardCharsets.UTF_8).length;
     }
 
-    /** The value of {@link #STREAM}. */
+    /** Encodes a record's labels, which identify its Loki-style stream, as the JSON value of {@link #STREAM}. */
     static String streamOf(Map<String, String> labels) {
         byte[] json = SnakeCaseJson.write(labels);
         return json.length > STREAM_BYTES_MAX
@@ -154,32 +154,32 @@ final class LuceneDocumentBuilder {
 
     private final class WordTerms extends TokenStream {
         private final BytesTermAttribute term = addAttribute(BytesTermAttribute.class);
-        private final PositionIncrementAttribute step = addAttribute(PositionIncrementAttribute.class);
+        private final PositionIncrementAttribute positionIncrement = addAttribute(PositionIncrementAttribute.class);
         private final BytesRefBuilder word = new BytesRefBuilder();
-        private final IndexTokenizer reader = new IndexTokenizer();
+        private final IndexTokenizer tokenizer = new IndexTokenizer();
         private List<String> texts = List.of();
         private int next;
 
         @Override
         public void reset() {
-            reader.start(texts.getFirst());
+            tokenizer.start(texts.getFirst());
             next = 1;
         }
 
         @Override
         public boolean incrementToken() {
-            step.setPositionIncrement(1);
-            while (!reader.next()) {
+            positionIncrement.setPositionIncrement(1);
+            while (!tokenizer.next()) {
                 if (next == texts.size()) {
                     return false;
                 }
-                reader.start(texts.get(next++));
+                tokenizer.start(texts.get(next++));
                 // Leave a position gap, so that a phrase cannot span two texts.
-                step.setPositionIncrement(2);
+                positionIncrement.setPositionIncrement(2);
             }
-            reader.copyTo(word);
+            tokenizer.copyTo(word);
             term.setBytesRef(word.get());
-            if (reader.isTruncated()) {
+            if (tokenizer.isTruncated()) {
                 keys.add("", LONG_WORD, "");
             }
             return true;
@@ -188,8 +188,8 @@ final class LuceneDocumentBuilder {
 
     private static final class KeyTerms extends TokenStream {
         private final BytesTermAttribute term = addAttribute(BytesTermAttribute.class);
-        private final PositionIncrementAttribute step = addAttribute(PositionIncrementAttribute.class);
-        private final List<Key> all = new ArrayList<>();
+        private final PositionIncrementAttribute positionIncrement = addAttribute(PositionIncrementAttribute.class);
+        private final List<Key> cachedKeys = new ArrayList<>();
         private int count;
         private int next;
 
@@ -197,15 +197,15 @@ final class LuceneDocumentBuilder {
         private record Key(String prefix, String name, String value, BytesRef term) {}
 
         void add(String prefix, String name, String value) {
-            if (count == all.size()) {
-                all.add(new Key(prefix, name, value, key(prefix + name, value)));
+            if (count == cachedKeys.size()) {
+                cachedKeys.add(new Key(prefix, name, value, key(prefix + name, value)));
             } else {
-                Key cached = all.get(count);
+                Key cached = cachedKeys.get(count);
                 boolean isSame = cached.name().equals(name)
                         && cached.value().equals(value)
                         && cached.prefix().equals(prefix);
                 if (!isSame) {
-                    all.set(count, new Key(prefix, name, value, key(prefix + name, value)));
+                    cachedKeys.set(count, new Key(prefix, name, value, key(prefix + name, value)));
                 }
             }
             count++;
@@ -221,8 +221,8 @@ final class LuceneDocumentBuilder {
             if (next == count) {
                 return false;
             }
-            step.setPositionIncrement(1);
-            term.setBytesRef(all.get(next++).term());
+            positionIncrement.setPositionIncrement(1);
+            term.setBytesRef(cachedKeys.get(next++).term());
             return true;
         }
     }

@@ -23,9 +23,9 @@ final class LuceneFacetCounter {
     /** @param uncounted the documents to count; modified by this method */
     void countBy(String key, FixedBitSet uncounted, Function<String, LogIndexSearch.Counter> counters)
             throws IOException {
-        segment.values(key, uncounted, (value, term) -> {
+        segment.forEachValue(key, uncounted, (value, term) -> {
             Group group = new Group(counters.apply(value.utf8ToString()));
-            segment.documents(term, uncounted, document -> {
+            segment.forEachDocument(term, uncounted, document -> {
                 uncounted.clear(document);
                 group.add(document);
             });

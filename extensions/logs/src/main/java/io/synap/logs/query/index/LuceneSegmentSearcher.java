@@ -49,7 +49,7 @@ final class LuceneSegmentSearcher {
 
     final LeafReader reader;
     private final long deadlineNanos;
-    private @Nullable PostingsEnum reused;
+    private @Nullable PostingsEnum reusedPostings;
     private int steps;
 
     LuceneSegmentSearcher(LeafReader reader, long deadlineNanos) {
@@ -67,7 +67,7 @@ final class LuceneSegmentSearcher {
         }
     }
 
-    private void step() {
+    private void checkDeadlinePeriodically() {
         if (++steps % STEPS_BETWEEN_CHECKS == 0) {
             checkDeadline();
         }
@@ -113,12 +113,12 @@ final class LuceneSegmentSearcher {
     }
 
     /** Visits the terms with this prefix, passing each term's suffix. */
-    void terms(String field, BytesRef prefix, TermVisitor visitor) throws IOException {
+    void forEachTerm(String field, BytesRef prefix, TermVisitor visitor) throws IOException {
         TermsEnum terms = Terms.getTerms(reader, field).iterator();
         BytesRef term = terms.seekCeil(prefix) == TermsEnum.SeekStatus.END ? null : terms.term();
         BytesRef suffix = new BytesRef();
         for (; term != null && StringHelper.startsWith(term, prefix); term = terms.next()) {
-            step();
+            checkDeadlinePeriodically();
             suffix.bytes = term.bytes;
             suffix.offset = term.offset + prefix.length;
             suffix.length = term.length - prefix.length;
@@ -127,8 +127,8 @@ final class LuceneSegmentSearcher {
     }
 
     /** Visits the values that some documents have for a field of {@link LuceneDocumentBuilder#KEYS}. */
-    void values(String name, FixedBitSet within, TermVisitor visitor) throws IOException {
-        terms(LuceneDocumentBuilder.KEYS, LuceneDocumentBuilder.key(name, ""), (value, term) -> {
+    void forEachValue(String name, FixedBitSet within, TermVisitor visitor) throws IOException {
+        forEachTerm(LuceneDocumentBuilder.KEYS, LuceneDocumentBuilder.key(name, ""), (value, term) -> {
             if (advance(postings(term), within) != DocIdSetIterator.NO_MORE_DOCS) {
                 visitor.visit(value, term);
             }
@@ -137,10 +137,10 @@ final class LuceneSegmentSearcher {
 
     FixedBitSet withValue(String name, Predicate<String> filter, FixedBitSet within) throws IOException {
         FixedBitSet matches = emptyBitSet();
-        values(name, within, (value, term) -> {
+        forEachValue(name, within, (value, term) -> {
             checkDeadline();
             if (filter.test(value.utf8ToString())) {
-                documents(term, within, matches::set);
+                forEachDocument(term, within, matches::set);
             }
         });
         return matches;
@@ -150,16 +150,16 @@ final class LuceneSegmentSearcher {
         FixedBitSet matches = emptyBitSet();
         TermsEnum terms = Terms.getTerms(reader, LuceneDocumentBuilder.KEYS).iterator();
         for (String value : values) {
-            step();
+            checkDeadlinePeriodically();
             if (terms.seekExact(LuceneDocumentBuilder.key(name, value))) {
-                documents(terms, within, matches::set);
+                forEachDocument(terms, within, matches::set);
             }
         }
         return matches;
     }
 
     /** Visits the term's documents that are in the set, in ascending order. */
-    void documents(TermsEnum term, FixedBitSet within, DocumentVisitor consumer) throws IOException {
+    void forEachDocument(TermsEnum term, FixedBitSet within, DocumentVisitor consumer) throws IOException {
         PostingsEnum documents = postings(term);
         while (advance(documents, within) != DocIdSetIterator.NO_MORE_DOCS) {
             consumer.accept(documents.docID());
@@ -167,17 +167,17 @@ final class LuceneSegmentSearcher {
     }
 
     private PostingsEnum postings(TermsEnum term) throws IOException {
-        PostingsEnum documents = term.postings(reused, PostingsEnum.NONE);
-        reused = documents;
+        PostingsEnum documents = term.postings(reusedPostings, PostingsEnum.NONE);
+        reusedPostings = documents;
         return documents;
     }
 
     /** Goes to the next document that is in a set. */
     private int advance(PostingsEnum documents, FixedBitSet within) throws IOException {
-        step();
+        checkDeadlinePeriodically();
         int document = documents.nextDoc();
         while (document != DocIdSetIterator.NO_MORE_DOCS && !within.get(document)) {
-            step();
+            checkDeadlinePeriodically();
             document = documents.cost() < SKIPPED_DOCUMENTS_MIN
                     ? documents.nextDoc()
                     : documents.advance(next(within, document));
@@ -205,7 +205,7 @@ final class LuceneSegmentSearcher {
                 searcher.createWeight(query, ScoreMode.COMPLETE_NO_SCORES, 1).scorer(reader.getContext());
         TwoPhaseIterator phrase = scorer.twoPhaseIterator();
         for (int document = next(matches, 0); document < matches.length(); document = next(matches, document + 1)) {
-            step();
+            checkDeadlinePeriodically();
             if (phrase.approximation().advance(document) != document || !phrase.matches()) {
                 matches.clear(document);
             }

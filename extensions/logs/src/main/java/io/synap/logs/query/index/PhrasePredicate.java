@@ -74,9 +74,9 @@ record PhrasePredicate(List<String> words, boolean openStart, boolean openEnd) i
             return matches;
         }
         BytesRef part = IndexTokenizer.term(words.get(index));
-        segment.terms(LuceneDocumentBuilder.WORDS, startsOpen(index) ? new BytesRef() : part, (word, term) -> {
+        segment.forEachTerm(LuceneDocumentBuilder.WORDS, startsOpen(index) ? new BytesRef() : part, (word, term) -> {
             if (!startsOpen(index) || (endsOpen(index) ? contains(word, part) : StringHelper.endsWith(word, part))) {
-                segment.documents(term, within, matches::set);
+                segment.forEachDocument(term, within, matches::set);
             }
         });
         return matches;

@@ -81,8 +81,8 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
     }
 
     /** Whether a gap may contain records in [fromNanos, toNanos). */
-    boolean hasGapAt(RoomInfo other, long fromNanos, long toNanos) {
-        return gaps(RoomState.of(other).first).stream()
+    boolean hasGapAt(RoomInfo currentRoom, long fromNanos, long toNanos) {
+        return gaps(RoomState.of(currentRoom).first).stream()
                 .anyMatch(gap -> !unsurveyed(gap).isEmpty()
                         || surveyed.stream()
                                 .anyMatch(day ->
@@ -105,30 +105,30 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
      * The number of events in the tail. Offsets jump after a crash; a tail of only such unused offsets still counts as
      * 1, so that the indexer advances past it.
      */
-    long tailEventCount(RoomInfo other) {
-        return count(Math.max(next(), RoomState.of(other).first), other.nextOffset(), other);
+    long tailEventCount(RoomInfo currentRoom) {
+        return count(Math.max(next(), RoomState.of(currentRoom).first), currentRoom.nextOffset(), currentRoom);
     }
 
     /** The number of events in the gaps and the tail. */
-    long unindexedEventCount(RoomInfo other) {
-        long inGaps = gaps(RoomState.of(other).first).stream()
-                .mapToLong(gap -> count(gap.first(), gap.next(), other))
+    long unindexedEventCount(RoomInfo currentRoom) {
+        long inGaps = gaps(RoomState.of(currentRoom).first).stream()
+                .mapToLong(gap -> count(gap.first(), gap.next(), currentRoom))
                 .sum();
-        return Math.min(tailEventCount(other) + inGaps, other.length());
+        return Math.min(tailEventCount(currentRoom) + inGaps, currentRoom.length());
     }
 
-    private static long count(long from, long to, RoomInfo other) {
-        return from >= to ? 0 : Math.min(Math.max(1, EpochSequenceNumbers.count(from, to)), other.length());
+    private static long count(long from, long to, RoomInfo currentRoom) {
+        return from >= to ? 0 : Math.min(Math.max(1, EpochSequenceNumbers.count(from, to)), currentRoom.length());
     }
 
     /** Whether the index can have events that the room has removed from its middle. */
-    boolean hasRemoved(RoomInfo other) {
-        return room.holes < RoomState.of(other).holes && !slices.isEmpty();
+    boolean mayContainPurgedEvents(RoomInfo currentRoom) {
+        return room.holes < RoomState.of(currentRoom).holes && !slices.isEmpty();
     }
 
     /** Whether the index has exactly the events that the room had. */
-    boolean isCaughtUpWith(RoomInfo other) {
-        return unindexedEventCount(other) == 0 && !hasRemoved(other);
+    boolean isCaughtUpWith(RoomInfo currentRoom) {
+        return unindexedEventCount(currentRoom) == 0 && !mayContainPurgedEvents(currentRoom);
     }
 
     ProjectCoverage with(RoomState other) {

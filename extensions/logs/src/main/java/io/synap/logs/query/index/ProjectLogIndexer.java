@@ -53,32 +53,34 @@ final class ProjectLogIndexer {
     private static final Duration RETRY_PAUSE = Duration.ofMinutes(1);
 
     /** A tail of up to this many events that crosses midnight is indexed in order, so that it leaves no gap. */
-    private static final int LATE_EVENTS_MAX = 64;
+    private static final int IN_ORDER_TAIL_EVENTS_MAX = 64;
 
     private final LogProjectStore store;
     private final LogProjectRooms rooms;
     private final String project;
     private final LogIndexCatalog catalog;
-    private final PurgedEventScan purges;
 
-    /** The room's state when the tail was last fully indexed. */
+    /** Finds events that were removed from the middle of the room, and deletes their documents. */
+    private final PurgedEventScan purgeScan;
+
+    /** The room's state at the last step, if that step indexed the whole tail; otherwise null. */
     private @Nullable RoomInfo caughtUpRoom;
     /** The day that is backfilled next; {@link #URGENT} if the gaps are not surveyed; empty without gaps. */
     private Optional<Long> backfillDay = Optional.empty();
 
     private long timeSliceStartNanos;
-    private long retryNanos = System.nanoTime();
+    private long historyRetryNanos = System.nanoTime();
 
     ProjectLogIndexer(LogProjectStore store, String project, LogIndexCatalog catalog) {
         this.store = store;
         this.rooms = new LogProjectRooms(store.client(), project);
         this.project = project;
         this.catalog = catalog;
-        this.purges = new PurgedEventScan(rooms, catalog);
+        this.purgeScan = new PurgedEventScan(rooms, catalog);
     }
 
     boolean hasWork(RoomInfo room) {
-        return !room.equals(caughtUpRoom) || (mayReadHistory() && (purges.hasWork() || backfillDay.isPresent()));
+        return !room.equals(caughtUpRoom) || (mayReadHistory() && (purgeScan.hasWork() || backfillDay.isPresent()));
     }
 
     /**
@@ -86,7 +88,7 @@ final class ProjectLogIndexer {
      * the same partition together and share its writer.
      */
     long priority(RoomInfo room) {
-        return !room.equals(caughtUpRoom) || purges.hasWork() ? URGENT : backfillDay.orElse(Long.MIN_VALUE);
+        return !room.equals(caughtUpRoom) || purgeScan.hasWork() ? URGENT : backfillDay.orElse(Long.MIN_VALUE);
     }
 
     /**
@@ -101,7 +103,7 @@ final class ProjectLogIndexer {
         RoomState state = RoomState.of(room);
         dropExpired(state, hasDiskSpace);
         truncateToCommonPrefix(state);
-        readHistory(() -> purges.step(state));
+        readHistory(() -> purgeScan.step(state));
         timeSliceStartNanos = System.nanoTime();
         if (hasDiskSpace && coverage().tailEventCount(room) > 0) {
             indexTail(room, state.first());
@@ -111,11 +113,11 @@ final class ProjectLogIndexer {
             survey(state.first());
             Optional<SurveyedDay> day = nextBackfill(state.first());
             if (hasDiskSpace && backfills && day.isPresent() && hasTimeLeft()) {
-                index(day.get().range().first(), day.get().range().next());
+                indexRange(day.get().range().first(), day.get().range().next());
             }
         });
         if (coverage().gaps(state.first()).isEmpty()) {
-            catalog.put(project, coverage().withSurveyed(List.of()));
+            catalog.putCoverage(project, coverage().withSurveyed(List.of()));
             backfillDay = Optional.empty();
         } else {
             backfillDay = nextBackfill(state.first()).map(SurveyedDay::day).or(() -> Optional.of(URGENT));
@@ -126,7 +128,7 @@ final class ProjectLogIndexer {
     /** Indexes the tail. Unreadable events are skipped and become a gap, which the backfill retries. */
     private void indexTail(RoomInfo room, long firstOffset) throws IOException {
         try {
-            index(startOfTail(room, firstOffset), room.nextOffset());
+            indexRange(startOfTail(room, firstOffset), room.nextOffset());
         } catch (SynapClientException e) {
             if (!e.is(ErrorCode.HISTORY_UNREADABLE)) {
                 throw e;
@@ -134,7 +136,7 @@ final class ProjectLogIndexer {
             RoomEvent<byte[]> event = rooms.records()
                     .firstReadable(Math.max(coverage().next(), firstOffset))
                     .orElseThrow(() -> e);
-            index(event, catalog.sliceFor(project, dayOf(event.streamId()), event.offset()));
+            indexEvent(event, catalog.sliceFor(project, dayOf(event.streamId()), event.offset()));
         }
     }
 
@@ -156,16 +158,20 @@ final class ProjectLogIndexer {
                 throw e;
             }
             LOG.warn("the search index cannot read earlier records of the project {}: {}", project, e.getMessage());
-            retryNanos = System.nanoTime() + RETRY_PAUSE.toNanos();
+            historyRetryNanos = System.nanoTime() + RETRY_PAUSE.toNanos();
         }
     }
 
     private boolean mayReadHistory() {
-        return System.nanoTime() - retryNanos >= 0;
+        return System.nanoTime() - historyRetryNanos >= 0;
     }
 
+    /**
+     * Returns the project's current slices and gaps. Offset ranges are half-open: {@code first()} is inclusive and
+     * {@code next()} exclusive.
+     */
     private ProjectCoverage coverage() {
-        return catalog.of(project);
+        return catalog.coverageOf(project);
     }
 
     private boolean hasTimeLeft() {
@@ -177,10 +183,11 @@ final class ProjectLogIndexer {
      * slice is normally trimmed only if its partition has an open writer.
      */
     private void dropExpired(RoomState room, boolean deletesDocuments) throws IOException {
+        // The room was recreated, or a restore may have brought back purged events, so nothing indexed can be trusted.
         if (!coverage().room().canBecome(room)) {
             boolean hadSlices = !coverage().slices().isEmpty();
-            catalog.remove(project);
-            catalog.put(project, ProjectCoverage.NONE.with(room));
+            catalog.removeProject(project);
+            catalog.putCoverage(project, ProjectCoverage.NONE.with(room));
             if (hadSlices) {
                 catalog.commit();
             }
@@ -189,18 +196,18 @@ final class ProjectLogIndexer {
         for (Slice each : coverage().slices()) {
             BatchRange range = each.range();
             if (range.next() <= firstOffset) {
-                catalog.remove(project, each.partition(), deletesDocuments);
+                catalog.removeSlice(project, each.partition(), deletesDocuments);
             } else if (range.first() < firstOffset
                     && (firstOffset > room.first() || catalog.hasWriter(each.partition()))) {
                 catalog.writer(each.partition()).delete(project, 0, firstOffset);
-                catalog.put(project, each.with(each.checkpoint().withOffsets(firstOffset, range.next())));
+                catalog.putSlice(project, each.with(each.checkpoint().withOffsets(firstOffset, range.next())));
             }
         }
     }
 
     /** Deletes the documents after the last event that the index and the room have in common. */
     private void truncateToCommonPrefix(RoomState room) throws IOException {
-        long before = coverage().next();
+        long previousTailStart = coverage().next();
         while (!coverage().slices().isEmpty()) {
             Slice last = coverage().slices().getLast();
             LogIndexCheckpoint common = last.checkpoint();
@@ -211,23 +218,24 @@ final class ProjectLogIndexer {
                 if (common.next() < last.range().next()) {
                     catalog.writer(last.partition())
                             .delete(project, common.next(), last.range().next());
-                    catalog.put(project, last.with(common));
+                    catalog.putSlice(project, last.with(common));
                 }
                 break;
             }
-            catalog.remove(project, last.partition(), /* deletesDocuments= */ true);
+            catalog.removeSlice(project, last.partition(), /* deletesDocuments= */ true);
         }
-        if (coverage().next() < before) {
-            catalog.put(project, coverage().withSurveyed(List.of()));
-            purges.cancel();
+        if (coverage().next() < previousTailStart) {
+            catalog.putCoverage(project, coverage().withSurveyed(List.of()));
+            purgeScan.cancel();
             // Commit before another partition can commit different events at these offsets.
             catalog.commit();
         }
         if (coverage().slices().isEmpty()) {
-            catalog.put(project, coverage().with(room));
+            catalog.putCoverage(project, coverage().with(room));
         }
     }
 
+    /** Whether the room still has an event with the mark's offset and checksum. */
     private boolean roomMatches(LogIndexCheckpoint.Mark mark) {
         List<RoomEvent<byte[]>> events = StorageCalls.find(
                         ErrorCode.HISTORY_UNREADABLE, () -> read(From.offset(mark.offset()), 1))
@@ -242,20 +250,23 @@ final class ProjectLogIndexer {
      */
     private long startOfTail(RoomInfo room, long firstOffset) {
         long next = Math.max(coverage().next(), firstOffset);
-        long newest = dayOf(room.lastStreamId());
-        boolean isNear = coverage().slices().stream()
+        long newestDay = dayOf(room.lastStreamId());
+        // The index is nearly current if its last slice is from the newest day, or from the day before and the tail is
+        // short.
+        boolean isNearlyCurrent = coverage().slices().stream()
                 .skip(Math.max(0, coverage().slices().size() - 1))
-                .map(last -> newest - last.partition().day)
+                .map(last -> newestDay - last.partition().day)
                 .anyMatch(days -> days <= 0
-                        || (days == 1 && EpochSequenceNumbers.count(next, room.nextOffset()) <= LATE_EVENTS_MAX));
-        if (isNear) {
+                        || (days == 1
+                                && EpochSequenceNumbers.count(next, room.nextOffset()) <= IN_ORDER_TAIL_EVENTS_MAX));
+        if (isNearlyCurrent) {
             return next;
         }
         List<RoomEvent<byte[]>> oldest = read(From.offset(next), 1);
-        if (oldest.isEmpty() || dayOf(oldest.getFirst().streamId()) == newest) {
+        if (oldest.isEmpty() || dayOf(oldest.getFirst().streamId()) == newestDay) {
             return next;
         }
-        return read(From.streamId(newest * DAY_MILLIS + "-0"), 1).stream()
+        return read(From.streamId(newestDay * DAY_MILLIS + "-0"), 1).stream()
                 .mapToLong(RoomEvent::offset)
                 .filter(offset -> offset > next && offset < room.nextOffset())
                 .findFirst()
@@ -271,22 +282,22 @@ final class ProjectLogIndexer {
     }
 
     /** Indexes the events in [from, to) until the time slice ends. */
-    private void index(long from, long to) throws IOException {
+    private void indexRange(long from, long to) throws IOException {
         long next = from;
         do {
             List<RoomEvent<byte[]>> events = read(next, to);
             if (events.isEmpty()) {
-                cover(next, to);
+                coverEmptyRange(next, to);
                 return;
             }
             for (RoomEvent<byte[]> event : events) {
-                index(event, catalog.sliceFor(project, dayOf(event.streamId()), next));
+                indexEvent(event, catalog.sliceFor(project, dayOf(event.streamId()), next));
                 next = event.offset() + 1;
             }
         } while (next < to && hasTimeLeft());
     }
 
-    private void index(RoomEvent<byte[]> event, Slice slice) throws IOException {
+    private void indexEvent(RoomEvent<byte[]> event, Slice slice) throws IOException {
         LogIndexWriter writer = catalog.writer(slice.partition());
         List<Found> records = recordsOf(event);
         BatchRange times = slice.range();
@@ -294,18 +305,18 @@ final class ProjectLogIndexer {
             writer.add(each, event.offset());
             times = times.withTime(each.timeNanos());
         }
-        catalog.put(project, slice.with(slice.checkpoint().after(event, times)));
+        catalog.putSlice(project, slice.with(slice.checkpoint().after(event, times)));
         store.counters().indexed.add(records.size());
     }
 
     /** Extends an adjacent slice over a range of offsets that has no events. */
-    private void cover(long from, long to) {
+    private void coverEmptyRange(long from, long to) {
         for (Slice each : coverage().slices()) {
             BatchRange range = each.range();
             if (range.next() == from || range.first() == to) {
                 LogIndexCheckpoint wider =
                         each.checkpoint().withOffsets(Math.min(range.first(), from), Math.max(range.next(), to));
-                catalog.put(project, each.with(wider));
+                catalog.putSlice(project, each.with(wider));
                 return;
             }
         }
@@ -317,6 +328,7 @@ final class ProjectLogIndexer {
                 .findFirst();
     }
 
+    /** Records the ingestion day and record time range of the events in the gaps, until the time slice ends. */
     private void survey(long firstOffset) {
         for (Optional<BatchRange> part = firstUnsurveyed(firstOffset);
                 part.isPresent() && hasTimeLeft();
@@ -324,23 +336,25 @@ final class ProjectLogIndexer {
             long next = part.get().first();
             List<RoomEvent<byte[]>> events = read(next, part.get().next());
             if (events.isEmpty()) {
+                // These offsets have no events. Record them with an empty time range and the placeholder day 0.
                 addSurveyed(
                         0, BatchRange.emptyAt(next).withOffsets(next, part.get().next()));
             }
             for (RoomEvent<byte[]> event : events) {
-                long[] millis = LogRecord.timesOf(event);
+                long[] minAndMaxMillis = LogRecord.timesOf(event);
                 addSurveyed(
                         dayOf(event.streamId()),
                         new BatchRange(
                                 next,
                                 event.offset() + 1,
-                                LogSearchCriteria.nanos(millis[0], 0),
-                                LogSearchCriteria.nanos(millis[1], 1)));
+                                LogSearchCriteria.nanos(minAndMaxMillis[0], 0),
+                                LogSearchCriteria.nanos(minAndMaxMillis[1], 1)));
                 next = event.offset() + 1;
             }
         }
     }
 
+    /** Records a surveyed range, joining it to the directly preceding range of the same day. */
     private void addSurveyed(long day, BatchRange range) {
         List<SurveyedDay> all = new ArrayList<>(coverage().surveyed());
         BatchRange joined = range;
@@ -356,7 +370,7 @@ final class ProjectLogIndexer {
         }
         all.add(new SurveyedDay(day, joined));
         all.sort(Comparator.comparingLong(each -> each.range().first()));
-        catalog.put(project, coverage().withSurveyed(all));
+        catalog.putCoverage(project, coverage().withSurveyed(all));
     }
 
     /** The newest day of the newest gap; empty until all gaps are surveyed. */

@@ -111,7 +111,7 @@ final class PurgedEventScan {
         long purgedEvents = Math.max(0, slice.checkpoint().events() - survivingEvents);
         current.map(each ->
                         each.with(each.checkpoint().withEvents(each.checkpoint().events() - purgedEvents)))
-                .ifPresent(each -> catalog.put(rooms.project(), each));
+                .ifPresent(each -> catalog.putSlice(rooms.project(), each));
         remainingPurgedEvents -= purgedEvents;
         nextOffset = 0;
         survivingEvents = 0;
@@ -129,10 +129,10 @@ final class PurgedEventScan {
     }
 
     private ProjectCoverage coverage() {
-        return catalog.of(rooms.project());
+        return catalog.coverageOf(rooms.project());
     }
 
     private void setRoom(RoomState room, long knownHoles) {
-        catalog.put(rooms.project(), coverage().with(new RoomState(room.epoch(), room.first(), knownHoles)));
+        catalog.putCoverage(rooms.project(), coverage().with(new RoomState(room.epoch(), room.first(), knownHoles)));
     }
 }

@@ -70,6 +70,7 @@ interface SearchPredicate {
         }
     }
 
+    /** Returns a disjunction (OR), built by De Morgan's law. */
     static SearchPredicate any(List<SearchPredicate> parts) {
         return new Not(new All(parts.stream().<SearchPredicate>map(Not::new).toList()));
     }
@@ -134,6 +135,8 @@ interface SearchPredicate {
 
         @Override
         public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
+            // A missing value has no index term. If the filter accepts it, find the documents that fail and take the
+            // complement.
             boolean matchesMissingValue = filter.test("");
             FixedBitSet matches = acceptedValues == null
                     ? segment.withValue(field, matchesMissingValue ? filter.negate() : filter, within)
@@ -149,6 +152,7 @@ interface SearchPredicate {
         /** The documents that can have a value which is not indexed. */
         static FixedBitSet unindexed(LuceneSegmentSearcher segment, String field, FixedBitSet within)
                 throws IOException {
+            // An empty indexed value marks a value that was too long to index.
             FixedBitSet matches = segment.withKey(field, "", within);
             if (field.startsWith(ListQuerySchema.ATTRIBUTES)) {
                 matches.or(segment.withKey(LuceneDocumentBuilder.MORE_ATTRIBUTES, "", within));

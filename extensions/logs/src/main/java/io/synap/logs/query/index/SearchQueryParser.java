@@ -133,6 +133,7 @@ final class SearchQueryParser {
                     "'" + name + "' is not a field; write attributes." + name
                             + " for an attribute, or put the text in quotes");
         }
+        // The index does not tell body from message, so it only prefilters, and each candidate record is tested.
         if (comparison == null && (name.equals("body") || name.equals("message"))) {
             SearchPredicate words = phrasePredicate(value, start);
             Predicate<Found> inField = record -> {
@@ -149,6 +150,7 @@ final class SearchQueryParser {
         String operator = comparison == null ? "eq" : COMPARISONS.getOrDefault(comparison, "");
         String argument = value.text();
         if (comparison == null && (value.hasLeadingWildcard() || value.hasTrailingWildcard())) {
+            // A lone wildcard tests for presence. Otherwise build an SQL LIKE pattern, escaping its special characters.
             operator = argument.isEmpty() ? "isnotnull" : "like";
             argument = argument.isEmpty()
                     ? ""
@@ -192,6 +194,7 @@ final class SearchQueryParser {
         return new Term(star < 0 ? word : word.substring(0, star), hasLeadingWildcard, star >= 0);
     }
 
+    /** Skips whitespace, and returns whether the query or the current parenthesized group ends here. */
     private boolean isAtEnd() {
         while (position < text.length() && Character.isWhitespace(text.charAt(position))) {
             position++;

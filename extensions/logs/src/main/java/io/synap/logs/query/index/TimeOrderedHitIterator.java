@@ -36,7 +36,7 @@ final class TimeOrderedHitIterator {
     /** A part of a segment, with its next document. */
     private static final class Block {
         final OpenSlice slice;
-        final SliceSearcher.SegmentCandidates part;
+        final SliceSearcher.SegmentCandidates segmentCandidates;
         private final int start;
         private final int end;
         /** The block's next hit. Until the block is sorted, a bound that precedes all its documents. */
@@ -47,9 +47,10 @@ final class TimeOrderedHitIterator {
 
         private int next;
 
-        private Block(OpenSlice slice, SliceSearcher.SegmentCandidates part, int start, int end, SearchHit hit) {
+        private Block(
+                OpenSlice slice, SliceSearcher.SegmentCandidates segmentCandidates, int start, int end, SearchHit hit) {
             this.slice = slice;
-            this.part = part;
+            this.segmentCandidates = segmentCandidates;
             this.start = start;
             this.end = end;
             this.hit = hit;
@@ -64,9 +65,11 @@ final class TimeOrderedHitIterator {
 
     private final boolean newestFirst;
     private final Comparator<SearchHit> order;
+
+    /** The pagination cursor: only hits after it in iteration order are returned. Null for the first page. */
     private final @Nullable SearchHit after;
     /** The slices that are not open yet. */
-    private final Queue<SliceSearcher> slices;
+    private final Queue<SliceSearcher> unopenedSlices;
 
     private final Queue<Block> blocks;
 
@@ -75,14 +78,14 @@ final class TimeOrderedHitIterator {
         this.order = newestFirst ? SearchHit.ASCENDING.reversed() : SearchHit.ASCENDING;
         this.after = after;
         blocks = new PriorityQueue<>(Comparator.comparing(block -> block.hit, order));
-        slices = new PriorityQueue<>(Comparator.comparing(this::start, order));
+        unopenedSlices = new PriorityQueue<>(Comparator.comparing(this::startBound, order));
         searchers.stream()
                 .filter(searcher -> isAfterCursor(bound(searcher.slice.range(), !newestFirst)))
-                .forEach(slices::add);
+                .forEach(unopenedSlices::add);
     }
 
     /** A hit that is before all records of a slice. */
-    private SearchHit start(SliceSearcher searcher) {
+    private SearchHit startBound(SliceSearcher searcher) {
         return bound(searcher.slice.range(), newestFirst);
     }
 
@@ -91,21 +94,23 @@ final class TimeOrderedHitIterator {
     }
 
     private static SearchHit bound(long earliestNanos, long latestNanos, boolean isLatest) {
+        // The extreme position makes the bound sort after (or before) every real hit with the same time.
         return isLatest ? new SearchHit(latestNanos, Long.MAX_VALUE) : new SearchHit(earliestNanos, Long.MIN_VALUE);
     }
 
     private void open(SliceSearcher searcher) throws IOException {
         OpenSlice slice = new OpenSlice(searcher);
-        for (SliceSearcher.SegmentCandidates part : searcher.open()) {
-            DocValuesSkipper times = part.segment.reader.getDocValuesSkipper(LuceneDocumentBuilder.TIME);
-            for (int start = 0, end; start < part.segment.reader.maxDoc(); start = end) {
+        for (SliceSearcher.SegmentCandidates segmentCandidates : searcher.open()) {
+            // The argument 0 below selects the finest level of Lucene's skip index.
+            DocValuesSkipper times = segmentCandidates.segment.reader.getDocValuesSkipper(LuceneDocumentBuilder.TIME);
+            for (int start = 0, end; start < segmentCandidates.segment.reader.maxDoc(); start = end) {
                 if (start > times.maxDocID(0)) {
                     times.advance(start);
                 }
                 end = Math.min(times.maxDocID(0) + 1, start + BLOCK_DOCUMENTS);
                 if (isAfterCursor(bound(times.minValue(0), times.maxValue(0), !newestFirst))) {
                     SearchHit first = bound(times.minValue(0), times.maxValue(0), newestFirst);
-                    blocks.add(new Block(slice, part, start, end, first));
+                    blocks.add(new Block(slice, segmentCandidates, start, end, first));
                     slice.blocksLeft++;
                 }
             }
@@ -125,21 +130,23 @@ final class TimeOrderedHitIterator {
      */
     List<Next> next(int countMax) throws IOException {
         List<Next> hits = new ArrayList<>();
-        while (hits.size() < countMax && !(blocks.isEmpty() && slices.isEmpty())) {
+        while (hits.size() < countMax && !(blocks.isEmpty() && unopenedSlices.isEmpty())) {
             boolean mustOpenSlice = blocks.isEmpty()
-                    || (!slices.isEmpty() && order.compare(start(slices.element()), blocks.element().hit) <= 0);
+                    || (!unopenedSlices.isEmpty()
+                            && order.compare(startBound(unopenedSlices.element()), blocks.element().hit) <= 0);
             if (!hits.isEmpty() && (mustOpenSlice || blocks.element().sorted == null)) {
                 break;
             }
             if (mustOpenSlice) {
-                open(slices.remove());
+                open(unopenedSlices.remove());
                 continue;
             }
             Block block = blocks.remove();
             if (block.sorted == null) {
                 sort(block);
             } else {
-                hits.add(new Next(block.hit, block.part.match().unverified().get(block.document())));
+                hits.add(new Next(
+                        block.hit, block.segmentCandidates.match().unverified().get(block.document())));
                 block.next++;
             }
             enqueue(block);
@@ -148,13 +155,13 @@ final class TimeOrderedHitIterator {
     }
 
     private void sort(Block block) throws IOException {
-        FixedBitSet possible = block.part.match().candidates();
-        NumericDocValues times = block.part.segment.numbers(LuceneDocumentBuilder.TIME);
-        NumericDocValues positions = block.part.segment.numbers(LuceneDocumentBuilder.POSITION);
+        FixedBitSet candidateDocuments = block.segmentCandidates.match().candidates();
+        NumericDocValues times = block.segmentCandidates.segment.numbers(LuceneDocumentBuilder.TIME);
+        NumericDocValues positions = block.segmentCandidates.segment.numbers(LuceneDocumentBuilder.POSITION);
         List<Candidate> candidates = new ArrayList<>();
-        for (int document = LuceneSegmentSearcher.next(possible, block.start);
+        for (int document = LuceneSegmentSearcher.next(candidateDocuments, block.start);
                 document < block.end;
-                document = LuceneSegmentSearcher.next(possible, document + 1)) {
+                document = LuceneSegmentSearcher.next(candidateDocuments, document + 1)) {
             SearchHit hit = new SearchHit(
                     LuceneSegmentSearcher.number(times, document), LuceneSegmentSearcher.number(positions, document));
             if (isAfterCursor(hit)) {
@@ -169,13 +176,14 @@ final class TimeOrderedHitIterator {
         block.sorted = sorted;
     }
 
+    /** Requeues a sorted block under its next hit. Closes the slice once its last block is exhausted. */
     private void enqueue(Block block) throws IOException {
         if (block.next < Objects.requireNonNull(block.sorted).length) {
             block.hit = new SearchHit(
                     LuceneSegmentSearcher.number(
-                            block.part.segment.numbers(LuceneDocumentBuilder.TIME), block.document()),
+                            block.segmentCandidates.segment.numbers(LuceneDocumentBuilder.TIME), block.document()),
                     LuceneSegmentSearcher.number(
-                            block.part.segment.numbers(LuceneDocumentBuilder.POSITION), block.document()));
+                            block.segmentCandidates.segment.numbers(LuceneDocumentBuilder.POSITION), block.document()));
             blocks.add(block);
         } else if (--block.slice.blocksLeft == 0) {
             block.slice.searcher.close();

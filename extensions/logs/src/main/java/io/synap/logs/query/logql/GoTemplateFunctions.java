@@ -26,9 +26,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The functions of templates, with the names and the order of arguments that they have in Loki. */
+/**
+ * The Go template functions for LogQL's {@code line_format} and {@code label_format}, with the names and argument order
+ * that they have in Loki. Calls count their input and output characters against the line's template work limit.
+ */
 final class GoTemplateFunctions {
-    private static final int ANY = Integer.MAX_VALUE;
+    private static final int UNLIMITED = Integer.MAX_VALUE;
     private static final Map<String, Definition> DEFINITIONS = new HashMap<>();
 
     private record Definition(int argumentsMin, int argumentsMax, Function<Arguments, Object> body) {}
@@ -67,7 +70,7 @@ final class GoTemplateFunctions {
             throw new IllegalArgumentException("expected a time, such as __timestamp__");
         }
 
-        int compare(int index) {
+        int compareFirstWith(int index) {
             if (values.getFirst() instanceof Number != values.get(index) instanceof Number) {
                 throw new IllegalArgumentException(
                         "incompatible types for comparison; convert a label with int or float64");
@@ -104,7 +107,11 @@ final class GoTemplateFunctions {
         };
     }
 
-    /** @throws IllegalArgumentException if there is no such function with this many arguments */
+    /**
+     * Compiles a function call into a term, which is evaluated for each log line.
+     *
+     * @throws IllegalArgumentException if there is no such function with this many arguments
+     */
     Term call(String name, List<Term> terms) {
         if (terms.isEmpty() && (name.equals("__line__") || name.equals("__timestamp__"))) {
             return name.equals("__line__")
@@ -142,11 +149,11 @@ final class GoTemplateFunctions {
         };
     }
 
-    private static Object shortCircuit(boolean truth, List<Term> terms, GoTemplate.Scope scope) {
+    private static Object shortCircuit(boolean stopValue, List<Term> terms, GoTemplate.Scope scope) {
         Object value = "";
         for (Term term : terms) {
             value = term.value(scope);
-            if (isTrue(value) == truth) {
+            if (isTrue(value) == stopValue) {
                 break;
             }
         }
@@ -201,13 +208,13 @@ final class GoTemplateFunctions {
         define(
                 "printf",
                 1,
-                ANY,
+                UNLIMITED,
                 args -> GoValueFormatter.printf(
                         args.text(0), args.values().subList(1, args.values().size())));
         define(
                 "print",
                 0,
-                ANY,
+                UNLIMITED,
                 args -> IntStream.range(0, args.values().size())
                         .mapToObj(i -> (i == 0
                                                 || args.values().get(i) instanceof String
@@ -276,7 +283,7 @@ final class GoTemplateFunctions {
                 "substr",
                 3,
                 args -> GoTemplateStringFunctions.substring(
-                        args.text(2), args.integer(0), args.integer(1) < 0 ? ANY : args.integer(1)));
+                        args.text(2), args.integer(0), args.integer(1) < 0 ? UNLIMITED : args.integer(1)));
         define(
                 "alignLeft",
                 2,
@@ -305,12 +312,16 @@ final class GoTemplateFunctions {
         define("hasSuffix", 2, args -> args.text(1).endsWith(args.text(0)));
         define("default", 2, args -> args.values().get(isTrue(args.values().get(1)) ? 1 : 0));
         define("not", 1, args -> !isTrue(args.values().getFirst()));
-        define("eq", 2, ANY, args -> IntStream.range(1, args.values().size()).anyMatch(i -> args.compare(i) == 0));
-        define("ne", 2, args -> args.compare(1) != 0);
-        define("lt", 2, args -> args.compare(1) < 0);
-        define("le", 2, args -> args.compare(1) <= 0);
-        define("gt", 2, args -> args.compare(1) > 0);
-        define("ge", 2, args -> args.compare(1) >= 0);
+        define(
+                "eq",
+                2,
+                UNLIMITED,
+                args -> IntStream.range(1, args.values().size()).anyMatch(i -> args.compareFirstWith(i) == 0));
+        define("ne", 2, args -> args.compareFirstWith(1) != 0);
+        define("lt", 2, args -> args.compareFirstWith(1) < 0);
+        define("le", 2, args -> args.compareFirstWith(1) <= 0);
+        define("gt", 2, args -> args.compareFirstWith(1) > 0);
+        define("ge", 2, args -> args.compareFirstWith(1) >= 0);
     }
 
     private static void defineMathFunctions() {
@@ -348,7 +359,7 @@ final class GoTemplateFunctions {
         define(
                 name,
                 1,
-                ANY,
+                UNLIMITED,
                 args -> IntStream.range(0, args.values().size())
                         .mapToLong(args::integer)
                         .reduce(integerOperator)
@@ -356,7 +367,7 @@ final class GoTemplateFunctions {
         define(
                 name + "f",
                 1,
-                ANY,
+                UNLIMITED,
                 args -> IntStream.range(0, args.values().size())
                         .mapToDouble(args::number)
                         .reduce((left, right) -> decimalOperator
@@ -377,6 +388,7 @@ final class GoTemplateFunctions {
                         + args.time(0).get(ChronoField.NANO_OF_SECOND)));
         define("unixToTime", 1, args -> {
             long count = Long.parseLong(args.text(0));
+            // The digit count selects the unit: days, seconds, milliseconds, microseconds or nanoseconds.
             return switch (args.text(0).length()) {
                 case 5 -> Instant.ofEpochSecond(count * 86_400);
                 case 10 -> Instant.ofEpochSecond(count);

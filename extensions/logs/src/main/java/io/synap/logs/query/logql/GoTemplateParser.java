@@ -21,6 +21,10 @@ final class GoTemplateParser {
     private int position;
     private int depth;
     private int callCount;
+
+    /**
+     * The number of enclosing {@code with} blocks. Inside one, "." is the block's value instead of the line's labels.
+     */
     private int withDepth;
 
     private GoTemplateParser(String text, BoundedRegexCompiler regexes) {
@@ -139,7 +143,7 @@ final class GoTemplateParser {
     private Term parseCall(List<Term> piped) {
         String name = takeWord();
         List<Term> arguments = new ArrayList<>();
-        while (!isAtEnd()) {
+        while (!isAtEndOfArguments()) {
             arguments.add(parseOperand());
         }
         arguments.addAll(piped);
@@ -193,6 +197,7 @@ final class GoTemplateParser {
                 word.matches("[-+]?[0-9]{1,18}") ? (Object) Long.valueOf(word) : (Object) QuantityParser.number(word));
     }
 
+    /** Compiles a reference to a variable, to all labels ("." or "$"), or to one label (".name" or "$.name"). */
     private Term reference(String word) {
         if (variables.contains(word) || (word.equals(".") && withDepth > 0)) {
             return scope -> scope.variables().getOrDefault(word, "");
@@ -200,6 +205,7 @@ final class GoTemplateParser {
         if (word.equals(".") || word.equals("$")) {
             return scope -> {
                 Map<String, String> labels = scope.entry().line().labels();
+                // Charge the labels to the line's template work limit, at two bytes per character.
                 scope.entry().countTemplateChars(LabelSets.bytes(labels) / 2);
                 return labels;
             };
@@ -229,7 +235,7 @@ final class GoTemplateParser {
         }
     }
 
-    private boolean isAtEnd() {
+    private boolean isAtEndOfArguments() {
         skipWhitespace();
         return position == text.length() || "|)}".indexOf(charAt(position)) >= 0 || text.startsWith("-}}", position);
     }

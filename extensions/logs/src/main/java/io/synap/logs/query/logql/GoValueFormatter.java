@@ -95,10 +95,11 @@ final class GoValueFormatter {
         StringBuilder text = new StringBuilder();
         int next = 0;
         while (next < layout.length()) {
-            int part = 0;
-            while (part < LAYOUT.size() && !layout.startsWith(LAYOUT.get(part), next)) {
-                part += 2;
+            int elementIndex = 0;
+            while (elementIndex < LAYOUT.size() && !layout.startsWith(LAYOUT.get(elementIndex), next)) {
+                elementIndex += 2;
             }
+            // In a Go layout, ".999" means fractional seconds without trailing zeros.
             if (layout.startsWith(".9", next)) {
                 int start = ++next;
                 while (layout.startsWith("9", next)) {
@@ -107,10 +108,10 @@ final class GoValueFormatter {
                 BigDecimal fraction = BigDecimal.valueOf(time.get(ChronoField.NANO_OF_SECOND), 9)
                         .setScale(Math.min(9, next - start), RoundingMode.DOWN);
                 text.append(fraction.stripTrailingZeros().toPlainString().substring(1));
-            } else if (part < LAYOUT.size()) {
-                text.append(DateTimeFormatter.ofPattern(LAYOUT.get(part + 1), Locale.US)
+            } else if (elementIndex < LAYOUT.size()) {
+                text.append(DateTimeFormatter.ofPattern(LAYOUT.get(elementIndex + 1), Locale.US)
                         .format(time.atOffset(ZoneOffset.UTC)));
-                next += LAYOUT.get(part).length();
+                next += LAYOUT.get(elementIndex).length();
             } else {
                 text.append(layout.charAt(next++));
             }
@@ -124,28 +125,29 @@ final class GoValueFormatter {
         Iterator<Object> values = arguments.iterator();
         int next = 0;
         for (int percent = format.indexOf('%'); percent >= 0; percent = format.indexOf('%', next)) {
-            int verb = percent + 1;
-            while (verb < format.length() && "-+.0123456789".indexOf(format.charAt(verb)) >= 0) {
-                verb++;
+            int verbIndex = percent + 1;
+            while (verbIndex < format.length() && "-+.0123456789".indexOf(format.charAt(verbIndex)) >= 0) {
+                verbIndex++;
             }
             text.append(format, next, percent);
-            if (format.startsWith("%", verb)) {
+            if (format.startsWith("%", verbIndex)) {
                 text.append('%');
-            } else if (verb == format.length() || !values.hasNext()) {
+            } else if (verbIndex == format.length() || !values.hasNext()) {
                 throw new IllegalArgumentException("printf lacks a verb or an argument");
             } else {
-                text.append(formatArgument(format.substring(percent + 1, verb), format.charAt(verb), values.next()));
+                text.append(formatArgument(
+                        format.substring(percent + 1, verbIndex), format.charAt(verbIndex), values.next()));
             }
             GoTemplate.checkLength(text.length());
-            next = verb + 1;
+            next = verbIndex + 1;
         }
         return text.append(format, next, format.length()).toString();
     }
 
     private static String formatArgument(String options, char verb, Object value) {
         int dot = options.indexOf('.');
-        String head = dot < 0 ? options : options.substring(0, dot);
-        String digits = head.replace("-", "").replace("+", "");
+        String flagsAndWidth = dot < 0 ? options : options.substring(0, dot);
+        String digits = flagsAndWidth.replace("-", "").replace("+", "");
         int width = Integer.parseInt("0" + digits);
         int precision = dot < 0 ? -1 : Integer.parseInt("0" + options.substring(dot + 1));
         String text;
@@ -164,13 +166,14 @@ final class GoValueFormatter {
             throw new IllegalArgumentException(
                     "printf cannot write this value with %" + options + verb + "; convert it with int or float64");
         }
-        text = value instanceof Number && head.contains("+") && !text.startsWith("-") ? "+" + text : text;
-        if (!digits.startsWith("0") || head.contains("-")) {
-            return GoTemplateStringFunctions.padded(text, width, head.contains("-"), " ");
+        text = value instanceof Number && flagsAndWidth.contains("+") && !text.startsWith("-") ? "+" + text : text;
+        if (!digits.startsWith("0") || flagsAndWidth.contains("-")) {
+            return GoTemplateStringFunctions.padded(text, width, flagsAndWidth.contains("-"), " ");
         }
-        int sign = value instanceof Number && (text.startsWith("-") || text.startsWith("+")) ? 1 : 0;
-        return text.substring(0, sign)
-                + GoTemplateStringFunctions.padded(text.substring(sign), width - sign, /* isLeftAligned= */ false, "0");
+        int signLength = value instanceof Number && (text.startsWith("-") || text.startsWith("+")) ? 1 : 0;
+        return text.substring(0, signLength)
+                + GoTemplateStringFunctions.padded(
+                        text.substring(signLength), width - signLength, /* isLeftAligned= */ false, "0");
     }
 
     private static String number(double value) {

@@ -65,6 +65,7 @@ final class JsonParserStages {
                 /* allowsArray= */ true,
                 json -> {
                     String label = entry.extractedName(name);
+                    // Make the label exist, with its current or an empty value, even if the path is missing.
                     entry.set(label, entry.get(label));
                     for (Object step : path) {
                         if (!enter(json, step)) {
@@ -113,6 +114,10 @@ final class JsonParserStages {
         return path;
     }
 
+    /**
+     * Advances the parser to the value with this object key (String) or array index (Integer). Returns false if there
+     * is none.
+     */
     private static boolean enter(JsonParser json, Object step) throws IOException {
         if (json.currentToken() != (step instanceof Integer ? JsonToken.START_ARRAY : JsonToken.START_OBJECT)) {
             return false;

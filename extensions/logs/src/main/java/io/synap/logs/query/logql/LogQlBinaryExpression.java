@@ -9,9 +9,11 @@ import java.util.Set;
 import java.util.SortedMap;
 
 /**
- * An operator between series, or between series and a number.
+ * A LogQL binary operation between two vectors (lists of series), or between a vector and a scalar, with PromQL's
+ * vector matching. A step is the index of an evaluation timestamp. A series' partner is the series in the other operand
+ * with the same matching labels.
  *
- * @param isBool a comparison gives 1 or 0, and drops nothing
+ * @param isBool whether a comparison yields 1 or 0 instead of dropping the samples that fail
  */
 record LogQlBinaryExpression(
         LogQlOperator operator,
@@ -119,14 +121,15 @@ record LogQlBinaryExpression(
             LogQlSeries[] partnerAt = partnerAtEachStep(evaluation, key, partners.getOrDefault(key, List.of()));
             BitSet matched = new BitSet();
             for (LogQlSeries series : members) {
-                Map<LogQlSeries, LogQlSeries> resultOf = new HashMap<>();
+                Map<LogQlSeries, LogQlSeries> resultByPartner = new HashMap<>();
                 evaluation.forEachValue(series, step -> {
                     LogQlSeries partner = partnerAt[step];
                     if (partner == null) {
                         return;
                     }
-                    LogQlSeries result = resultOf.computeIfAbsent(
-                            partner, _ -> results.computeIfAbsent(labels(series, partner), evaluation::newSeries));
+                    LogQlSeries result = resultByPartner.computeIfAbsent(
+                            partner,
+                            _ -> results.computeIfAbsent(resultLabels(series, partner), evaluation::newSeries));
                     if (matching.many() == Cardinality.NONE ? matched.get(step) : result.has(step)) {
                         throw LogQlQuery.invalidQuery("multiple matches for labels " + LabelSets.text(key) + ": "
                                 + (matching.many() == Cardinality.NONE
@@ -134,7 +137,7 @@ record LogQlBinaryExpression(
                                         : "grouping labels must ensure unique matches"));
                     }
                     matched.set(step);
-                    set(result, step, series.value(step), partner.value(step));
+                    setResultSample(result, step, series.value(step), partner.value(step));
                 });
             }
         });
@@ -156,7 +159,7 @@ record LogQlBinaryExpression(
         return partnerAt;
     }
 
-    private void set(LogQlSeries result, int step, double own, double partner) {
+    private void setResultSample(LogQlSeries result, int step, double own, double partner) {
         boolean isSwapped = matching.many() == Cardinality.RIGHT;
         double value = isSwapped ? operator.apply(partner, own) : operator.apply(own, partner);
         if (!isFilter()) {
@@ -166,7 +169,7 @@ record LogQlBinaryExpression(
         }
     }
 
-    private SortedMap<String, String> labels(LogQlSeries series, LogQlSeries partner) {
+    private SortedMap<String, String> resultLabels(LogQlSeries series, LogQlSeries partner) {
         if (matching.many() == Cardinality.NONE) {
             return matching.on().groupKey(series.labels());
         }

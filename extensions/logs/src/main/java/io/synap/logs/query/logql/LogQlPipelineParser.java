@@ -90,6 +90,10 @@ final class LogQlPipelineParser {
         return tokens.checked(() -> reader.apply(text));
     }
 
+    /**
+     * Parses a line filter and its "or" alternatives. The operator's first character keeps (|) or drops (!) matching
+     * lines; its second selects a substring, regex or pattern match.
+     */
     private void parseLineFilter(String operator) {
         List<Predicate<String>> tests = new ArrayList<>();
         List<String> words = List.of();
@@ -105,6 +109,7 @@ final class LogQlPipelineParser {
                     ? List.of(text)
                     : operator.equals("|~") ? BoundedRegexCompiler.literalAlternatives(text) : List.of();
         } while (tokens.accept("or"));
+        // A single literal that every matching line must contain lets the search index prefilter the lines.
         List<String> requiredSubstrings = tests.size() == 1 && words.size() == 1 ? words : List.of();
         // Grafana's query builder starts with a filter for the empty text, which keeps every line.
         if (!requiredSubstrings.contains("")) {
@@ -142,45 +147,46 @@ final class LogQlPipelineParser {
         String name = tokens.word(0);
         tokens.take();
         return switch (name) {
-            case "json" -> LogQlStage.of(Kind.PARSES, List.of(), json());
-            case "logfmt" -> LogQlStage.of(Kind.PARSES, List.of(), logfmt()::extract);
+            case "json" -> LogQlStage.of(Kind.PARSES, List.of(), parseJsonStage());
+            case "logfmt" -> LogQlStage.of(Kind.PARSES, List.of(), parseLogfmtStage()::extract);
             case "pattern" ->
                 LogQlStage.of(
                         Kind.PARSES,
                         List.of(),
                         parseStringArgument(tokens, text -> LogQlLinePattern.parse(text, /* isFilter= */ false))
                                 ::extract);
-            case "regexp" -> LogQlStage.of(Kind.PARSES, List.of(), parseStringArgument(tokens, this::regexp));
+            case "regexp" ->
+                LogQlStage.of(Kind.PARSES, List.of(), parseStringArgument(tokens, this::compileRegexpStage));
             case "unpack" -> LogQlStage.of(Kind.CHANGES_TEXT, List.of(), JsonParserStages::unpack);
             case "decolorize" ->
                 LogQlStage.of(
                         Kind.CHANGES_TEXT,
                         List.of(),
                         entry -> entry.text(ANSI_ESCAPE.matcher(entry.text()).replaceAll("")));
-            case "line_format" -> lineFormat();
-            case "label_format" -> labelFormat();
-            default -> dropOrKeep(name.equals("keep"));
+            case "line_format" -> parseLineFormat();
+            case "label_format" -> parseLabelFormat();
+            default -> parseDropOrKeep(name.equals("keep"));
         };
     }
 
-    private Consumer<LogQlPipelineLine> json() {
-        Map<String, List<Object>> paths = extractions(JsonParserStages::parsePath);
+    private Consumer<LogQlPipelineLine> parseJsonStage() {
+        Map<String, List<Object>> paths = parseExtractions(JsonParserStages::parsePath);
         return paths.isEmpty()
                 ? JsonParserStages::flatten
                 : entry -> paths.forEach((name, path) -> JsonParserStages.select(entry, name, path));
     }
 
-    private LogfmtStage logfmt() {
+    private LogfmtStage parseLogfmtStage() {
         Set<String> flags = new HashSet<>();
         while (tokens.is("--strict", "--keep-empty")) {
             flags.add(tokens.take().text());
         }
         return new LogfmtStage(
-                flags.contains("--strict"), flags.contains("--keep-empty"), extractions(LogfmtStage::key));
+                flags.contains("--strict"), flags.contains("--keep-empty"), parseExtractions(LogfmtStage::key));
     }
 
     /** Reads {@code label="expression", label}, if a label follows. */
-    private <T> Map<String, T> extractions(Function<String, T> reader) {
+    private <T> Map<String, T> parseExtractions(Function<String, T> reader) {
         Map<String, T> extractions = new LinkedHashMap<>();
         if (tokens.is(LogQlLexer.Kind.IDENTIFIER)) {
             do {
@@ -196,7 +202,7 @@ final class LogQlPipelineParser {
         return extractions;
     }
 
-    private Consumer<LogQlPipelineLine> regexp(String regex) {
+    private Consumer<LogQlPipelineLine> compileRegexpStage(String regex) {
         BoundedRegexCompiler regexes = tokens.regexes();
         Pattern pattern = regexes.compile(regex);
         Map<String, Integer> groups = pattern.namedGroups();
@@ -212,13 +218,13 @@ final class LogQlPipelineParser {
         };
     }
 
-    private LogQlStage lineFormat() {
-        GoTemplate template = template();
+    private LogQlStage parseLineFormat() {
+        GoTemplate template = parseTemplate();
         return LogQlStage.of(
                 Kind.CHANGES_TEXT, List.of(), entry -> template.render(entry).ifPresent(entry::text));
     }
 
-    private LogQlStage labelFormat() {
+    private LogQlStage parseLabelFormat() {
         Map<String, GoTemplate> templates = new LinkedHashMap<>();
         Map<String, String> renames = new LinkedHashMap<>();
         do {
@@ -236,17 +242,17 @@ final class LogQlPipelineParser {
             if (tokens.is(LogQlLexer.Kind.IDENTIFIER)) {
                 renames.put(name, tokens.identifier());
             } else {
-                templates.put(name, template());
+                templates.put(name, parseTemplate());
             }
         } while (tokens.accept(","));
         return LogQlStage.of(Kind.FORMATS_LABELS, List.of(), entry -> entry.format(templates, renames));
     }
 
-    private GoTemplate template() {
+    private GoTemplate parseTemplate() {
         return parseStringArgument(tokens, text -> GoTemplateParser.parse(text, tokens.regexes()));
     }
 
-    private LogQlStage dropOrKeep(boolean keeps) {
+    private LogQlStage parseDropOrKeep(boolean keeps) {
         List<LabelMatcher> matchers = tokens.list(() -> {
             tokens.countPart();
             String name = tokens.identifier();
@@ -255,19 +261,19 @@ final class LogQlPipelineParser {
                     : new LabelMatcher(name, "", "", _ -> true);
         });
         return LogQlStage.of(Kind.ONLY_LABELS, List.of(), entry -> {
-            Set<String> named = new HashSet<>();
+            Set<String> matchedNames = new HashSet<>();
             for (LabelMatcher matcher : matchers) {
                 if (matcher.accepts().test(entry.get(matcher.name()))) {
-                    named.add(matcher.name());
+                    matchedNames.add(matcher.name());
                 }
             }
             if (keeps) {
-                named.addAll(List.of(LabelSets.ERROR, LabelSets.ERROR_DETAILS));
+                matchedNames.addAll(List.of(LabelSets.ERROR, LabelSets.ERROR_DETAILS));
                 entry.line().labels().keySet().stream()
-                        .filter(name -> !named.contains(name))
+                        .filter(name -> !matchedNames.contains(name))
                         .forEach(entry::remove);
             } else {
-                named.forEach(entry::remove);
+                matchedNames.forEach(entry::remove);
             }
         });
     }

@@ -31,7 +31,7 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
      * Pushes an enclosing aggregation into this function if that gives the same result. High-cardinality labels then
      * cost no memory.
      */
-    Optional<LogQlMetricExpression> pushDown(SampleAggregate.Fold outer, LabelGrouping groups) {
+    Optional<LogQlMetricExpression> pushDown(SampleAggregate.Fold outer, LabelGrouping outerGrouping) {
         boolean isSameFold = outer == function.fold
                 && (outer == SampleAggregate.Fold.SUM
                         || outer == SampleAggregate.Fold.MIN
@@ -39,17 +39,17 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
         if (!isSameFold || !grouping.equals(LabelGrouping.ALL_LABELS)) {
             return Optional.empty();
         }
-        if (range.unwrap() == null && groups.equals(LabelGrouping.NO_LABELS)) {
+        if (range.unwrap() == null && outerGrouping.equals(LabelGrouping.NO_LABELS)) {
             LogQlRange rangeWithoutUnusedParsers = new LogQlRange(
                     range.pipeline().withoutUnusedParsers(), null, range.rangeNanos(), range.offsetNanos());
-            return Optional.of(new RangeAggregation(function, quantile, rangeWithoutUnusedParsers, groups));
+            return Optional.of(new RangeAggregation(function, quantile, rangeWithoutUnusedParsers, outerGrouping));
         }
         boolean groupsByUnwrappedLabel = range.unwrap() != null
-                && !groups.isWithout()
-                && groups.names().contains(range.unwrap().label());
+                && !outerGrouping.isWithout()
+                && outerGrouping.names().contains(range.unwrap().label());
         return groupsByUnwrappedLabel
                 ? Optional.empty()
-                : Optional.of(new RangeAggregation(function, quantile, range, groups));
+                : Optional.of(new RangeAggregation(function, quantile, range, outerGrouping));
     }
 
     @Override
@@ -62,6 +62,7 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
                 .scan(
                         steps.startNanos() - range.offsetNanos() - range.rangeNanos() + 1,
                         steps.nanos(steps.count() - 1) - range.offsetNanos() + 1);
+        // Run the pipeline's label stages on an empty line that stands for all lines of the bucket.
         LogQlLineSource.Counter counter = (nanos, stream, metadata, lines, bytes) -> {
             LogQlPipelineLine entry =
                     lines == 0 ? null : range.pipeline().process(new LabeledLogLine(nanos, "", stream, metadata));
@@ -93,15 +94,17 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
         Optional<Set<String>> labelsRead = range.pipeline().labelsRead();
         QueryTimeSteps steps = evaluation.steps;
         // Use the GCD of step and range, so that every window boundary is a bucket boundary.
-        long stepNanos = steps.count() == 1
+        long bucketNanos = steps.count() == 1
                 ? range.rangeNanos()
                 : BigInteger.valueOf(steps.stepNanos())
                         .gcd(BigInteger.valueOf(range.rangeNanos()))
                         .longValue();
+        // Index counts suffice only if the query needs a known set of labels, and neither line text nor unwrapped
+        // values.
         if (labelsRead.isEmpty()
                 || range.unwrap() != null
                 || grouping.isWithout()
-                || (scan.toNanos() - scan.fromNanos()) / stepNanos > COUNT_BUCKETS_MAX) {
+                || (scan.toNanos() - scan.fromNanos()) / bucketNanos > COUNT_BUCKETS_MAX) {
             return LogQlLineSource.CountResult.DECLINED;
         }
         Set<String> labels = new HashSet<>(labelsRead.get());
@@ -114,7 +117,7 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
             }
         }
         labels.removeAll(List.of(LabelSets.ERROR, LabelSets.ERROR_DETAILS));
-        return evaluation.lines.count(scan, stepNanos, labels, function.countsBytes(), counter);
+        return evaluation.lines.count(scan, bucketNanos, labels, function.countsBytes(), counter);
     }
 
     private void addLine(
@@ -160,6 +163,7 @@ record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange
             evaluation.reserve(SERIES_OVERHEAD_BYTES + LabelSets.bytes(grouping.groupKey(entry)));
             return new RangeWindowSamples(evaluation, function.fold);
         });
+        // Some functions, such as quantiles, need every sample. The others keep a running aggregate.
         if (function.needsSamples()) {
             windows.append((int) firstStep, (int) lastStep, value);
         } else {

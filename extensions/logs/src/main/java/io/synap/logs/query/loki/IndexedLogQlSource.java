@@ -77,7 +77,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         this(store, index, project, timeout, _ -> {});
     }
 
-    /** @param heapReserver see {@link #reserve} */
+    /** @param heapReserver is called with the size of each heap reservation that the query makes */
     IndexedLogQlSource(
             LogProjectStore store, LogSearchIndex index, String project, Duration timeout, LongConsumer heapReserver) {
         this.heapReserver = heapReserver;
@@ -87,7 +87,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         this.timeout = timeout;
     }
 
-    static LabeledLogLine line(Found record) {
+    static LabeledLogLine toLabeledLine(Found record) {
         SortedMap<String, String> labels = record.labels();
         return new LabeledLogLine(
                 record.timeNanos(),
@@ -98,7 +98,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
 
     @Override
     public boolean read(Scan scan, Order order, Predicate<LabeledLogLine> reader) {
-        return readRecords(scan, order != Order.OLDEST_FIRST, record -> reader.test(line(record)));
+        return readRecords(scan, order != Order.OLDEST_FIRST, record -> reader.test(toLabeledLine(record)));
     }
 
     @Override
@@ -175,7 +175,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     private boolean hasLevelAttributes(Scan scan) {
         return LEVEL_ATTRIBUTES.stream().anyMatch(name -> {
             long[] matchCount = {0};
-            ObjectNode filters = filters(scan).put("attributes." + name + "__isnotnull", true);
+            ObjectNode filters = timeRangeFilters(scan).put("attributes." + name + "__isnotnull", true);
             return !search(LogSearchCriteria.of(store, project, filters), search -> matchCount[0] = search.count())
                     || matchCount[0] > 0;
         });
@@ -185,7 +185,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         for (LogEntryLevel level : LogEntryLevel.values()) {
             Map<String, String> metadata = Map.of(LokiStreamLabels.LEVEL, level.text());
             search(
-                    LogSearchCriteria.of(store, project, filters(scan).put("level", level.text())),
+                    LogSearchCriteria.of(store, project, timeRangeFilters(scan).put("level", level.text())),
                     search -> search.countByStream(stream -> scan.streams().test(stream)
                             ? accumulator.counterFor(
                                     stream, stream.containsKey(LokiStreamLabels.LEVEL) ? Map.of() : metadata)
@@ -194,7 +194,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     }
 
     /** Returns the scan's time range as filters, rounded outwards to milliseconds. */
-    private static ObjectNode filters(Scan scan) {
+    private static ObjectNode timeRangeFilters(Scan scan) {
         return SnakeCaseJson.object()
                 .put("from", Math.floorDiv(scan.fromNanos(), LokiParameters.MILLISECOND_NANOS))
                 .put("to", Math.ceilDiv(scan.toNanos(), LokiParameters.MILLISECOND_NANOS));
@@ -301,14 +301,14 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     }
 
     /** The summary of Loki's statistics. Times are seconds. */
-    Map<String, Number> summary(long returned) {
+    Map<String, Number> summary(long returnedEntries) {
         double seconds = Math.max(1, System.nanoTime() - startNanos) / 1e9;
         return Map.of(
                 "bytesProcessedPerSecond", (long) (processedBytes / seconds),
                 "linesProcessedPerSecond", (long) (processedLines / seconds),
                 "totalBytesProcessed", processedBytes,
                 "totalLinesProcessed", processedLines,
-                "totalEntriesReturned", returned,
+                "totalEntriesReturned", returnedEntries,
                 "execTime", seconds);
     }
 }

@@ -126,7 +126,7 @@ final class LokiDetectedFields {
                             LabeledLogLine line = pipeline.apply(stored);
                             if (line != null) {
                                 linesLeft--;
-                                add(line);
+                                addLine(line);
                             }
                             return linesLeft > 0 && reservedBytes < RESERVED_BYTES_MAX;
                         });
@@ -135,8 +135,8 @@ final class LokiDetectedFields {
         }
     }
 
-    private void add(LabeledLogLine line) {
-        line.metadata().forEach(this::add);
+    private void addLine(LabeledLogLine line) {
+        line.metadata().forEach(this::addValue);
         boolean isJson = line.text().stripLeading().startsWith("{");
         LabeledLogLine unparsedLine = new LabeledLogLine(line.nanos(), line.text(), line.stream(), line.metadata());
         Map<String, String> parsed = Objects.requireNonNull((isJson ? JSON : LOGFMT).apply(unparsedLine))
@@ -145,9 +145,11 @@ final class LokiDetectedFields {
                 isJson && !fields.keySet().containsAll(parsed.keySet()) ? paths(line.text()) : Map.of();
         parsed.forEach((name, value) -> {
             if (!name.startsWith("__error") && !value.isEmpty()) {
-                Field field = add(name, value);
+                Field field = addValue(name, value);
                 field.parsers().add(isJson ? "json" : "logfmt");
                 if (field.jsonPath().isEmpty()) {
+                    // A parsed name gets the suffix _extracted if it collides with a stream label, so also try it
+                    // without.
                     field.jsonPath()
                             .addAll(paths.getOrDefault(
                                     name, paths.getOrDefault(name.replaceFirst("_extracted$", ""), List.of())));
@@ -156,7 +158,7 @@ final class LokiDetectedFields {
         });
     }
 
-    private Field add(String name, String value) {
+    private Field addValue(String name, String value) {
         Field field = fields.computeIfAbsent(name, _ -> {
             reserve(4L * VALUE_BYTES + 4L * name.length());
             return new Field(new TreeSet<>(), new TreeSet<>(), new ArrayList<>());

@@ -21,8 +21,12 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The parameters of a request, in the forms that Loki accepts. An empty one counts as missing. Immutable. */
+/**
+ * The parameters of a Loki API request. An empty parameter counts as missing. Times are returned as epoch nanoseconds.
+ * Immutable.
+ */
 final class LokiParameters {
+    private static final int DEFAULT_SINCE_SECONDS = 3600;
     static final long SECOND_NANOS = 1_000_000_000;
     static final long MILLISECOND_NANOS = 1_000_000;
 
@@ -157,7 +161,7 @@ final class LokiParameters {
 
     /** Without a start, {@code since} counts back from the end, or from now if the end is later. */
     long start() {
-        long start = time("start", Math.min(end(), nowNanos) - duration("since", 3600 * SECOND_NANOS));
+        long start = time("start", Math.min(end(), nowNanos) - duration("since", DEFAULT_SINCE_SECONDS * SECOND_NANOS));
         if (start > end()) {
             throw ExtensionRequest.invalid("end must not be before start");
         }
@@ -166,7 +170,7 @@ final class LokiParameters {
 
     /** The start of a tail, which has no end. */
     long tailStart() {
-        return time("start", nowNanos - duration("since", 3600 * SECOND_NANOS));
+        return time("start", nowNanos - duration("since", DEFAULT_SINCE_SECONDS * SECOND_NANOS));
     }
 
     /** The step between points, in nanoseconds. The default yields about 250 points. */

@@ -23,8 +23,9 @@ public final class LokiTailRequest {
             implements LiveTailSubscription.RecordFormat {
         @Override
         public byte @Nullable [] json(Found record) {
-            LabeledLogLine line =
-                    pipeline.selector().test(record.labels()) ? pipeline.apply(IndexedLogQlSource.line(record)) : null;
+            LabeledLogLine line = pipeline.selector().test(record.labels())
+                    ? pipeline.apply(IndexedLogQlSource.toLabeledLine(record))
+                    : null;
             return line == null
                     ? null
                     : SnakeCaseJson.write(LokiResultWriter.Stream.of(

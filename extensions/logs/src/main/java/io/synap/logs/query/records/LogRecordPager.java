@@ -64,11 +64,14 @@ public final class LogRecordPager {
     /** After this time the page ends, and its cursor continues the search. */
     private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(2);
     /** Without {@code count}, the most records examined past a full page to compute the total. */
-    private static final int COUNTED_MAX = 2000;
+    private static final int EXAMINED_AFTER_PAGE_MAX = 2000;
+
     /** The page size limit in characters, which ends a page of long records early. */
     private static final long PAGE_CHARS_MAX = 2 << 20;
 
     private static final int READ_EVENTS = 16;
+
+    /** The cursor format: direction, stream id milliseconds, stream id sequence, record index and project. */
     private static final Pattern CURSOR =
             Pattern.compile("(asc|desc)\\.(\\d{1,18})\\.(\\d{1,18})\\.(\\d{1,9})\\.([A-Za-z0-9._-]{1,64})");
 
@@ -103,14 +106,14 @@ public final class LogRecordPager {
     private final Comparator<Position> order;
 
     /** The position in the request's cursor; null for the first page. */
-    private final @Nullable Position after;
+    private final @Nullable Position requestCursor;
     /** The next event of each project. */
     private final Queue<Position> heads;
 
     private final Map<String, Reader> readers = new HashMap<>();
     private final List<ObjectNode> page = new ArrayList<>();
     private long pageChars;
-    private long matches;
+    private long matchCount;
     private long examinedAfterPage;
     /** The position after which the next page resumes. */
     private @Nullable Position nextCursor;
@@ -134,10 +137,10 @@ public final class LogRecordPager {
         offset = ListQuerySchema.offset(request);
         order = descending ? Position.ASCENDING.reversed() : Position.ASCENDING;
         heads = new PriorityQueue<>(order);
-        after = request.has(ExtensionCommandFields.CURSOR)
+        requestCursor = request.has(ExtensionCommandFields.CURSOR)
                 ? parseCursor(request.text(ExtensionCommandFields.CURSOR), descending)
                 : null;
-        nextCursor = after;
+        nextCursor = requestCursor;
     }
 
     private static Position parseCursor(String cursor, boolean descending) {
@@ -158,26 +161,28 @@ public final class LogRecordPager {
     }
 
     public ExtensionReply readPage(List<String> projects) {
-        From start = after != null ? after.from() : descending ? From.last() : From.first();
+        From start = requestCursor != null ? requestCursor.from() : descending ? From.last() : From.first();
         for (String project : projects) {
             read(project, start, 1).events().forEach(event -> heads.add(Position.of(project, event)));
         }
         long deadline = System.nanoTime() + PAGE_TIMEOUT.toNanos();
         // The timeout applies only once the cursor has moved, so that every request makes progress.
-        BooleanSupplier isTimedOut = () -> System.nanoTime() - deadline > 0 && !Objects.equals(nextCursor, after);
+        BooleanSupplier isTimedOut =
+                () -> System.nanoTime() - deadline > 0 && !Objects.equals(nextCursor, requestCursor);
         BooleanSupplier shouldContinue = () -> !isTimedOut.getAsBoolean() && !isCountLimitReached();
         while (!heads.isEmpty() && shouldContinue.getAsBoolean()) {
             scanProject(heads.remove(), shouldContinue);
         }
         boolean isComplete = heads.isEmpty();
-        if (!isComplete && matches < offset) {
+        if (!isComplete && matchCount < offset) {
             throw ExtensionRequest.invalid("the search did not reach the offset in time; page with the cursor");
         }
-        boolean hasMore = !isComplete || matches > offset + page.size();
+        boolean hasMore = !isComplete || matchCount > offset + page.size();
+        // The total is known only if the scan began at the first record and reached the end.
         ExtensionReply.Value reply = ListQuerySchema.page(
                 request,
                 page,
-                isComplete && after == null ? matches : null,
+                isComplete && requestCursor == null ? matchCount : null,
                 hasMore && nextCursor != null ? cursor(nextCursor) : null);
         reply.metadata().put("timed_out", !isComplete && !isFull());
         return reply;
@@ -189,10 +194,10 @@ public final class LogRecordPager {
 
     /**
      * Whether to stop counting matches beyond the full page. Only a first page with {@code count} ignores
-     * {@link #COUNTED_MAX}.
+     * {@link #EXAMINED_AFTER_PAGE_MAX}.
      */
     private boolean isCountLimitReached() {
-        return examinedAfterPage > COUNTED_MAX && (!countsTotal || after != null);
+        return examinedAfterPage > EXAMINED_AFTER_PAGE_MAX && (!countsTotal || requestCursor != null);
     }
 
     /** Examines the events of one project until another project has an earlier one. */
@@ -229,7 +234,7 @@ public final class LogRecordPager {
             }
             if (advanceCursor(position.withIndex(record.index()))
                     && record.matches()
-                    && ++matches > offset
+                    && ++matchCount > offset
                     && !isFull()) {
                 page.add(record.json());
                 pageChars += record.chars();
@@ -238,9 +243,12 @@ public final class LogRecordPager {
         return true;
     }
 
-    /** Advances the cursor. Returns false if an earlier page already covered this position. */
+    /**
+     * Moves the next page's cursor to this position or, once the page is full, counts the position as examined. Returns
+     * false if an earlier page already covered it.
+     */
     private boolean advanceCursor(Position position) {
-        if (after != null && order.compare(position, after) <= 0) {
+        if (requestCursor != null && order.compare(position, requestCursor) <= 0) {
             return false;
         }
         if (isFull()) {

@@ -121,7 +121,7 @@ public final class LogRecordQuery {
     private static final int PATTERN_IDS_MAX = 16;
 
     /** A placeholder record for evaluating filters that read only the project, source or receive time. */
-    private static final LogRecord BLANK = new LogRecord(ParsedLogEntry.unparsed(""), "", "");
+    private static final LogRecord PLACEHOLDER_RECORD = new LogRecord(ParsedLogEntry.unparsed(""), "", "");
 
     private final String project;
     private final Predicate<Found> eventFilter;
@@ -141,8 +141,8 @@ public final class LogRecordQuery {
         this.project = project;
         recordFilter = filter(arguments);
         sourceFilter = arguments.path("source").asText();
-        fromMillis = bound(arguments, "from", Long.MIN_VALUE);
-        toMillis = bound(arguments, "to", Long.MAX_VALUE);
+        fromMillis = timeBoundMillis(arguments, "from", Long.MIN_VALUE);
+        toMillis = timeBoundMillis(arguments, "to", Long.MAX_VALUE);
         eventFilter = FIELDS.filter(selectArguments(EVENT_FILTERS, arguments));
         requestedPatternIds = resolvePatternIds(new LogProjectRooms(store.client(), project), arguments);
         deletedFileIds = UploadedFileMetadata.deletedIds(store.metadata(), project);
@@ -162,6 +162,7 @@ public final class LogRecordQuery {
      * time range are skipped, to avoid reading days of history.
      */
     public long firstOffset(LogProjectRooms rooms, RoomInfo room) {
+        // Sealed bytes are the part of the room that has moved to history files on disk.
         Optional<String> id = rooms.records().history().sealedBytes() == 0
                 ? Optional.empty()
                 : UploadedFileIds.matches(sourceFilter)
@@ -196,7 +197,7 @@ public final class LogRecordQuery {
                 : Optional.of(Math.min(oldestUnprocessedMillis, fromMillis - LogRecord.AHEAD_MILLIS_MAX) + "-0");
     }
 
-    private static long bound(ObjectNode arguments, String name, long defaultValue) {
+    private static long timeBoundMillis(ObjectNode arguments, String name, long defaultValue) {
         return arguments.hasNonNull(name)
                 ? ListQuerySchema.parseMillis(name, arguments.get(name).asText())
                 : defaultValue;
@@ -229,7 +230,7 @@ public final class LogRecordQuery {
     /** The projects whose records can pass the filters. */
     public static Predicate<String> projects(ObjectNode arguments) {
         Predicate<Found> filter = FIELDS.filter(selectArguments(PROJECT_FILTERS, arguments));
-        return project -> filter.test(new Found(project, "", 0, 0, "", "", BLANK));
+        return project -> filter.test(new Found(project, "", 0, 0, "", "", PLACEHOLDER_RECORD));
     }
 
     /** Validates and compiles the filters without blocking. */
@@ -260,10 +261,12 @@ public final class LogRecordQuery {
         long received = LogProjectRooms.receivedMillis(event);
         if (deletedFileIds.contains(source)
                 || !LogRecord.canOverlap(event, fromMillis, toMillis)
-                || !eventFilter.test(new Found(project, batch, 0, received, source, "", BLANK))) {
+                || !eventFilter.test(new Found(project, batch, 0, received, source, "", PLACEHOLDER_RECORD))) {
             return List.of();
         }
         List<Found> records = recordsOf(project, event);
+        // Records keep the pattern id that they had before a merge. Map it to the requested id, so that the filter
+        // matches.
         records.replaceAll(
                 record -> record.withPattern(requestedPatternIds.getOrDefault(record.patternId(), record.patternId())));
         return records;

@@ -47,7 +47,7 @@ public final class FullTextSearchCommands {
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(LogSearchDescriptors.SEARCH_COMMAND, this::search);
         handlers.add(LogSearchDescriptors.HISTOGRAM, this::histogram);
-        handlers.add(LogSearchDescriptors.TOP_VALUES, this::values);
+        handlers.add(LogSearchDescriptors.TOP_VALUES, this::topValues);
         handlers.add(LogSearchDescriptors.INDEX_STATUS, this::status);
     }
 
@@ -70,12 +70,12 @@ public final class FullTextSearchCommands {
     private ExtensionReply histogram(ExtensionRequest request) {
         String by = request.text(BY, "level");
         int limit = (int) request.integer(GROUPS, 10);
-        long width = request.integer(STEP_MS, 0, 1, HistogramTimeSteps.WIDTH_MILLIS_MAX);
+        long stepMillis = request.integer(STEP_MS, 0, 1, HistogramTimeSteps.WIDTH_MILLIS_MAX);
         LogSearchQuery query = parseQuery(request);
         try (LogIndexSearch search = startSearch(query.criteria())) {
             LogIndexSearch.Span span = search.span();
             HistogramTimeSteps steps =
-                    HistogramTimeSteps.over(span.firstNanos(), lastNanos(request, span, width), width);
+                    HistogramTimeSteps.over(span.firstNanos(), lastNanos(request, span, stepMillis), stepMillis);
             List<FieldValueCounts.Group> allGroups =
                     new FieldValueCounts(by, HISTOGRAM_VALUES_MAX, steps).count(search, store.rooms(request.project()));
             List<FieldValueCounts.Group> largest = largest(allGroups, limit);
@@ -115,7 +115,7 @@ public final class FullTextSearchCommands {
         return fits ? Math.max(span.lastNanos(), nowNanos) : span.lastNanos();
     }
 
-    private ExtensionReply values(ExtensionRequest request) {
+    private ExtensionReply topValues(ExtensionRequest request) {
         String field = request.text(FIELD);
         int limit = (int) request.integer(SEARCH_LIMIT, 10);
         LogSearchQuery query = parseQuery(request);
@@ -133,6 +133,7 @@ public final class FullTextSearchCommands {
         }
     }
 
+    /** Returns the first groups that have a value. The input is already sorted by descending count. */
     private static List<FieldValueCounts.Group> largest(List<FieldValueCounts.Group> allGroups, int limit) {
         return allGroups.stream()
                 .filter(group -> !group.value.isEmpty())

@@ -45,7 +45,7 @@ final class HybridRanker {
     private final double[] patternsWithTerm;
 
     private final Map<String, Candidate> candidates = new HashMap<>();
-    private long patterns;
+    private long patternCount;
     private long terms;
 
     HybridRanker(SemanticQuery query) {
@@ -60,7 +60,7 @@ final class HybridRanker {
         Arrays.setAll(patternsWithTerm, i -> patternsWithTerm[i] + matches[i]);
         long termCount =
                 stems.stream().filter(SynonymVocabulary.ENGLISH::isSignificant).count();
-        patterns++;
+        patternCount++;
         terms += termCount;
         candidates.put(pattern.id(), new Candidate(pattern, matches, termCount, similarity, hasVector));
         if (candidates.size() > 10 * RANKS_MAX) {
@@ -125,9 +125,9 @@ final class HybridRanker {
     private double bm25(Candidate candidate) {
         double sum = 0;
         for (int i = 0; i < patternsWithTerm.length; i++) {
-            double idf = Math.log(1 + (patterns - patternsWithTerm[i] + 0.5) / (patternsWithTerm[i] + 0.5));
+            double idf = Math.log(1 + (patternCount - patternsWithTerm[i] + 0.5) / (patternsWithTerm[i] + 0.5));
             sum += idf * candidate.matches()[i];
         }
-        return sum == 0 ? 0 : sum / (1 + K1 * (1 - B + B * candidate.terms() * patterns / terms));
+        return sum == 0 ? 0 : sum / (1 + K1 * (1 - B + B * candidate.terms() * patternCount / terms));
     }
 }

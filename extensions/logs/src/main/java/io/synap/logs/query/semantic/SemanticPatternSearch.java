@@ -66,7 +66,7 @@ public final class SemanticPatternSearch implements AutoCloseable {
     private final Duration timeout;
 
     /** Whether a background thread is computing missing vectors. */
-    private final AtomicBoolean isFilling = new AtomicBoolean();
+    private final AtomicBoolean isComputingVectors = new AtomicBoolean();
 
     private volatile boolean isClosed;
     private @Nullable Encoder loadedEncoder;
@@ -106,7 +106,10 @@ public final class SemanticPatternSearch implements AutoCloseable {
         return search(project, null, query, limit);
     }
 
-    /** As {@link #find}, among these patterns, such as those of an analysis. */
+    /**
+     * Ranks only the given patterns against the query, such as those of an analysis. Limits and errors are as for
+     * {@link #find}.
+     */
     public Result findAmong(String project, List<PatternSummary> candidates, String query, int limit) {
         return search(project, candidates, query, limit);
     }
@@ -118,7 +121,7 @@ public final class SemanticPatternSearch implements AutoCloseable {
         }
         Iterator<PatternSummary> iterator = candidates == null ? searchablePatterns(project) : candidates.iterator();
         Encoder encoder = encoder();
-        byte[] queryVector = encoder.encode(plain(query));
+        byte[] queryVector = encoder.encode(wordsOnly(query));
         HybridRanker ranking = new HybridRanker(new SemanticQuery(query));
         EmbeddingCache embeddingCache = embeddingCache();
         long round = embeddingCache.nextRound();
@@ -142,9 +145,11 @@ public final class SemanticPatternSearch implements AutoCloseable {
         }
         boolean timedOut = iterator.hasNext();
         if (!timedOut && candidates == null) {
+            // This search visited every current pattern, so cached vectors that it did not use are stale and are
+            // dropped.
             embeddingCache.keepUsedSince(project, round);
         }
-        if (missing > 0 && isFilling.compareAndSet(false, true)) {
+        if (missing > 0 && isComputingVectors.compareAndSet(false, true)) {
             Thread.ofPlatform()
                     .daemon()
                     .name("synap-logs-vectors")
@@ -159,11 +164,11 @@ public final class SemanticPatternSearch implements AutoCloseable {
 
     private static String textOf(PatternSummary pattern) {
         String text = pattern.name() == null ? pattern.template() : pattern.name() + " " + pattern.template();
-        return plain(text.substring(0, Math.min(text.length(), TEXT_CHARS_MAX)));
+        return wordsOnly(text.substring(0, Math.min(text.length(), TEXT_CHARS_MAX)));
     }
 
     /** Reduces text to its words, because placeholders and punctuation would make all templates similar. */
-    private static String plain(String text) {
+    private static String wordsOnly(String text) {
         return String.join(" ", WordStemmer.split(text));
     }
 
@@ -186,7 +191,7 @@ public final class SemanticPatternSearch implements AutoCloseable {
                                 e.toString());
             }
         } finally {
-            isFilling.set(false);
+            isComputingVectors.set(false);
         }
     }
 

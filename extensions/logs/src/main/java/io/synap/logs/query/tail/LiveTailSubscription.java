@@ -25,9 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A live tail of a project's matching records from a cursor on. Reading is demand-driven, so a slow client's records
- * stay in the room (backpressure). Public methods are thread-safe and non-blocking; state is confined to the
- * {@link LiveTailService} thread.
+ * A live tail of a project's matching log records from a cursor on. It follows the project's room (a stream), in which
+ * each event holds a batch of records, optionally after a backfill of earlier records. Reading is demand-driven, so a
+ * slow client's records stay in the room (backpressure). Public methods are thread-safe and non-blocking; state is
+ * confined to the {@link LiveTailService} thread.
  */
 public final class LiveTailSubscription {
     private static final Logger LOG = LoggerFactory.getLogger(LiveTailSubscription.class);
@@ -90,7 +91,9 @@ public final class LiveTailSubscription {
     /** The size of the records that were serialized for the client since it last called {@link #next}. */
     private long heldBytes;
 
+    /** Set when the client calls {@link #next}, and cleared when updates are delivered. */
     private boolean hasDemand;
+
     private boolean closed;
 
     LiveTailSubscription(
@@ -111,7 +114,7 @@ public final class LiveTailSubscription {
 
     private LiveTailBuffer newBuffer() {
         return new LiveTailBuffer(
-                service.bufferedBytes, () -> schedule(this::read), reason -> schedule(() -> end(reason)));
+                service.bufferedBytes, () -> schedule(this::deliverAvailable), reason -> schedule(() -> end(reason)));
     }
 
     /** Asks for the first updates, or for more when all earlier ones are sent. */
@@ -123,7 +126,7 @@ public final class LiveTailSubscription {
                 start();
             }
             resubscribeIfNeeded();
-            read();
+            deliverAvailable();
         });
     }
 
@@ -171,7 +174,7 @@ public final class LiveTailSubscription {
     }
 
     /** Emits all available records as one list, to avoid a hand-off to the client's thread per small batch. */
-    private void read() {
+    private void deliverAvailable() {
         if (!hasDemand) {
             return;
         }
@@ -180,7 +183,7 @@ public final class LiveTailSubscription {
             boolean hasMore = backfill.step(service.isFull());
             setHeldBytes(backfill.bytes());
             if (hasMore) {
-                schedule(this::read);
+                schedule(this::deliverAvailable);
                 return;
             }
             updates.addAll(backfill.updates());
@@ -188,11 +191,13 @@ public final class LiveTailSubscription {
         }
         long sliceEndNanos = System.nanoTime() + TIME_SLICE.toNanos();
         for (RoomItem<byte[]> item : buffer.items()) {
+            // Events removed by retention (Gap) and events lost in a crash (NotRecovered) are both reported as a gap.
             if (item instanceof RoomItem.Gap<byte[]> gap) {
                 skipTo(new LiveTailCursor(position.epoch(), gap.to() + 1, 0), updates);
             } else if (item instanceof RoomItem.NotRecovered<byte[]> lost) {
                 skipTo(new LiveTailCursor(lost.epoch(), lost.offset(), 0), updates);
-            } else if (item instanceof RoomItem.Event<byte[]> next && !add(next.event(), updates, sliceEndNanos)) {
+            } else if (item instanceof RoomItem.Event<byte[]> next
+                    && !addEventRecords(next.event(), updates, sliceEndNanos)) {
                 break;
             }
             buffer.removeFirst();
@@ -205,7 +210,7 @@ public final class LiveTailSubscription {
             listener.updates(updates);
         } else if (!buffer.items().isEmpty()) {
             // Yield to the other tails before continuing.
-            schedule(this::read);
+            schedule(this::deliverAvailable);
         }
     }
 
@@ -215,7 +220,7 @@ public final class LiveTailSubscription {
     }
 
     /** Adds the records of an event from the position on; false if there was no capacity or no time for all of them. */
-    private boolean add(RoomEvent<byte[]> event, List<Update> updates, long sliceEndNanos) {
+    private boolean addEventRecords(RoomEvent<byte[]> event, List<Update> updates, long sliceEndNanos) {
         int first = event.offset() == position.offset() ? position.index() : 0;
         List<LogRecordQuery.Found> records = Objects.requireNonNull(query).matching(event).stream()
                 .filter(record -> record.index() >= first)

@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One address of the clustered event bus, on a Vert.x instance that serves no client. {@link #publish} is thread-safe; one thread
- * calls the other methods, and blocks.
+ * Broadcasts messages to all nodes of the grid (the Hazelcast cluster used for discovery) through one address of
+ * Vert.x' clustered event bus. It has its own Vert.x instance, which serves no client. {@link #publish} is thread-safe;
+ * one thread calls the other methods, and blocks.
  */
 final class ClusteredBus {
     static final String ADDRESS = "synap";
@@ -84,6 +85,7 @@ final class ClusteredBus {
                 ADDRESS, message -> receiver.accept(message.body() instanceof byte[] bytes ? bytes : new byte[0]));
     }
 
+    /** Queues a message. Returns false if it is dropped, because of the rate limit or a shutdown. */
     boolean publish(byte[] message) {
         if (!bandwidth.tryConsume((long) message.length + OVERHEAD_BYTES)) {
             return false;

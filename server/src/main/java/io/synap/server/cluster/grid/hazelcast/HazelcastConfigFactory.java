@@ -94,7 +94,12 @@ final class HazelcastConfigFactory {
 
     private HazelcastConfigFactory() {}
 
-    /** @throws IOException if the files of the Kubernetes service account cannot be read */
+    /**
+     * Builds the configuration of one node.
+     *
+     * @param entry the node's signed directory entry
+     * @throws IOException if the files of the Kubernetes service account cannot be read
+     */
     static Config create(GridConfig grid, InetSocketAddress address, String entry, SeedDiscovery seeds)
             throws IOException {
         Config config = new Config().setClusterName(grid.cluster()).setInstanceName("synap-grid-" + UUID.randomUUID());
@@ -121,7 +126,7 @@ final class HazelcastConfigFactory {
     }
 
     private static void refuseJavaSerialization(SerializationConfig serialization) {
-        // An empty allow list would allow every class.
+        // Allow only "-", which matches no class, because an empty allow list would allow every class.
         JavaSerializationFilterConfig denyAll = new JavaSerializationFilterConfig()
                 .setDefaultsDisabled(true)
                 .setWhitelist(new ClassFilter().addClasses("-"));
@@ -144,14 +149,14 @@ final class HazelcastConfigFactory {
                     .setMulticastTimeToLive(1)
                     .setLoopbackModeEnabled(true);
         } else if (grid.kubernetesService().isPresent()) {
-            kubernetes(join.getKubernetesConfig(), grid);
+            configureKubernetes(join.getKubernetesConfig(), grid);
         } else {
             config.setProperty("hazelcast.discovery.enabled", "true");
             join.getDiscoveryConfig().addDiscoveryStrategyConfig(new DiscoveryStrategyConfig(seeds));
         }
     }
 
-    private static void kubernetes(KubernetesConfig kubernetes, GridConfig grid) throws IOException {
+    private static void configureKubernetes(KubernetesConfig kubernetes, GridConfig grid) throws IOException {
         String[] service = grid.kubernetesService().orElseThrow().split("/", -1);
         kubernetes
                 .setEnabled(true)
@@ -164,7 +169,8 @@ final class HazelcastConfigFactory {
         try {
             kubernetes.setProperty("ca-certificate", Files.readString(account.resolve("ca.crt")));
             String token = Files.readString(account.resolve("token")).strip();
-            // Hazelcast reads the token of the default directory for each request, because Kubernetes rotates it.
+            // Set a fixed token only for a custom directory. From the default directory Hazelcast rereads the token for
+            // each request, because Kubernetes rotates it.
             if (!grid.kubernetesAccountDir().equals(GridConfig.KUBERNETES_ACCOUNT_DIR)) {
                 kubernetes.setProperty("api-token", token);
             }

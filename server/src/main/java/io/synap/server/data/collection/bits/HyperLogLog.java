@@ -61,10 +61,10 @@ final class HyperLogLog {
      * The byte offset of the sparse run that precedes the last changed run. The search for a higher register resumes
      * there.
      */
-    private int recentRun;
+    private int searchHintOffset;
 
-    /** The first register of {@link #recentRun}; REGISTERS if nothing has changed since loading. */
-    private int recentIndex;
+    /** The first register of the run at {@link #searchHintOffset}; REGISTERS if nothing has changed since loading. */
+    private int searchHintRegister;
 
     long address() {
         return bufferAddress;
@@ -79,7 +79,8 @@ final class HyperLogLog {
     }
 
     /**
-     * Returns the cached count in an entry's header; negative if it is stale.
+     * Loads and validates the header of the entry at a native address, and returns its cached cardinality; negative if
+     * that is stale.
      *
      * @throws SynapException WRONG_TYPE if the entry has no valid header
      */
@@ -129,7 +130,7 @@ final class HyperLogLog {
             index = end;
         }
         ensureIntact(index == REGISTERS && offset == length);
-        recentIndex = REGISTERS;
+        searchHintRegister = REGISTERS;
     }
 
     private static void ensureIntact(boolean isIntact) {
@@ -197,22 +198,23 @@ final class HyperLogLog {
 
     /** Splits the run of a register into up to three. Returns false if the string would become too long for this format. */
     private boolean putSparse(int index, int value) {
-        boolean isAfterRecent = recentIndex < REGISTERS && index >= recentIndex + runLength(recentRun);
-        int offset = isAfterRecent ? recentRun : HEADER_BYTES;
-        int first = isAfterRecent ? recentIndex : 0;
-        recentRun = offset;
-        recentIndex = first;
-        while (first + runLength(offset) <= index) {
-            recentRun = offset;
-            recentIndex = first;
-            first += runLength(offset);
+        boolean isAfterRecent =
+                searchHintRegister < REGISTERS && index >= searchHintRegister + runLength(searchHintOffset);
+        int offset = isAfterRecent ? searchHintOffset : HEADER_BYTES;
+        int runStartRegister = isAfterRecent ? searchHintRegister : 0;
+        searchHintOffset = offset;
+        searchHintRegister = runStartRegister;
+        while (runStartRegister + runLength(offset) <= index) {
+            searchHintOffset = offset;
+            searchHintRegister = runStartRegister;
+            runStartRegister += runLength(offset);
             offset += runBytes(offset);
         }
         int oldValue = runValue(offset);
-        int before = index - first;
+        int before = index - runStartRegister;
         int after = runLength(offset) - before - 1;
         int end = offset + runBytes(offset);
-        int growth = bytesOf(before) + 1 + bytesOf(after) - runBytes(offset);
+        int growth = encodedRunBytes(before) + 1 + encodedRunBytes(after) - runBytes(offset);
         if (growth > 0 && length + growth > SPARSE_BYTES_MAX) {
             return false;
         }
@@ -220,7 +222,7 @@ final class HyperLogLog {
         // Write three runs: the registers before the changed one, the changed register, and those after it.
         var _ = putRun(putRun(putRun(offset, oldValue, before), value, 1), oldValue, after);
         unpacked[index] = (byte) value;
-        mergeRuns(recentRun);
+        mergeRuns(searchHintOffset);
         return true;
     }
 
@@ -245,7 +247,7 @@ final class HyperLogLog {
         length += distance;
     }
 
-    private static int bytesOf(int runLength) {
+    private static int encodedRunBytes(int runLength) {
         return runLength == 0 ? 0 : runLength <= SHORT_ZERO_RUN_MAX ? 1 : 2;
     }
 
@@ -257,16 +259,19 @@ final class HyperLogLog {
             RawMemory.putByte(
                     bufferAddress + offset, (byte) ((value == 0 ? 0 : 0x80 | (value - 1) << 2) | (count - 1)));
         }
-        return offset + bytesOf(count);
+        return offset + encodedRunBytes(count);
     }
 
     private int runBytes(int offset) {
         return byteAt(offset) >>> 6 == 1 ? 2 : 1;
     }
 
+    /**
+     * Decodes the number of registers in a sparse run: VAL (1vvvvvnn), XZERO (01nnnnnn nnnnnnnn) or ZERO (00nnnnnn).
+     */
     private int runLength(int offset) {
-        int first = byteAt(offset);
-        return 1 + (first >= 0x80 ? first & 3 : first >= 0x40 ? (first & 0x3f) << 8 | byteAt(offset + 1) : first);
+        int opcode = byteAt(offset);
+        return 1 + (opcode >= 0x80 ? opcode & 3 : opcode >= 0x40 ? (opcode & 0x3f) << 8 | byteAt(offset + 1) : opcode);
     }
 
     private int runValue(int offset) {

@@ -50,7 +50,7 @@ final class RespBitFieldCommands {
     /** GETBIT. Runs in a shard transaction. */
     void getBit(RespCommandContext request) {
         parseBitOffset(request);
-        request.reply().integer(load(StringValueAccessor.read(request, 1)));
+        request.reply().integer(readField(StringValueAccessor.read(request, 1)));
     }
 
     /** SETBIT. Runs in a shard transaction. */
@@ -62,9 +62,9 @@ final class RespBitFieldCommands {
         }
         event = KeyspaceEventType.SETBIT;
         long entry = StringValueAccessor.find(request, 1);
-        long oldValue = load(entry);
+        long oldValue = readField(entry);
         if (oldValue != bit || bitOffset / 8 >= StringValueAccessor.length(entry)) {
-            store(request, bit);
+            writeField(request, bit);
         }
         request.reply().integer(oldValue);
     }
@@ -110,7 +110,7 @@ final class RespBitFieldCommands {
             // halfway.
             if (writes && lastWrittenBit / 8 >= StringValueAccessor.length(entry)) {
                 RawMemory.putByte(window.address(), (byte) 0);
-                patch(request, lastWrittenBit / 8, 1);
+                writeWindow(request, lastWrittenBit / 8, 1);
             }
             request.reply().array(count);
             for (int at = parseNextSubcommand(request, 2); at > 0; at = parseNextSubcommand(request, at)) {
@@ -148,6 +148,7 @@ final class RespBitFieldCommands {
                             + " i64 is.");
         }
         bitWidth = (int) width;
+        // An offset of the form #N counts in multiples of the field width.
         long index = integerAfterPrefix(request, at + 2, '#');
         bitOffset = index >= 0 ? checkedOffset(index, bitWidth) : checkedOffset(request.integerOr(at + 2, -1), 1);
         operand = verb == Verb.GET ? 0 : request.integer(at + 3);
@@ -173,7 +174,7 @@ final class RespBitFieldCommands {
     }
 
     private void execute(RespCommandContext request, long entry) {
-        long oldValue = load(entry);
+        long oldValue = readField(entry);
         if (verb == Verb.GET) {
             request.reply().integer(oldValue);
             return;
@@ -194,7 +195,7 @@ final class RespBitFieldCommands {
             newValue = overflow == Overflow.WRAP ? truncateToWidth(newValue) : isAbove ? max : min;
         }
         if (newValue != oldValue) {
-            store(request, newValue);
+            writeField(request, newValue);
         }
         request.reply().integer(verb == Verb.SET ? oldValue : newValue);
     }
@@ -208,7 +209,7 @@ final class RespBitFieldCommands {
     }
 
     /** Fills the window, with zeros beyond the end of the string, and returns the field. */
-    private long load(long entry) {
+    private long readField(long entry) {
         long windowAddress = window.address();
         RawMemory.putLong(windowAddress, 0);
         RawMemory.putByte(windowAddress + 8, (byte) 0);
@@ -224,7 +225,8 @@ final class RespBitFieldCommands {
         return truncateToWidth(word >>> (64 - bitWidth));
     }
 
-    private void store(RespCommandContext request, long value) {
+    /** Sets the field's bits in the window, which must already be loaded, and writes the window back to the string. */
+    private void writeField(RespCommandContext request, long value) {
         for (int i = 0; i < bitWidth; i++) {
             int position = (int) (bitOffset % 8) + i;
             long address = window.address() + position / 8;
@@ -232,10 +234,10 @@ final class RespBitFieldCommands {
             int others = RawMemory.getByte(address) & ~mask;
             RawMemory.putByte(address, (byte) ((value >>> (bitWidth - 1 - i) & 1) == 0 ? others : others | mask));
         }
-        patch(request, bitOffset / 8, windowBytes());
+        writeWindow(request, bitOffset / 8, windowBytes());
     }
 
-    private void patch(RespCommandContext request, long at, int length) {
+    private void writeWindow(RespCommandContext request, long at, int length) {
         StringValueAccessor.patch(request, 1, event, at, window.address(), length);
         event = KeyspaceEventType.NONE;
     }

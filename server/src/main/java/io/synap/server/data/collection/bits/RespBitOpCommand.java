@@ -77,7 +77,7 @@ final class RespBitOpCommand implements ResumableCommand {
     @Override
     public boolean step(RespCommandContext request) {
         if (!remainingSources.isEmpty()) {
-            advance();
+            combineNextChunk();
             return false;
         }
         request.access().begin(request.shardsOf(DESTINATION, request.count() - 1));
@@ -92,6 +92,8 @@ final class RespBitOpCommand implements ResumableCommand {
             long[] currentVersions = Arrays.stream(entries)
                     .map(entry -> entry == 0 ? 0 : KeyValueEntry.version(entry))
                     .toArray();
+            // Start on the first step, or restart if a source has changed. A restart runs to completion under the
+            // locks.
             if (!Arrays.equals(versions, currentVersions)) {
                 versions = currentVersions;
                 start(request, entries);
@@ -100,7 +102,7 @@ final class RespBitOpCommand implements ResumableCommand {
                 return false;
             }
             while (!remainingSources.isEmpty()) {
-                advance();
+                combineNextChunk();
             }
             finish(request);
             return true;
@@ -136,7 +138,7 @@ final class RespBitOpCommand implements ResumableCommand {
         }
     }
 
-    private void advance() {
+    private void combineNextChunk() {
         LargeValueHandle source = remainingSources.getFirst();
         int length = Math.min(RespBitScanCommand.STEP_BYTES, source.length() - sourceOffset);
         source.copy(sourceOffset, length, scratchAddress);

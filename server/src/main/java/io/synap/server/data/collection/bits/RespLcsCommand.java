@@ -141,6 +141,8 @@ final class RespLcsCommand {
     /** Returns the matches from last to first. Ties between results of equal length are broken as in Redis. */
     private List<Match> backtrack(long tableAddress) {
         List<Match> matches = new ArrayList<>();
+        // Walk back from the ends of both strings. On a mismatch, a 0 bit means that the right byte contributes to the
+        // LCS, so skip the left byte; otherwise skip the right one.
         int i = left.length;
         int j = right.length;
         while (i > 0 && j > 0) {
@@ -166,13 +168,13 @@ final class RespLcsCommand {
         if (wantsLength) {
             reply.integer(length);
         } else if (wantsMatches) {
-            List<Match> shown = matches.stream()
+            List<Match> reportedMatches = matches.stream()
                     .filter(match -> match.length >= matchLengthMin)
                     .toList();
             reply.map(2);
             reply.bulk("matches");
-            reply.array(shown.size());
-            shown.forEach(match -> reply(reply, match));
+            reply.array(reportedMatches.size());
+            reportedMatches.forEach(match -> reply(reply, match));
             reply.bulk("len");
             reply.integer(length);
         } else {

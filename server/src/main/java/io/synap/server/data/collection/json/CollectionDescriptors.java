@@ -87,7 +87,7 @@ public final class CollectionDescriptors {
             stats(CommandFamily.HYPERLOGLOG, "hyperloglog", "HyperLogLogs")
                     .returns(
                             keyCountField("total_hlls"),
-                            integer("total_cardinality", "The sum of their estimates."),
+                            integer("total_cardinality", "The sum of the estimated cardinalities."),
                             USAGE,
                             callCountFields("pfadd", "pfcount", "pfmerge")));
 
@@ -169,7 +169,7 @@ public final class CollectionDescriptors {
     }
 
     private static Field itemCountField(String name) {
-        return integer(name, "The number of their items.");
+        return integer(name, "The total number of items in the keys of this type.");
     }
 
     private static FieldSchema callCountFields(String... verbs) {

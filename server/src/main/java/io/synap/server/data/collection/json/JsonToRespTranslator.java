@@ -36,12 +36,16 @@ final class JsonToRespTranslator {
     private final CommandLimits limits;
     private final NativeByteString scratch;
     /** The RESP arguments by field name: first from the payload, and then from the defaults. */
-    private final Map<String, List<byte[]>> values = new HashMap<>();
+    private final Map<String, List<byte[]>> argumentsByField = new HashMap<>();
 
     private final List<List<byte[]>> steps = new ArrayList<>(1);
     private final List<byte[]> keys = new ArrayList<>(1);
 
-    /** @throws SynapException INVALID_ARGUMENT */
+    /**
+     * Reads the mapping's fields from the payload, and builds the Redis commands.
+     *
+     * @throws SynapException INVALID_ARGUMENT
+     */
     JsonToRespTranslator(
             RespCommandMapping mapping, JsonObjectReader payload, CommandLimits limits, NativeByteString scratch) {
         this.payload = payload;
@@ -61,8 +65,9 @@ final class JsonToRespTranslator {
     }
 
     /**
-     * Whether the last two arguments of BITPOS, end and unit, can be dropped without changing the range. Only without
-     * an end does BITPOS treat the value as padded with 0 bits.
+     * Whether the default end and unit can be dropped from BITPOS: the client gave no end, and the start means the same
+     * without a unit (it is in bytes, or 0). This matters because only without an end does Redis treat the value as
+     * padded with 0 bits.
      */
     private boolean hasOpenEnd() {
         return !payload.has("end") && (payload.has("unit") ? fieldEquals("unit", "byte") : fieldEquals("start", "0"));
@@ -83,7 +88,7 @@ final class JsonToRespTranslator {
 
     /** The arguments of a field, or its default. */
     List<byte[]> argumentsOf(String field) {
-        return values.getOrDefault(field, List.of());
+        return argumentsByField.getOrDefault(field, List.of());
     }
 
     private void readField(Argument field) {
@@ -101,7 +106,7 @@ final class JsonToRespTranslator {
             }
         }
         if (!arguments.isEmpty()) {
-            values.put(field.name(), arguments);
+            argumentsByField.put(field.name(), arguments);
         } else if (field.required()) {
             throw JsonObjectReader.invalid("field '" + field.name() + "' is missing or empty");
         }
@@ -110,6 +115,10 @@ final class JsonToRespTranslator {
         }
     }
 
+    /**
+     * Expands a template into a command's arguments: a Word is a literal, a Length is a field's argument count, a Group
+     * is optional, and a Modifier emits nothing.
+     */
     private void addParts(List<Part> parts, List<byte[]> step) {
         for (Part part : parts) {
             switch (part) {
@@ -120,7 +129,7 @@ final class JsonToRespTranslator {
                 case RespCommandMapping.Group group -> addParts(isPresent(group) ? group.parts() : List.of(), step);
                 case Argument field -> {
                     if (!field.defaultValue().isEmpty()) {
-                        values.putIfAbsent(field.name(), List.of(ascii(field.defaultValue())));
+                        argumentsByField.putIfAbsent(field.name(), List.of(ascii(field.defaultValue())));
                     }
                     step.addAll(argumentsOf(field.name()));
                 }
@@ -134,7 +143,7 @@ final class JsonToRespTranslator {
                 ? group.parts().stream().anyMatch(this::isPresent)
                 : part instanceof Argument field
                         && field.type() != RespArgumentType.KEY
-                        && values.containsKey(field.name());
+                        && argumentsByField.containsKey(field.name());
     }
 
     private void convert(Argument field, String name, JsonNode node, List<byte[]> target) {
@@ -144,7 +153,7 @@ final class JsonToRespTranslator {
             case INTEGER -> target.add(ascii(Long.toString(integer(name, node))));
             case COUNT -> target.add(count(name, node));
             case NUMBER -> target.add(number(name, node));
-            case WORD -> target.add(ascii(word(name, node, field.words())));
+            case WORD -> target.add(ascii(parseKeyword(name, node, field.words())));
             case FLAG -> target.addAll(flag(name, node) ? List.of(ascii(name)) : List.of());
             case KEYS -> list(name).forEach(item -> target.add(text(name, item, scratch)));
             case VALUES -> list(name).forEach(item -> target.add(value(item, scratch)));
@@ -157,6 +166,10 @@ final class JsonToRespTranslator {
         }
     }
 
+    /**
+     * Converts a list element: to JSON text if the payload's {@code type} is json; otherwise an array becomes raw
+     * bytes, and anything else a normal value.
+     */
     private byte[] element(String name, JsonNode node) {
         if (payload.has("type") && plainText(payload.any("type")).equalsIgnoreCase("json")) {
             ValueJsonCodec.readAsJson(node, scratch);
@@ -228,7 +241,7 @@ final class JsonToRespTranslator {
         return UNITS.contains(plainText(node)) ? ascii(plainText(node)) : number(name, node);
     }
 
-    private static String word(String name, JsonNode node, List<String> words) {
+    private static String parseKeyword(String name, JsonNode node, List<String> words) {
         // LINSERT's position can also be given as the boolean "before": true selects the first keyword, and false the
         // second.
         String word = name.equals("before")
@@ -297,11 +310,11 @@ final class JsonToRespTranslator {
     }
 
     private static void addBitFieldOperation(JsonObjectReader fields, List<byte[]> target) {
-        String verb = word("operation", fields.any("operation"), List.of("get", "set", "incrby"));
+        String verb = parseKeyword("operation", fields.any("operation"), List.of("get", "set", "incrby"));
         target.add(ascii("OVERFLOW"));
         target.add(ascii(
                 fields.has("overflow")
-                        ? word("overflow", fields.any("overflow"), List.of("wrap", "sat", "fail"))
+                        ? parseKeyword("overflow", fields.any("overflow"), List.of("wrap", "sat", "fail"))
                         : "wrap"));
         target.add(ascii(verb));
         target.add(ascii((fields.flag("signed") ? "i" : "u") + fields.integer("width")));

@@ -58,7 +58,9 @@ public final class OpenTransactionRegistry {
         /** Whether MULTI was sent; false while the client only watches keys. */
         private boolean isQueueing;
 
+        /** The reason for the abort; null while the transaction is usable. */
         private @Nullable String abortReason;
+
         private long bytes;
         private long lastUsedMillis;
     }
@@ -99,7 +101,7 @@ public final class OpenTransactionRegistry {
 
     /** Whether commands with this id are queued. */
     synchronized boolean isQueueing(Owner owner, long now) {
-        OpenTransaction transaction = find(owner, now);
+        OpenTransaction transaction = findAndTouch(owner, now);
         return transaction != null && transaction.isQueueing;
     }
 
@@ -136,7 +138,7 @@ public final class OpenTransactionRegistry {
     }
 
     synchronized void unwatch(Owner owner, long now) {
-        OpenTransaction transaction = find(owner, now);
+        OpenTransaction transaction = findAndTouch(owner, now);
         if (transaction != null && transaction.isQueueing) {
             transaction.watched.clear();
         } else {
@@ -195,7 +197,7 @@ public final class OpenTransactionRegistry {
     }
 
     private OpenTransaction requireQueueing(Owner owner, long now) {
-        OpenTransaction transaction = find(owner, now);
+        OpenTransaction transaction = findAndTouch(owner, now);
         if (transaction == null || !transaction.isQueueing) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT, "this client_id has no transaction; send transaction.multi");
@@ -204,7 +206,7 @@ public final class OpenTransactionRegistry {
     }
 
     private OpenTransaction findOrAdd(Owner owner, long now) {
-        OpenTransaction transaction = find(owner, now);
+        OpenTransaction transaction = findAndTouch(owner, now);
         if (transaction != null) {
             return transaction;
         }
@@ -230,7 +232,7 @@ public final class OpenTransactionRegistry {
                         >= OPEN_PER_ACCOUNT_MAX;
     }
 
-    private @Nullable OpenTransaction find(Owner owner, long now) {
+    private @Nullable OpenTransaction findAndTouch(Owner owner, long now) {
         sweep(now);
         OpenTransaction transaction = transactions.get(owner);
         if (transaction != null) {

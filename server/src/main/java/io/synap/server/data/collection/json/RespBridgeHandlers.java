@@ -71,11 +71,11 @@ public final class RespBridgeHandlers {
     private final ShardAccessor accessor;
     private final CommandLimits limits;
     private final RedisCommandBridge.Source bridgeSource;
-    private final IdempotentRequestExecutor sessions;
+    private final IdempotentRequestExecutor idempotentExecutor;
     private final CollectionCommandCounters counts;
     private final NativeByteString scratch = new NativeByteString();
     /** Holds the encoded reply while its result is written. */
-    private final NativeByteString reply = new NativeByteString();
+    private final NativeByteString replyBuffer = new NativeByteString();
     /** Created lazily. */
     private @Nullable RedisCommandBridge redis;
 
@@ -86,7 +86,7 @@ public final class RespBridgeHandlers {
      * @param shards the shards of its keys; bit i is shard i
      * @param session deduplicates retries of the request; null if there is no idempotency session
      */
-    private record Job(
+    private record TranslatedRequest(
             CommandSpec spec,
             List<List<byte[]>> steps,
             int resultStep,
@@ -106,7 +106,7 @@ public final class RespBridgeHandlers {
         this.limits = limits;
         this.bridgeSource = bridgeSource;
         this.counts = counts;
-        this.sessions = new IdempotentRequestExecutor(accessor);
+        this.idempotentExecutor = new IdempotentRequestExecutor(accessor);
     }
 
     RedisCommandBridge redis() {
@@ -118,15 +118,19 @@ public final class RespBridgeHandlers {
         return bridge;
     }
 
-    IdempotentRequestExecutor sessions() {
-        return sessions;
+    IdempotentRequestExecutor idempotentExecutor() {
+        return idempotentExecutor;
     }
 
     JsonToRespTranslator arguments(RespCommandMapping mapping, JsonObjectReader payload) {
         return new JsonToRespTranslator(mapping, payload, limits, scratch);
     }
 
-    /** @param mustExist whether a null reply is the error KEY_NOT_FOUND */
+    /**
+     * Translates a named command to Redis commands, executes them and responds.
+     *
+     * @param mustExist whether a null reply becomes the error KEY_NOT_FOUND
+     */
     public void execute(RespCommandMapping mapping, CommandCall call, JsonObjectReader payload, boolean mustExist) {
         CommandSpec spec = CommandCatalogue.get(mapping.name());
         JsonToRespTranslator respTranslator = arguments(mapping, payload);
@@ -139,7 +143,7 @@ public final class RespBridgeHandlers {
         while (mapping.steps().get(resultStep).getFirst() instanceof RespCommandMapping.Group) {
             resultStep--;
         }
-        Job job = new Job(
+        TranslatedRequest job = new TranslatedRequest(
                 spec,
                 respTranslator.steps(),
                 resultStep,
@@ -163,21 +167,25 @@ public final class RespBridgeHandlers {
         long waitMillis = spec.waits() ? payload.integer(CommonCommandFields.WAIT_MS, 0) : 0;
         if (waitMillis > 0 && !accessor.isInTransaction()) {
             if (job.session() != null) {
+                // Later requests of the session may legitimately execute before a blocking one.
                 job.session().allowOvertaking();
             }
             call.poll(
                     Kind.KEY,
                     respTranslator.keys(),
                     waitMillis,
-                    (out, isLastAttempt) -> attempt(job, out, isLastAttempt, writer));
+                    (out, isLastAttempt) -> pollOnce(job, out, isLastAttempt, writer));
         } else {
             executeAndRespond(job, call, writer);
         }
     }
 
     /** One attempt of a long poll. Returns false if the reply is null and the request keeps waiting. */
-    private boolean attempt(
-            Job job, ResultEncoder out, boolean isLastAttempt, BiConsumer<ResultEncoder, RespReplyTree> writer) {
+    private boolean pollOnce(
+            TranslatedRequest job,
+            ResultEncoder out,
+            boolean isLastAttempt,
+            BiConsumer<ResultEncoder, RespReplyTree> writer) {
         byte[] encoded;
         try {
             encoded = executeAtomically(job, isLastAttempt).resultNow();
@@ -190,39 +198,41 @@ public final class RespBridgeHandlers {
             encoded = JsonToRespTranslator.ascii("_\r\n");
         }
         IdempotencySequencer session = job.session();
-        // A RESP3 null starts with an underscore.
-        boolean shouldRespond = isLastAttempt || encoded[0] != '_' || (session != null && session.isDecided());
+        // Respond on the last attempt, on a non-null reply (a RESP3 null starts with an underscore), or if the session
+        // has already recorded the outcome.
+        boolean shouldRespond = isLastAttempt || encoded[0] != '_' || (session != null && session.isOutcomeRecorded());
         if (shouldRespond) {
             writeResult(job, encoded, out, writer);
         }
         return shouldRespond;
     }
 
-    void executePassThrough(CommandSpec outer, CommandCall call) {
+    void executePassThrough(CommandSpec passThroughCommand, CommandCall call) {
         List<byte[]> arguments = passThroughArguments(call.payload());
-        CommandSpec spec = passThroughSpec(outer, arguments);
+        CommandSpec spec = passThroughSpec(passThroughCommand, arguments);
         ConnectionState connection = connectionState(call.payload());
-        boolean isEncoded = call.payload().has(CollectionDescriptors.RESP);
+        boolean returnsRawResp = call.payload().has(CollectionDescriptors.RESP);
         if (!accessor.isInTransaction()) {
             executor.accessControl().check(spec, executor.currentReply());
-            CommandExecutor.classifyNoOps(executor.currentReply(), spec);
+            CommandExecutor.configureNoOpRecording(executor.currentReply(), spec);
         }
         if (runsOutsideShards(spec)) {
+            // The session cannot deduplicate this command, so at least reject its delayed earlier attempts.
             executor.fenceEarlierAttempts();
         }
-        Job job = new Job(
-                outer,
+        TranslatedRequest job = new TranslatedRequest(
+                passThroughCommand,
                 List.of(arguments),
                 0,
                 shards(redis().keys(arguments)),
                 usesUnnamedKeys(spec),
                 executor.currentReply(),
                 connection,
-                runsOutsideShards(spec) ? null : session(outer));
+                runsOutsideShards(spec) ? null : session(passThroughCommand));
         executeAndRespond(job, call, (out, value) -> {
             out.beginObject().name("result");
-            if (isEncoded) {
-                ValueJsonCodec.writeValue(out, reply.address(), reply.length());
+            if (returnsRawResp) {
+                ValueJsonCodec.writeValue(out, replyBuffer.address(), replyBuffer.length());
             } else {
                 RespToJsonTranslator.writeAny(out, value);
             }
@@ -256,9 +266,9 @@ public final class RespBridgeHandlers {
     /** Runs a SCRIPT subcommand. Returns false on NOTBUSY, which means that no script is running. */
     private boolean runScriptSubcommand(String subcommand) {
         List<byte[]> arguments = List.of(JsonToRespTranslator.ascii("SCRIPT"), JsonToRespTranslator.ascii(subcommand));
-        RespReplyTree value = RespReplyTree.read(
-                reply.set(redis().execute(arguments, executor.currentReply()).resultNow())
-                        .address());
+        RespReplyTree value = RespReplyTree.read(replyBuffer
+                .set(redis().execute(arguments, executor.currentReply()).resultNow())
+                .address());
         if (value.isError() && !value.text().startsWith("NOTBUSY")) {
             throw value.error();
         }
@@ -277,7 +287,7 @@ public final class RespBridgeHandlers {
      *
      * @throws SynapException if that command is unknown or cannot be passed through
      */
-    static CommandSpec passThroughSpec(CommandSpec outer, List<byte[]> arguments) {
+    static CommandSpec passThroughSpec(CommandSpec passThroughCommand, List<byte[]> arguments) {
         String name = arguments.isEmpty() ? "" : new String(arguments.getFirst(), StandardCharsets.UTF_8);
         CommandSpec spec = CommandCatalogue.ofRedis(name.toUpperCase(Locale.ROOT));
         if (spec == null) {
@@ -288,9 +298,9 @@ public final class RespBridgeHandlers {
         if (!isOnData && !STATELESS.contains(spec.redisName())) {
             throw new SynapException(
                     ErrorCode.NOT_SUPPORTED,
-                    "'" + outer.name() + "' executes commands on data, not " + spec.redisName());
+                    "'" + passThroughCommand.name() + "' executes commands on data, not " + spec.redisName());
         }
-        if (spec.mayWrite() && !outer.writes()) {
+        if (spec.mayWrite() && !passThroughCommand.writes()) {
             throw new SynapException(ErrorCode.NOT_SUPPORTED, spec.redisName() + " can write; use redis.call");
         }
         return spec;
@@ -305,7 +315,8 @@ public final class RespBridgeHandlers {
         return shards;
     }
 
-    private void executeAndRespond(Job job, CommandCall call, BiConsumer<ResultEncoder, RespReplyTree> writer) {
+    private void executeAndRespond(
+            TranslatedRequest job, CommandCall call, BiConsumer<ResultEncoder, RespReplyTree> writer) {
         CompletableFuture<byte[]> encoded = job.steps().size() > 1 || job.session() != null
                 ? executeAtomically(job, /* isLastAttempt= */ true)
                 : redis().execute(job.steps().getFirst(), job.client(), job.connection(), this::checkReplyFits);
@@ -313,13 +324,15 @@ public final class RespBridgeHandlers {
             writeResult(job, encoded.resultNow(), call.out(), writer);
             return;
         }
-        // A script does not hold back later commands, so that its client can send SCRIPT KILL. In a session it does,
-        // because there a script is suspended only after a write, when it cannot be killed.
+        // Later commands of the connection wait for an unfinished write. Scripts are exempt, so that the client can
+        // still send SCRIPT KILL. A script in an idempotency session is not exempt: it is suspended only after it has
+        // written, and then it cannot be killed anyway.
         if (job.spec().writes() && (job.spec().family() != CommandFamily.SCRIPT || job.session() != null)) {
             call.holdLaterCommands();
         }
         call.await(encoded, completedReply -> {
-            // Other requests have used the accessor between this command's time slices.
+            // Other requests have used the accessor in the meantime, so the log position that this reply depends on is
+            // lost. Wait for the writes of all shards instead.
             accessor.observeAll();
             writeResult(job, completedReply, call.out(), writer);
         });
@@ -351,7 +364,7 @@ public final class RespBridgeHandlers {
     /** Whether a reply is a transient error. The client retries after such an error with the same sequence number. */
     private boolean isTemporaryError(byte[] encoded) {
         return encoded[0] == '-'
-                && RespReplyTree.read(reply.set(encoded).address())
+                && RespReplyTree.read(replyBuffer.set(encoded).address())
                         .error()
                         .code()
                         .retryIsSafe();
@@ -363,7 +376,7 @@ public final class RespBridgeHandlers {
      *
      * @param isLastAttempt false if the request keeps waiting after a null reply
      */
-    private CompletableFuture<byte[]> executeAtomically(Job job, boolean isLastAttempt) {
+    private CompletableFuture<byte[]> executeAtomically(TranslatedRequest job, boolean isLastAttempt) {
         long bytes = IdempotentRequestExecutor.LOG_BYTES;
         for (List<byte[]> step : job.steps()) {
             bytes += step.stream()
@@ -377,7 +390,7 @@ public final class RespBridgeHandlers {
         // transient error.
         Predicate<byte[]> isDefinite = encoded -> (isLastAttempt || encoded[0] != '_') && !isTemporaryError(encoded);
         List<CompletableFuture<byte[]>> replies = new ArrayList<>();
-        byte[] result = sessions.executeOnce(
+        byte[] result = idempotentExecutor.executeOnce(
                 job.session(), job.spec().name(), job.shards(), job.mayNeedMoreShards(), isDefinite, () -> {
                     accessor.transaction()
                             .allowSuspension(
@@ -407,9 +420,9 @@ public final class RespBridgeHandlers {
     private void checkReplyFits(byte[] encoded) {
         RequestHeapBudget.GLOBAL.release(reserveHeap(encoded, /* isWriteResult= */ false));
         try {
-            var _ = RespReplyTree.read(reply.set(encoded).address());
+            var _ = RespReplyTree.read(replyBuffer.set(encoded).address());
         } finally {
-            var _ = reply.reserve(0);
+            var _ = replyBuffer.reserve(0);
         }
     }
 
@@ -433,11 +446,11 @@ public final class RespBridgeHandlers {
     }
 
     private void writeResult(
-            Job job, byte[] encoded, ResultEncoder out, BiConsumer<ResultEncoder, RespReplyTree> writer) {
+            TranslatedRequest job, byte[] encoded, ResultEncoder out, BiConsumer<ResultEncoder, RespReplyTree> writer) {
         long heap = 0;
         try {
             heap = reserveHeap(encoded, job.spec().writes());
-            RespReplyTree value = RespReplyTree.read(reply.set(encoded).address());
+            RespReplyTree value = RespReplyTree.read(replyBuffer.set(encoded).address());
             if (value.isError()) {
                 throw value.error();
             }
@@ -446,7 +459,7 @@ public final class RespBridgeHandlers {
             throw e.code() == ErrorCode.REPLY_TOO_LARGE ? toResultLostError(job, e) : e;
         } finally {
             RequestHeapBudget.GLOBAL.release(heap);
-            var _ = reply.reserve(0);
+            var _ = replyBuffer.reserve(0);
         }
     }
 
@@ -468,7 +481,7 @@ public final class RespBridgeHandlers {
     }
 
     /** Rewrites the error of a write, which must not suggest that nothing was applied. */
-    private static SynapException toResultLostError(Job job, SynapException reason) {
+    private static SynapException toResultLostError(TranslatedRequest job, SynapException reason) {
         return job.spec().writes() ? RedisCommandBridge.resultLost(reason) : reason;
     }
 }

@@ -23,6 +23,9 @@ import java.util.function.Consumer;
 /**
  * Converts a Redis reply to the result of a JSON or protobuf command, as its {@link RespCommandMapping} specifies.
  * Confined to one event loop.
+ *
+ * <p>A reply's type is its RESP3 prefix: {@code _} null, {@code :} integer, {@code ,} double, {@code #} boolean,
+ * {@code -} error, {@code %} map, {@code *} array and {@code $} bulk string.
  */
 final class RespToJsonTranslator {
     /** JavaScript's Number.MAX_SAFE_INTEGER. */
@@ -30,35 +33,35 @@ final class RespToJsonTranslator {
 
     private final ResultEncoder out;
     private final RespCommandMapping mapping;
-    private final JsonToRespTranslator respTranslator;
+    private final JsonToRespTranslator requestArguments;
     private final NativeByteString scratch;
 
     RespToJsonTranslator(
             ResultEncoder out,
             RespCommandMapping mapping,
-            JsonToRespTranslator respTranslator,
+            JsonToRespTranslator requestArguments,
             NativeByteString scratch) {
         this.out = out;
         this.mapping = mapping;
-        this.respTranslator = respTranslator;
+        this.requestArguments = requestArguments;
         this.scratch = scratch;
     }
 
     /** Writes an object with the mapping's results, or only the value of the first result if that has no name. */
     void write(RespReplyTree reply) {
         if (mapping.results().getFirst().name().isEmpty()) {
-            write(mapping.results().getFirst(), reply);
+            writeResult(mapping.results().getFirst(), reply);
             return;
         }
         out.beginObject();
         for (RespCommandMapping.Result result : mapping.results()) {
             out.name(result.name());
-            write(result, result.element() < 0 ? reply : reply.at(result.element()));
+            writeResult(result, result.element() < 0 ? reply : reply.at(result.element()));
         }
         out.endObject();
     }
 
-    private void write(RespCommandMapping.Result result, RespReplyTree value) {
+    private void writeResult(RespCommandMapping.Result result, RespReplyTree value) {
         switch (result.conversion()) {
             case ECHO -> echoArgument(result.name());
             case TRUE -> out.flag(true);
@@ -78,7 +81,7 @@ final class RespToJsonTranslator {
             case PAGE -> writePage(value.text());
             case POINTS -> writeList(value, this::writePoint);
             case PLACES -> writeList(value, this::writeGeoMatch);
-            case DIGEST -> out.text(sha1(respTranslator.argumentsOf("script").getFirst()));
+            case DIGEST -> out.text(sha1(requestArguments.argumentsOf("script").getFirst()));
         }
     }
 
@@ -136,7 +139,7 @@ final class RespToJsonTranslator {
     }
 
     private void echoArgument(String name) {
-        byte[] argument = respTranslator.argumentsOf(name).getFirst();
+        byte[] argument = requestArguments.argumentsOf(name).getFirst();
         if (mapping.fields().stream()
                 .anyMatch(field -> field.name().equals(name) && field.type() == RespArgumentType.INTEGER)) {
             out.number(integer(argument));
@@ -149,6 +152,7 @@ final class RespToJsonTranslator {
         return Long.parseLong(new String(digits, StandardCharsets.US_ASCII));
     }
 
+    /** Writes an integer. If JavaScript would round it, also writes it as text in the field {@code name_text}. */
     private void writeExactInteger(String name, long sum) {
         out.number(sum);
         if (sum > SAFE_INTEGER_MAX || sum < -SAFE_INTEGER_MAX) {
@@ -176,7 +180,7 @@ final class RespToJsonTranslator {
 
     /** Writes an HMGET reply as an object, by pairing each distinct requested field with its value. */
     private void writeRequestedFields(String name, RespReplyTree replyTree) {
-        List<byte[]> fields = respTranslator.argumentsOf("fields");
+        List<byte[]> fields = requestArguments.argumentsOf("fields");
         long address =
                 scratch.reserve(fields.stream().mapToInt(field -> field.length).sum());
         Set<String> seen = new HashSet<>();
@@ -224,7 +228,7 @@ final class RespToJsonTranslator {
     private void writePage(String cursor) {
         out.beginObject()
                 .name("limit")
-                .number(integer(respTranslator.argumentsOf("limit").getFirst()));
+                .number(integer(requestArguments.argumentsOf("limit").getFirst()));
         out.name("cursor").any(cursor.equals("0") ? null : cursor).endObject();
     }
 

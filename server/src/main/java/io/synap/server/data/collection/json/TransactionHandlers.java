@@ -80,7 +80,10 @@ final class TransactionHandlers {
     /**
      * A validated command.
      *
-     * @param effective the descriptor of the carried Redis command for a pass-through, otherwise the command's own
+     * @param effective the descriptor of the carried Redis command for a pass-through such as {@code redis.call},
+     *     otherwise the command's own
+     * @param names its keys, queues and rooms (streams)
+     * @param shards the shards of those names, as a bit mask
      * @param bytes the approximate size of its arguments
      */
     private record PlannedStep(
@@ -286,7 +289,7 @@ final class TransactionHandlers {
         boolean needsAllShards =
                 planned.stream().anyMatch(plannedStep -> RespBridgeHandlers.usesUnnamedKeys(plannedStep.effective()));
         call.out()
-                .verbatim(bridge.sessions()
+                .verbatim(bridge.idempotentExecutor()
                         .executeOnce(executor.currentReply().session(), "transaction", shards, needsAllShards, () -> {
                             if (needsAllShards) {
                                 // Lock all shards up front, so that any wait for a long script comes before the first
@@ -314,8 +317,12 @@ final class TransactionHandlers {
                         }));
     }
 
+    /**
+     * Checks the transaction as a whole against the result size limit and admission control, before its first command
+     * runs.
+     */
     private void admit(List<PlannedStep> planned) {
-        if (planned.stream().mapToLong(this::returnedBytes).sum() > RESULTS_BYTES_MAX) {
+        if (planned.stream().mapToLong(this::oldValueBytesMax).sum() > RESULTS_BYTES_MAX) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
         TransactionAdmission admission = new TransactionAdmission();
@@ -350,7 +357,9 @@ final class TransactionHandlers {
                         .forEach(name ->
                                 dryRun.recordName(spec, scratch.set(name).address(), name.length));
                 int size = results.size();
-                if (needsDryRun(plannedStep) && !dryRun.check(spec, () -> handle(call, plannedStep, results))) {
+                // Keep a simulated result only if the real execution will repeat it, so that only such results count
+                // towards the size limit.
+                if (needsDryRun(plannedStep) && !dryRun.check(spec, () -> runHandler(call, plannedStep, results))) {
                     results.truncate(size);
                 }
                 dryRun.endCommand(spec);
@@ -394,7 +403,9 @@ final class TransactionHandlers {
             if (spec.writes()) {
                 accessor.ensureTransactionCapacity(planned.effective().has(RedisCommandFlag.DENYOOM));
             }
-            handle(call, planned, out);
+            // A HistoryMissException (stream events must be loaded from disk) restarts the whole transaction. Any other
+            // error becomes this command's result.
+            runHandler(call, planned, out);
         } catch (HistoryMissException e) {
             throw e;
         } catch (SynapException e) {
@@ -420,7 +431,7 @@ final class TransactionHandlers {
                 || planned.names().stream().map(Bytes::of).anyMatch(names::contains);
     }
 
-    private void handle(CommandCall call, PlannedStep planned, JsonResultEncoder out) {
+    private void runHandler(CommandCall call, PlannedStep planned, JsonResultEncoder out) {
         if (!hasSpaceForResult(planned, out.size())) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
@@ -441,7 +452,7 @@ final class TransactionHandlers {
      * @param size the size of the results so far
      */
     private boolean hasSpaceForResult(PlannedStep planned, int size) {
-        long returned = returnedBytes(planned);
+        long returned = oldValueBytesMax(planned);
         CommandSpec carried = planned.effective();
         boolean onlyWrites = carried.writes() && !carried.returnsData();
         boolean returnsData = returned > 0 || (planned.command().spec().returnsData() && !onlyWrites);
@@ -449,7 +460,7 @@ final class TransactionHandlers {
     }
 
     /** Returns an upper bound for the JSON size of the old values that a string write such as GETDEL returns. */
-    private long returnedBytes(PlannedStep planned) {
+    private long oldValueBytesMax(PlannedStep planned) {
         CommandSpec spec = planned.command().spec();
         if (!spec.writes()
                 || spec.family() != CommandFamily.KV
@@ -474,6 +485,8 @@ final class TransactionHandlers {
         boolean hasKeyArguments =
                 spec.domain() == PermissionDomain.KV && !spec.names().isEmpty();
         boolean isPassThrough = RespBridgeHandlers.PASS_THROUGH_COMMANDS.contains(spec);
+        // Allow only key commands, pass-through Redis commands, and commands that support idempotency sessions.
+        // Transactions cannot nest.
         if (!(hasKeyArguments || isPassThrough || spec.retry() == RetrySafety.IN_SESSION)
                 || spec.name().startsWith("transaction.")) {
             throw notInTransactions(spec.name());
@@ -519,6 +532,7 @@ final class TransactionHandlers {
         List<byte[]> names = new ArrayList<>();
         for (CommandSpec.Name name : spec.names()) {
             JsonNode node = payload.find(name.argument());
+            // Skip absent fields, and the name of a consumer group if the command names another resource too.
             if (node == null
                     || node.isNull()
                     || (name.resource() == ResourceKind.GROUP && spec.names().size() > 1)) {

@@ -42,7 +42,10 @@ final class GeoQuery {
     boolean withPosition;
     boolean sorted;
     boolean descending;
-    boolean any;
+
+    /** The ANY option: the search stops at the first COUNT matches instead of finding the nearest. */
+    boolean stopsAtCount;
+
     long count = Long.MAX_VALUE;
 
     /** The argument index of the destination key; 0 for none. */
@@ -86,7 +89,7 @@ final class GeoQuery {
         }
         validate(request);
         // COUNT without ANY returns the nearest members, so it implies sorting.
-        sorted |= hasCount && !any;
+        sorted |= hasCount && !stopsAtCount;
     }
 
     private boolean readFlag(RespCommandContext request, int index) {
@@ -97,7 +100,7 @@ final class GeoQuery {
         } else if (request.is(index, "WITHCOORD")) {
             withPosition = true;
         } else if (request.is(index, "ANY")) {
-            any = true;
+            stopsAtCount = true;
         } else if (request.is(index, "ASC") || request.is(index, "DESC")) {
             sorted = true;
             descending = request.is(index, "DESC");
@@ -206,7 +209,7 @@ final class GeoQuery {
             throw CollectionArgumentParser.error(
                     "exactly one of BYRADIUS and BYBOX can be specified for " + request.text(0));
         }
-        if (any && !hasCount) {
+        if (stopsAtCount && !hasCount) {
             throw CollectionArgumentParser.error("the ANY argument requires COUNT argument");
         }
     }

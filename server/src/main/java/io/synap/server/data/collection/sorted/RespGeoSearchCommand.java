@@ -59,7 +59,7 @@ final class RespGeoSearchCommand extends SortedResultCommand {
     boolean collect(RespCommandContext request) {
         CollectionCursor items = sources.getFirst();
         for (int i = 0; i < ITEMS_PER_STEP; i++) {
-            if (query.any && rows.size() == query.count) {
+            if (query.stopsAtCount && rows.size() == query.count) {
                 return true;
             }
             if (hasMember && items.score() < cellEnd) {
@@ -82,8 +82,9 @@ final class RespGeoSearchCommand extends SortedResultCommand {
      */
     private void addIfInArea(CollectionCursor items) {
         double meters = area.metersTo(items.score());
-        if (meters >= 0 && (query.any || rows.mayBeInTopK(query.count, meters, query.descending))) {
-            RawMemory.putLong(rows.add(items, meters, Double.BYTES), Double.doubleToRawLongBits(items.score()));
+        if (meters >= 0 && (query.stopsAtCount || rows.mayBeInTopK(query.count, meters, query.descending))) {
+            RawMemory.putLong(
+                    rows.addReservingDetail(items, meters, Double.BYTES), Double.doubleToRawLongBits(items.score()));
         }
     }
 

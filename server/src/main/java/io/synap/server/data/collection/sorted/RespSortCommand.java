@@ -46,13 +46,15 @@ final class RespSortCommand extends SortedResultCommand {
     private boolean alpha;
     private boolean backwards;
 
-    // The range of rows to return, and the number of elements that are still to be read.
-    private long first;
-    private long count;
+    // The index of the first row to return.
+    private long firstRow;
+    private long rowCount;
+
+    /** The number of source elements that are still to be read. */
     private long remainingElements;
 
     private static final class Options {
-        final List<SortPattern> gets = new ArrayList<>();
+        final List<SortPattern> getPatterns = new ArrayList<>();
         SortPattern by = SortPattern.ELEMENT;
         boolean sorts = true;
         boolean alpha;
@@ -84,11 +86,11 @@ final class RespSortCommand extends SortedResultCommand {
                 // A BY pattern without an asterisk turns sorting off.
                 sorts &= by.star() >= 0;
             } else if (request.is(index, "GET") && remaining >= 1) {
-                if (gets.size() == PATTERNS_MAX) {
+                if (getPatterns.size() == PATTERNS_MAX) {
                     throw new SynapException(
                             ErrorCode.LIMIT_REACHED, "SORT takes GET at most " + PATTERNS_MAX + " times");
                 }
-                gets.add(SortPattern.parse(request, index + 1, "GET"));
+                getPatterns.add(SortPattern.parse(request, index + 1, "GET"));
             } else {
                 throw CollectionArgumentParser.syntaxError();
             }
@@ -119,8 +121,8 @@ final class RespSortCommand extends SortedResultCommand {
         for (int i = 2; i < request.count(); ) {
             i += options.read(request, i, mayStore);
         }
-        if (options.gets.isEmpty()) {
-            options.gets.add(SortPattern.ELEMENT);
+        if (options.getPatterns.isEmpty()) {
+            options.getPatterns.add(SortPattern.ELEMENT);
         }
         return options;
     }
@@ -133,7 +135,7 @@ final class RespSortCommand extends SortedResultCommand {
 
     @Override
     protected boolean advance(RespCommandContext request) {
-        boolean isSingleStep = sources.getFirst().size() * (options.gets.size() + 1) <= ATOMIC_VALUES_MAX;
+        boolean isSingleStep = sources.getFirst().size() * (options.getPatterns.size() + 1) <= ATOMIC_VALUES_MAX;
         boolean done;
         do {
             done = super.advance(request);
@@ -154,14 +156,14 @@ final class RespSortCommand extends SortedResultCommand {
         by = needsOrder ? SortPattern.ELEMENT : options.by;
         backwards = !sorts && options.descending && !isSet;
         long skipped = Math.clamp(options.offset, 0, size);
-        count = options.limit < 0 ? size - skipped : Math.min(options.limit, size - skipped);
+        rowCount = options.limit < 0 ? size - skipped : Math.min(options.limit, size - skipped);
         if (options.destination > 0) {
-            checkStoreSize(request, count * options.gets.size());
+            checkStoreSize(request, rowCount * options.getPatterns.size());
         }
         values.close();
         // Sorting needs all elements and applies LIMIT afterwards. Without sorting, only the LIMIT range is read.
-        first = sorts ? skipped : 0;
-        remainingElements = sorts ? size : count;
+        firstRow = sorts ? skipped : 0;
+        remainingElements = sorts ? size : rowCount;
         if (remainingElements > 0) {
             var _ = items.seek(sorts ? 0 : backwards ? size - 1 - skipped : skipped);
         }
@@ -185,7 +187,7 @@ final class RespSortCommand extends SortedResultCommand {
     private void addWeighted(long weight, int length) {
         CollectionCursor items = sources.getFirst();
         double score = alpha ? alphaSortKey(weight, length) : parseWeight(weight, length);
-        if (rows.mayBeInTopK(first + count, score, options.descending)) {
+        if (rows.mayBeInTopK(firstRow + rowCount, score, options.descending)) {
             rows.add(items, score, weight, alpha && !by.isElement() ? Math.max(0, length) : 0);
         }
     }
@@ -213,19 +215,23 @@ final class RespSortCommand extends SortedResultCommand {
 
     @Override
     boolean sort(RespCommandContext request) {
+        // With ALPHA and BY, a row's score is only a prefix of its weight, so ties compare the full weight, which is
+        // stored as the row's detail.
         SortBuffer.TieBreak ties =
                 alpha && !by.isElement() ? SortBuffer.TieBreak.BY_DETAIL : SortBuffer.TieBreak.BY_MEMBER;
         if (!(sorts ? rows.sortStep(ties, options.descending) : rows.indexStep())) {
             return false;
         }
-        int valuesPerRow = options.gets.size();
-        for (int i = 0; i < ITEMS_PER_STEP && values.size() < count * valuesPerRow; i++) {
-            long row = rows.row((int) first + values.size() / valuesPerRow);
-            options.gets
+        // The rows are in order. Resolve the GET patterns; the number of values so far identifies the next row and
+        // pattern.
+        int valuesPerRow = options.getPatterns.size();
+        for (int i = 0; i < ITEMS_PER_STEP && values.size() < rowCount * valuesPerRow; i++) {
+            long row = rows.row((int) firstRow + values.size() / valuesPerRow);
+            options.getPatterns
                     .get(values.size() % valuesPerRow)
                     .lookUp(collections, request, row, OffHeapMemberBuffer.length(row), keyBuffer, valueConsumer);
         }
-        return values.size() == count * valuesPerRow;
+        return values.size() == rowCount * valuesPerRow;
     }
 
     private void appendValue(long value, int length) {

@@ -64,7 +64,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     /** The LIMIT of ZINTERCARD; 0 for none. */
     private long countMax;
 
-    private long counted;
+    private long matchCount;
 
     /** The index of the input that is being iterated. */
     private int currentInputIndex;
@@ -188,6 +188,8 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
             checkStoreSize(request, rows.size());
         }
         for (int i = 0; i < ITEMS_PER_STEP; i++) {
+            // A union iterates over every input and merges the scores. An intersection or difference iterates over the
+            // first input only, and probes the others.
             Input input = inputs.get(currentInputIndex);
             if (!hasMember) {
                 if (kind != Kind.ZUNION || ++currentInputIndex == inputs.size()) {
@@ -199,8 +201,8 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
                 hasMember = input.items().next();
             } else if (!probeNext(input.items())) {
                 probeIndex = 0;
-                hasMember =
-                        (countMax == 0 || counted < countMax) && input.items().next();
+                hasMember = (countMax == 0 || matchCount < countMax)
+                        && input.items().next();
             }
         }
         return false;
@@ -210,11 +212,12 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
      * Looks the current member up in the next input. ZINTER drops the member if it is missing there, and ZDIFF if it is
      * present; after the last input it joins the result. Returns whether more inputs must be probed.
      */
-    private boolean probeNext(CollectionCursor first) {
+    private boolean probeNext(CollectionCursor firstInputCursor) {
         Input input = inputs.get(probeIndex);
         if (probeIndex == 0) {
             score = nanToZero(input.score());
-        } else if (input.items().find(first.member(), first.memberLength()) != (kind == Kind.ZINTER)) {
+        } else if (input.items().find(firstInputCursor.member(), firstInputCursor.memberLength())
+                != (kind == Kind.ZINTER)) {
             return false;
         } else if (kind == Kind.ZINTER) {
             score = aggregate.applyAsDouble(score, input.score());
@@ -223,9 +226,9 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
             return true;
         }
         if (outputMode == OutputMode.COUNTED) {
-            counted++;
+            matchCount++;
         } else {
-            rows.add(first, score);
+            rows.add(firstInputCursor, score);
         }
         return false;
     }
@@ -243,7 +246,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     @Override
     protected void finish(RespCommandContext request) {
         if (outputMode == OutputMode.COUNTED) {
-            request.reply().integer(counted);
+            request.reply().integer(matchCount);
         } else {
             var _ = RespSortedSetCommands.beginList(request.reply(), rows.size(), withScores);
             reply(request, rows.size(), this::write);

@@ -45,8 +45,8 @@ public final class RespSortedSetCommands {
     };
 
     // The ZADD options that are not passed to the operation: CH and INCR.
-    private static final int COUNTS_CHANGES = 1 << 8;
-    private static final int INCREMENTS = 1 << 9;
+    private static final int CH_OPTION = 1 << 8;
+    private static final int INCR_OPTION = 1 << 9;
 
     private final CollectionAccessor collections;
 
@@ -66,13 +66,13 @@ public final class RespSortedSetCommands {
     private void register(RespCommandTable table) {
         RespCommandTable lockingTable = table.decorated((_, handler) -> locked(1, handler));
         table.add(SortedSetDescriptors.ZADD, request -> add(request, 0));
-        table.add(SortedSetDescriptors.ZINCRBY, request -> add(request, INCREMENTS));
+        table.add(SortedSetDescriptors.ZINCRBY, request -> add(request, INCR_OPTION));
         table.add(
                 SortedSetDescriptors.ZREM, request -> collections.remove(request, SORTED_SET, KeyspaceEventType.ZREM));
         lockingTable.add(
                 SortedSetDescriptors.ZCARD,
                 request -> request.reply().integer(read(request).size()));
-        lockingTable.add(SortedSetDescriptors.ZSCORE, request -> score(request, read(request), 2));
+        lockingTable.add(SortedSetDescriptors.ZSCORE, request -> replyScore(request, read(request), 2));
         lockingTable.add(SortedSetDescriptors.ZMSCORE, this::scores);
         lockingTable.add(SortedSetDescriptors.ZRANK, request -> rank(request, /* reversed= */ false));
         lockingTable.add(SortedSetDescriptors.ZREVRANK, request -> rank(request, /* reversed= */ true));
@@ -117,16 +117,16 @@ public final class RespSortedSetCommands {
             options |= parseOption(request, first);
         }
         validateOptions(options, request.count() - first);
-        if ((options & INCREMENTS) != 0) {
+        if ((options & INCR_OPTION) != 0) {
             increment(request, options, first);
             return;
         }
         CollectionOperationWriter out =
-                collections.writer().put(SORTED_SET, request.key(1), request.length(1), options & ~COUNTS_CHANGES);
+                collections.writer().put(SORTED_SET, request.key(1), request.length(1), options & ~CH_OPTION);
         for (int i = first; i < request.count(); i += 2) {
             out.member(request.address(i + 1), request.length(i + 1)).score(normalizeScore(parseDouble(request, i)));
         }
-        replyAdded(request, out.end(), (options & COUNTS_CHANGES) != 0);
+        replyAdded(request, out.end(), (options & CH_OPTION) != 0);
     }
 
     /** Executes the operation of ZADD or GEOADD, and writes the reply. */
@@ -137,6 +137,7 @@ public final class RespSortedSetCommands {
                         outcome.number() + (countsChanges ? outcome.itemNumber(CollectionOperationWriter.CHANGED) : 0));
     }
 
+    /** Returns the flag of the ZADD option at an argument index, or 0 if the argument is not an option. */
     private static int parseOption(RespCommandContext request, int index) {
         // Fast path: options have at most four letters, whereas scores usually begin with a digit or a sign, which sort
         // before 'A'.
@@ -149,8 +150,8 @@ public final class RespSortedSetCommands {
                 | (request.is(index, "XX") ? IF_PRESENT : 0)
                 | (request.is(index, "GT") ? IF_GREATER : 0)
                 | (request.is(index, "LT") ? IF_LESS : 0)
-                | (request.is(index, "CH") ? COUNTS_CHANGES : 0)
-                | (request.is(index, "INCR") ? INCREMENTS : 0);
+                | (request.is(index, "CH") ? CH_OPTION : 0)
+                | (request.is(index, "INCR") ? INCR_OPTION : 0);
     }
 
     private static void validateOptions(int options, int arguments) {
@@ -163,7 +164,7 @@ public final class RespSortedSetCommands {
         if (Integer.bitCount(options & (IF_ABSENT | IF_GREATER | IF_LESS)) > 1) {
             throw CollectionArgumentParser.error("GT, LT, and/or NX options at the same time are not compatible");
         }
-        if ((options & INCREMENTS) != 0 && arguments > 2) {
+        if ((options & INCR_OPTION) != 0 && arguments > 2) {
             throw CollectionArgumentParser.error("INCR option supports a single increment-element pair");
         }
     }
@@ -205,12 +206,12 @@ public final class RespSortedSetCommands {
         CollectionCursor items = read(request);
         request.reply().array(request.count() - 2);
         for (int i = 2; i < request.count(); i++) {
-            score(request, items, i);
+            replyScore(request, items, i);
         }
     }
 
-    private static void score(RespCommandContext request, CollectionCursor items, int member) {
-        if (CollectionAccessor.find(request, items, member)) {
+    private static void replyScore(RespCommandContext request, CollectionCursor items, int memberIndex) {
+        if (CollectionAccessor.find(request, items, memberIndex)) {
             request.reply().doubleValue(items.score());
         } else {
             request.reply().nullBulk();
@@ -272,9 +273,9 @@ public final class RespSortedSetCommands {
                 1,
                 last - 1,
                 CollectionArgumentParser.timeoutMillis(request, last),
-                (key, items) -> {
-                    MultiKeyPop.beginReply(request, 3, key);
-                    popAndReply(request, key, items, 1, lowest, MEMBER_AND_SCORE);
+                (keyIndex, items) -> {
+                    MultiKeyPop.beginReply(request, 3, keyIndex);
+                    popAndReply(request, keyIndex, items, 1, lowest, MEMBER_AND_SCORE);
                 });
     }
 
@@ -288,17 +289,17 @@ public final class RespSortedSetCommands {
                 arguments.firstKey(),
                 arguments.lastKey(),
                 timeoutMillis,
-                (key, items) -> {
+                (keyIndex, items) -> {
                     long count = Math.min(arguments.count(), items.size());
-                    MultiKeyPop.beginReply(request, 2, key);
+                    MultiKeyPop.beginReply(request, 2, keyIndex);
                     request.reply().array(Math.toIntExact(count));
-                    popAndReply(request, key, items, count, arguments.isFirst(), PAIR);
+                    popAndReply(request, keyIndex, items, count, arguments.isFirst(), PAIR);
                 });
     }
 
     private void popAndReply(
             RespCommandContext request,
-            int key,
+            int keyIndex,
             CollectionCursor items,
             long count,
             boolean lowest,
@@ -308,7 +309,7 @@ public final class RespSortedSetCommands {
             RangeReplyWriter.reply(request, items, lowest ? 0 : size - 1, count, !lowest, itemWriter);
             request.reserveReply();
             CollectionOperationWriter out =
-                    collections.writer().removeRanges(SORTED_SET, request.key(key), request.length(key));
+                    collections.writer().removeRanges(SORTED_SET, request.key(keyIndex), request.length(keyIndex));
             out.range(lowest ? 0 : size - count, count);
             var _ = CollectionAccessor.write(
                     request, lowest ? KeyspaceEventType.ZPOPMIN : KeyspaceEventType.ZPOPMAX, out.end());

@@ -21,7 +21,10 @@ final class SortBuffer implements AutoCloseable {
         BY_DETAIL
     }
 
-    /** A slot has the score and the address of a row. */
+    /**
+     * The size of a slot, the unit that is sorted: a row's score (8 bytes), followed by the row's native address (8
+     * bytes).
+     */
     private static final int SLOT_BYTES = 16;
 
     private static final int MOVES_PER_STEP = 16 * ResumableCommand.ITEMS_PER_STEP;
@@ -41,7 +44,7 @@ final class SortBuffer implements AutoCloseable {
      * The address of one allocation that holds two slot arrays; 0 until the sorting starts. Each merge pass reads
      * {@link #slots} and writes {@link #merged}, and then the two are swapped.
      */
-    private long block;
+    private long slotArraysAddress;
 
     private long slots;
     private long merged;
@@ -64,11 +67,11 @@ final class SortBuffer implements AutoCloseable {
     }
 
     void add(CollectionCursor item, double score, long detail, int length) {
-        RawMemory.copy(detail, add(item, score, length), length);
+        RawMemory.copy(detail, addReservingDetail(item, score, length), length);
     }
 
     /** Adds a row, and returns the address at which the caller writes its detail. */
-    long add(CollectionCursor item, double score, int detailLength) {
+    long addReservingDetail(CollectionCursor item, double score, int detailLength) {
         data.add(item.member(), item.memberLength());
         return addScore(score, detailLength);
     }
@@ -91,7 +94,7 @@ final class SortBuffer implements AutoCloseable {
         }
     }
 
-    /** See {@link OffHeapMemberBuffer#presize}. */
+    /** Sizes the hash index that {@link #merge} uses for this many members, to avoid rehashing. */
     void presizeForMerge(long members) {
         data.presize(members);
     }
@@ -144,13 +147,13 @@ final class SortBuffer implements AutoCloseable {
         for (; runLength < size && moves < MOVES_PER_STEP; moves++) {
             // Round the output index down to the start of the current pair of runs; runLength is a power of two.
             int middle = (outputIndex & -(2 * runLength)) + runLength;
-            int stop = Math.min(size, middle + runLength);
-            boolean isLeft = right >= stop || (left < middle && sign * compare(left, right, ties) <= 0);
-            long from = slot(isLeft ? left++ : right++);
+            int pairEnd = Math.min(size, middle + runLength);
+            boolean takesLeft = right >= pairEnd || (left < middle && sign * compare(left, right, ties) <= 0);
+            long from = slot(takesLeft ? left++ : right++);
             long to = merged + (long) outputIndex++ * SLOT_BYTES;
             RawMemory.putLong(to, RawMemory.getLong(from));
             RawMemory.putLong(to + Double.BYTES, RawMemory.getLong(from + Double.BYTES));
-            if (outputIndex == stop) {
+            if (outputIndex == pairEnd) {
                 beginMerge();
             }
         }
@@ -164,9 +167,9 @@ final class SortBuffer implements AutoCloseable {
 
     /** Creates the slots of the next rows, in insertion order, and returns how many it has created. */
     private int fillSlots(int size) {
-        if (block == 0 && size > 0) {
-            block = OffHeapMemberBuffer.allocate(2L * size * SLOT_BYTES);
-            slots = block;
+        if (slotArraysAddress == 0 && size > 0) {
+            slotArraysAddress = OffHeapMemberBuffer.allocate(2L * size * SLOT_BYTES);
+            slots = slotArraysAddress;
             merged = slot(size);
         }
         int moves = 0;
@@ -180,6 +183,7 @@ final class SortBuffer implements AutoCloseable {
         return moves;
     }
 
+    /** Moves on to the next pair of runs. At the end of a pass, swaps the slot arrays and doubles the run length. */
     private void beginMerge() {
         if (outputIndex == size()) {
             long sorted = merged;
@@ -214,9 +218,9 @@ final class SortBuffer implements AutoCloseable {
 
     @Override
     public void close() {
-        if (block != 0) {
-            OffHeapMemberBuffer.free(block, 2L * size() * SLOT_BYTES);
-            block = 0;
+        if (slotArraysAddress != 0) {
+            OffHeapMemberBuffer.free(slotArraysAddress, 2L * size() * SLOT_BYTES);
+            slotArraysAddress = 0;
         }
         data.close();
     }

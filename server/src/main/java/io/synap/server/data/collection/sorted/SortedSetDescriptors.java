@@ -10,10 +10,19 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.KeySpec;
 
-/** The commands on sorted sets, and SORT. Immutable. */
+/**
+ * Declares the sorted set commands and SORT. Immutable.
+ *
+ * <p>{@code redisOnly} takes the Redis name, the arity, the key positions and the flags, as COMMAND INFO reports them.
+ * The arity includes the command name, and a negative arity is a minimum. {@code modify} declares a write that also
+ * needs read permission, and {@code take} a write that returns stored values.
+ */
 public final class SortedSetDescriptors {
-    private static final KeySpec SOURCES = KeySpec.NONE.counted(1);
-    private static final KeySpec STORED = KeySpec.ONE.counted(2);
+    /** Argument 1 is numkeys, and the source keys follow it. */
+    private static final KeySpec SOURCE_KEYS = KeySpec.NONE.counted(1);
+
+    /** Argument 1 is the destination key, argument 2 is numkeys, and the source keys follow it. */
+    private static final KeySpec DESTINATION_AND_SOURCE_KEYS = KeySpec.ONE.counted(2);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SORTED_SET);
 
@@ -92,25 +101,25 @@ public final class SortedSetDescriptors {
             .redisOnly("BZMPOP", -5, KeySpec.NONE.counted(2), BLOCKING);
     static final CommandSpec ZUNION = ALL.read(
                     "sortedset.zunion", "Returns the members that are in any of several keys.")
-            .redisOnly("ZUNION", -3, SOURCES);
+            .redisOnly("ZUNION", -3, SOURCE_KEYS);
     static final CommandSpec ZINTER = ALL.read(
                     "sortedset.zinter", "Returns the members that are in all of several keys.")
-            .redisOnly("ZINTER", -3, SOURCES);
+            .redisOnly("ZINTER", -3, SOURCE_KEYS);
     static final CommandSpec ZDIFF = ALL.read(
                     "sortedset.zdiff", "Returns the members that are only in the first of several keys.")
-            .redisOnly("ZDIFF", -3, SOURCES);
+            .redisOnly("ZDIFF", -3, SOURCE_KEYS);
     static final CommandSpec ZINTERCARD = ALL.read(
                     "sortedset.zintercard", "Counts the members that are in all of several keys.")
-            .redisOnly("ZINTERCARD", -3, SOURCES);
+            .redisOnly("ZINTERCARD", -3, SOURCE_KEYS);
     static final CommandSpec ZUNIONSTORE = ALL.modify(
                     "sortedset.zunionstore", "Stores the members that are in any of several keys.")
-            .redisOnly("ZUNIONSTORE", -4, STORED, DENYOOM);
+            .redisOnly("ZUNIONSTORE", -4, DESTINATION_AND_SOURCE_KEYS, DENYOOM);
     static final CommandSpec ZINTERSTORE = ALL.modify(
                     "sortedset.zinterstore", "Stores the members that are in all of several keys.")
-            .redisOnly("ZINTERSTORE", -4, STORED, DENYOOM);
+            .redisOnly("ZINTERSTORE", -4, DESTINATION_AND_SOURCE_KEYS, DENYOOM);
     static final CommandSpec ZDIFFSTORE = ALL.modify(
                     "sortedset.zdiffstore", "Stores the members that are only in the first of several keys.")
-            .redisOnly("ZDIFFSTORE", -4, STORED, DENYOOM);
+            .redisOnly("ZDIFFSTORE", -4, DESTINATION_AND_SOURCE_KEYS, DENYOOM);
     static final CommandSpec SORT = ALL.in(CommandFamily.KEY)
             .take("key.sort", "Sorts a list, set or sorted set, and returns or stores the result.")
             .redisOnly("SORT", -2, KeySpec.ONE.storing(2), DENYOOM)

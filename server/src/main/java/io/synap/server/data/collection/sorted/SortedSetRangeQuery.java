@@ -27,8 +27,8 @@ final class SortedSetRangeQuery {
     private long limit;
 
     // The argument indexes of the two bounds.
-    private int lower;
-    private int upper;
+    private int lowerArgument;
+    private int upperArgument;
 
     private double lowerScore;
     private double upperScore;
@@ -45,7 +45,9 @@ final class SortedSetRangeQuery {
     /**
      * Parses the two bounds and the options after them.
      *
+     * @param index the argument index of the first bound
      * @param boundUnit null if options choose the unit and the direction
+     * @param isStore true for ZRANGESTORE, which does not accept WITHSCORES
      */
     void parse(RespCommandContext request, int index, @Nullable Unit boundUnit, boolean backwards, boolean isStore) {
         reset(boundUnit == null ? Unit.RANK : boundUnit, backwards);
@@ -82,23 +84,24 @@ final class SortedSetRangeQuery {
     }
 
     private void readBounds(RespCommandContext request, int index) {
+        // A reversed range by score or member gives the upper bound first.
         boolean swapped = reversed && unit != Unit.RANK;
-        lower = swapped ? index + 1 : index;
-        upper = swapped ? index : index + 1;
+        lowerArgument = swapped ? index + 1 : index;
+        upperArgument = swapped ? index : index + 1;
         switch (unit) {
             case RANK -> {
                 // A range by rank cannot have a LIMIT clause, so the fields offset and limit are reused for its start
                 // and stop index.
-                offset = request.integer(lower);
-                limit = request.integer(upper);
+                offset = request.integer(lowerArgument);
+                limit = request.integer(upperArgument);
             }
             case SCORE -> {
-                lowerScore = score(request, lower);
-                upperScore = score(request, upper);
+                lowerScore = score(request, lowerArgument);
+                upperScore = score(request, upperArgument);
             }
             case MEMBER -> {
-                validateLexBound(request, lower);
-                validateLexBound(request, upper);
+                validateLexBound(request, lowerArgument);
+                validateLexBound(request, upperArgument);
             }
         }
     }
@@ -126,7 +129,7 @@ final class SortedSetRangeQuery {
         return request.length(boundIndex) == 0 ? 0 : RawMemory.getByte(request.address(boundIndex));
     }
 
-    /** Finds the ranks, in logarithmic time. */
+    /** Resolves the parsed bounds to {@link #first()} and {@link #count()}, in logarithmic time. */
     void select(RespCommandContext request, CollectionCursor items) {
         if (unit == Unit.RANK) {
             count = RangeReplyWriter.count(offset, limit, items.size());
@@ -135,13 +138,14 @@ final class SortedSetRangeQuery {
             return;
         }
         // Convert the bounds to the rank range [from, to). A leading parenthesis makes a bound exclusive.
-        long from = countUpTo(request, items, lower, lowerScore, firstByte(request, lower) == '(');
-        long to = countUpTo(request, items, upper, upperScore, firstByte(request, upper) != '(');
+        long from = countUpTo(request, items, lowerArgument, lowerScore, firstByte(request, lowerArgument) == '(');
+        long to = countUpTo(request, items, upperArgument, upperScore, firstByte(request, upperArgument) != '(');
         long available = offset < 0 || offset >= to - from ? 0 : to - from - offset;
         count = limit < 0 ? available : Math.min(available, limit);
         first = reversed ? to - offset - count : from + offset;
     }
 
+    /** Counts the members that sort before a bound, including those equal to it if {@code orEqual} is set. */
     private long countUpTo(
             RespCommandContext request, CollectionCursor items, int boundIndex, double score, boolean orEqual) {
         if (unit == Unit.SCORE) {

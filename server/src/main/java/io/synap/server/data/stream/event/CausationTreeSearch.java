@@ -64,7 +64,10 @@ final class CausationTreeSearch implements SlicedReplyWriter {
     }
 
     /**
-     * @param id the global id of an event
+     * Starts or continues a search.
+     *
+     * @param id the global id of the root event
+     * @param cursor null or empty for the first page
      * @throws SynapException INVALID_CURSOR
      */
     CausationTreeSearch(
@@ -116,6 +119,7 @@ final class CausationTreeSearch implements SlicedReplyWriter {
         return false;
     }
 
+    /** Searches for one more child of the event, or pops the event from the path once all shards are searched. */
     private void step(ResultEncoder out, Cause cause) {
         if (cause.shard == HashSlots.SHARDS) {
             path.removeLast();
@@ -133,13 +137,13 @@ final class CausationTreeSearch implements SlicedReplyWriter {
             String id = matchedRoom.id(batch.offset(0));
             // Skip an event that is its own ancestor, so that a causation cycle ends.
             if (path.stream().noneMatch(ancestor -> ancestor.id.equals(id))) {
-                write(out, batch, id);
+                writeChildAndDescend(out, batch, id);
             }
         }
         batch.clear();
     }
 
-    private void write(ResultEncoder out, StreamEventCopyBuffer batch, String id) {
+    private void writeChildAndDescend(ResultEncoder out, StreamEventCopyBuffer batch, String id) {
         int before = out.size();
         out.beginObject();
         adapter.json().writeMembers(out, matchedRoom, batch, 0, Data.NATURAL);

@@ -38,8 +38,8 @@ public final class CorrelationIdSearch {
     private static final int PAGE_BYTES_MAX = 8 * 1024 * 1024;
 
     private final StreamServiceAdapter adapter;
-    private final NativeByteString id = new NativeByteString();
-    private final NativeByteString name = new NativeByteString();
+    private final NativeByteString correlationIdBuffer = new NativeByteString();
+    private final NativeByteString roomName = new NativeByteString();
     private final List<RoomIdentity> matchedRooms = new ArrayList<>();
     private final JsonResultEncoder eventJson = new JsonResultEncoder(1024);
 
@@ -76,7 +76,10 @@ public final class CorrelationIdSearch {
         private final byte[] correlation;
         private final int limit;
         private final int lastShard;
+
+        /** The room to search; null for all rooms. */
         private final @Nullable RoomIdentity onlyRoom;
+
         private final List<Match> matches = new ArrayList<>();
         private int shard;
         private long position;
@@ -173,7 +176,7 @@ public final class CorrelationIdSearch {
          * negative number at the shard's end.
          */
         private long search() {
-            id.set(correlation);
+            correlationIdBuffer.set(correlation);
             int countMax = Math.min(SLICE_EVENTS, limit - matches.size());
             try {
                 Shard lockedShard = adapter.access().openIfServed(shard);
@@ -186,15 +189,21 @@ public final class CorrelationIdSearch {
                 matchedRooms.clear();
                 return adapter.access()
                         .historyReader()
-                        .slice(() ->
-                                streamStore.correlated(id.address(), id.length(), position, countMax, this::collect));
+                        .slice(() -> streamStore.correlated(
+                                correlationIdBuffer.address(),
+                                correlationIdBuffer.length(),
+                                position,
+                                countMax,
+                                this::collect));
             } finally {
                 adapter.access().close();
             }
         }
 
         private void collect(StreamRoom room, long event) {
-            if (onlyRoom == null ? allowed.contains(name.set(room.name())) : onlyRoom.equals(RoomIdentity.of(room))) {
+            if (onlyRoom == null
+                    ? allowed.contains(roomName.set(room.name()))
+                    : onlyRoom.equals(RoomIdentity.of(room))) {
                 matchedRooms.add(RoomIdentity.of(room));
                 adapter.batch().value(event);
             }

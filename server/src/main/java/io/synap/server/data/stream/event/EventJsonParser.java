@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EventJsonParser {
 
+    /** The codes that stand for the metadata field names in a stored event. */
     private static final int[] METADATA = {
         StreamEventFieldFormat.CORRELATION_ID,
         StreamEventFieldFormat.CAUSATION_ID,
@@ -65,9 +66,10 @@ public final class EventJsonParser {
     void add(JsonObjectReader event, boolean compatibleApi, @Nullable String traceparent) {
         beginEvent(event);
         fieldCount = 0;
-        put(StreamEventFieldFormat.EVENT, event, event.has(StreamDescriptors.EVENT) ? "event" : "event_type");
+        addTextIfPresent(
+                StreamEventFieldFormat.EVENT, event, event.has(StreamDescriptors.EVENT) ? "event" : "event_type");
         addData(event);
-        put(StreamEventFieldFormat.KEY, event, StreamDescriptors.KEY.name());
+        addTextIfPresent(StreamEventFieldFormat.KEY, event, StreamDescriptors.KEY.name());
         addHeaders(event, traceparent);
         addMetadata(event, compatibleApi);
         addCustomFields(event);
@@ -107,18 +109,18 @@ public final class EventJsonParser {
         streamService.beginEvent(id.kind(), id.millis(), id.sequence());
     }
 
-    private void put(int code, JsonObjectReader event, String field) {
+    private void addTextIfPresent(int code, JsonObjectReader event, String field) {
         if (event.textIfPresent(field, value)) {
-            put(code);
+            addBufferedValue(code);
         }
     }
 
-    private void put(int code, JsonNode content) {
+    private void addJsonValue(int code, JsonNode content) {
         ValueJsonCodec.read(content, value);
-        put(code);
+        addBufferedValue(code);
     }
 
-    private void put(int code) {
+    private void addBufferedValue(int code) {
         streamService.field(code, value);
         fieldCount++;
     }
@@ -135,9 +137,9 @@ public final class EventJsonParser {
             } catch (IllegalArgumentException e) {
                 throw JsonObjectReader.invalid("field 'data_base64' is not base64");
             }
-            put(StreamEventFieldFormat.DATA);
+            addBufferedValue(StreamEventFieldFormat.DATA);
         } else if (data != null) {
-            put(data.isTextual() ? StreamEventFieldFormat.DATA_TEXT : StreamEventFieldFormat.DATA, data);
+            addJsonValue(data.isTextual() ? StreamEventFieldFormat.DATA_TEXT : StreamEventFieldFormat.DATA, data);
         }
     }
 
@@ -148,6 +150,7 @@ public final class EventJsonParser {
         }
         for (int code : METADATA) {
             String field = StreamEventFieldFormat.name(code);
+            // A metadata field can be nested or at the top level. The nested one takes precedence.
             JsonObjectReader holder = nested.has(field) ? nested : event;
             if (!holder.has(field)) {
                 continue;
@@ -156,7 +159,7 @@ public final class EventJsonParser {
             if (content.isContainerNode()) {
                 throw JsonObjectReader.invalid("field '" + field + "' must be a string");
             }
-            put(code, content);
+            addJsonValue(code, content);
         }
     }
 

@@ -45,7 +45,10 @@ public final class EventJsonWriter {
 
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
     private final NativeByteString scratch = new NativeByteString();
+
+    /** The native address of the encoded fields of the event that {@link #writeMembers} last received. */
     private long fieldsAddress;
+
     private int fieldsLength;
 
     /** Writes one event of a batch. */

@@ -45,7 +45,10 @@ public final class RespStreamCommands {
 
     private final StreamIdCodec end = new StreamIdCodec();
     private final OperationResultSink idRecorder = this::recordId;
+
+    /** The millisecond part of the ID that the last XADD assigned, captured by {@link #idRecorder}. */
     private long addedMillis;
+
     private long addedSequence;
 
     public RespStreamCommands(StreamService streamService, RespStreamReader reader) {
@@ -125,8 +128,9 @@ public final class RespStreamCommands {
     }
 
     /**
-     * Returns whether XADD may trim. It must keep the events that Redis would have delivered to an earlier read of the
-     * transaction. After a write it skips the trim, because a refusal would lose the new event.
+     * Returns whether XADD may apply its trim. An earlier XREADGROUP of the same transaction may have been refused by a
+     * limit that Redis lacks, and the trim must not remove the events that this read would have delivered. If it could,
+     * and the transaction has already written, only the trim is skipped, because failing would lose the appended event.
      *
      * @throws RestrictionException if the trim could remove such events, and nothing has changed yet
      */
@@ -147,6 +151,8 @@ public final class RespStreamCommands {
                     }
                     TransactionDryRun dryRun = call.access().transaction().dryRun();
                     if (dryRun != null) {
+                        // Make this refusal abort the transaction, even though an earlier command has used the same
+                        // stream.
                         dryRun.markIndependent();
                     }
                     throw new RestrictionException(
@@ -159,6 +165,10 @@ public final class RespStreamCommands {
         }
     }
 
+    /**
+     * Whether the trim can reach events that the group has not read. {@code trim.bound()} is the MAXLEN, or the
+     * millisecond part of the MINID.
+     */
     private static boolean canRemoveUndelivered(Trim trim, SharedConsumerGroup group) {
         if (trim.by() == Trim.By.LENGTH) {
             return group.lag() >= trim.bound();
@@ -194,14 +204,18 @@ public final class RespStreamCommands {
         }
         call.access().begin(call.shardsOf(1, 1));
         try {
-            range(call, reverse, count);
+            replyWithRange(call, reverse, count);
         } finally {
             call.access().commit();
         }
     }
 
-    /** @param count -1 for all events */
-    private void range(RespCommandContext call, boolean reverse, long count) {
+    /**
+     * Replies with the events between {@link #start} and {@link #end}.
+     *
+     * @param count the maximum number of events; -1 for all
+     */
+    private void replyWithRange(RespCommandContext call, boolean reverse, long count) {
         SlicedStreamRead slicedRead = null;
         RespReplyEncoder reply = call.reply();
         StreamRoom room = reader.openToRead(call.nameAt(1));
@@ -212,7 +226,7 @@ public final class RespStreamCommands {
             } else if (count == 0) {
                 reply.nullArray();
             } else {
-                slicedRead = range(call, room, reverse, count < 0 ? Long.MAX_VALUE : count);
+                slicedRead = writeRangeOrDefer(call, room, reverse, count < 0 ? Long.MAX_VALUE : count);
             }
         } finally {
             reader.close();
@@ -226,7 +240,8 @@ public final class RespStreamCommands {
      * Replies with the events between start and end, and returns null. If there are too many, returns a sliced read for
      * the caller to start instead.
      */
-    private @Nullable SlicedStreamRead range(RespCommandContext call, StreamRoom room, boolean reverse, long countMax) {
+    private @Nullable SlicedStreamRead writeRangeOrDefer(
+            RespCommandContext call, StreamRoom room, boolean reverse, long countMax) {
         long first = room.ceilingOfId(start.millis(), start.sequence());
         long last = room.floorOfId(end.millis(), end.sequence());
         if (first < 0 || last < first) {
@@ -300,7 +315,7 @@ public final class RespStreamCommands {
         call.reply().integer(progress.total());
     }
 
-    /** @throws SynapException INVALID_EVENT_ID */
+    /** Parses an argument as a stream ID into {@code target}. @throws SynapException INVALID_EVENT_ID */
     public static void readId(RespCommandContext call, int argument, StreamIdCodec target) {
         if (!target.read(call.argument(argument), 0)) {
             throw new SynapException(ErrorCode.INVALID_EVENT_ID);

@@ -55,8 +55,8 @@ public final class RespStreamEntryWriter {
     private static final int CACHED_HEAD_BYTES = 32;
 
     /**
-     * The size of a slot in {@link #NAMES}, which holds a predefined name as a bulk string. It is always copied in
-     * full.
+     * The size of a slot in the table at {@link #NAME_TABLE_ADDRESS}, which holds a predefined name as a bulk string.
+     * It is always copied in full.
      */
     private static final int NAME_SLOT_BYTES = 24;
 
@@ -66,13 +66,13 @@ public final class RespStreamEntryWriter {
      * The address of a table of the predefined field names as bulk strings, indexed by field code. Code 0 is a custom
      * name.
      */
-    private static final long NAMES = Arena.global()
+    private static final long NAME_TABLE_ADDRESS = Arena.global()
             .allocate((long) NAME_SLOT_BYTES * NAME_LENGTHS.length)
             .address();
 
     static {
         for (int code = 1; code < NAME_LENGTHS.length; code++) {
-            long position = NAMES + (long) NAME_SLOT_BYTES * code;
+            long position = NAME_TABLE_ADDRESS + (long) NAME_SLOT_BYTES * code;
             NAME_LENGTHS[code] = (int) (putBulk(position, StreamEventFieldFormat.name(code)) - position);
         }
     }
@@ -198,7 +198,7 @@ public final class RespStreamEntryWriter {
         if (code == 0) {
             return putBulk(target, cursor.nameAddress(), cursor.nameLength());
         }
-        copyWords(target, NAMES + (long) NAME_SLOT_BYTES * code, NAME_SLOT_BYTES);
+        copyWords(target, NAME_TABLE_ADDRESS + (long) NAME_SLOT_BYTES * code, NAME_SLOT_BYTES);
         return target + NAME_LENGTHS[code];
     }
 
@@ -227,6 +227,7 @@ public final class RespStreamEntryWriter {
         reply.bulk(address, length);
     }
 
+    /** Writes one field value of a large event, either by reference or copied in chunks. */
     private void writeValue(RespReplyEncoder reply, long event, LongFunction<LargeValueHandle> retain) {
         int length = cursor.valueLength();
         // An event loaded from a history file is copied, so that it counts toward the reply limits.
@@ -234,9 +235,9 @@ public final class RespStreamEntryWriter {
             reply.largeValue(retain.apply(event), cursor.valuePosition(), length);
             return;
         }
-        long head = reply.reserve(HEAD_BYTES_MAX);
-        RawMemory.putByte(head, (byte) '$');
-        reply.advanceTo(RespText.putCrLf(RespText.putLong(head + 1, length)));
+        long bulkHeader = reply.reserve(HEAD_BYTES_MAX);
+        RawMemory.putByte(bulkHeader, (byte) '$');
+        reply.advanceTo(RespText.putCrLf(RespText.putLong(bulkHeader + 1, length)));
         for (int from = 0; from < length; from += COPIED_BYTES_MAX) {
             int chunkLength = Math.min(COPIED_BYTES_MAX, length - from);
             long target = reply.reserve(chunkLength);

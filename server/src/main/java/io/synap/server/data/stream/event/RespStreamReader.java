@@ -44,9 +44,14 @@ public final class RespStreamReader {
     private final NativeByteString name = new NativeByteString();
     private final LongFunction<LargeValueHandle> retain = this::retain;
     private final OperationResultSink writeSink = this::write;
-    private final OperationResultSink countSink = this::count;
+    private final OperationResultSink countSink = this::countEvent;
+
+    /** The stream store of the shard that was opened last. */
     private @Nullable ShardStreamStore streamStore;
+
+    /** The reply into which {@link #writeSink} writes. */
     private @Nullable RespReplyEncoder target;
+
     private int counted;
 
     public RespStreamReader(ShardAccessor access, StreamLimits limits) {
@@ -106,7 +111,10 @@ public final class RespStreamReader {
         return openWithoutTypeCheck(name.set(room));
     }
 
-    /** See {@link #openToRead(NativeRange)}. */
+    /**
+     * Opens a room whose name is a byte array, with the type check and key-miss notification of
+     * {@link #openToRead(NativeRange)}.
+     */
     @Nullable
     StreamRoom openToRead(byte[] room) {
         return openToRead(name.set(room));
@@ -131,11 +139,12 @@ public final class RespStreamReader {
             }
             TransactionDryRun dryRun = access.transaction().dryRun();
             // A transaction's dry run creates nothing, so it counts all rooms that it would have created.
-            int added = dryRun == null ? 1 : dryRun.recordCreatedRoom(call.nameAt(room));
+            int createdRooms = dryRun == null ? 1 : dryRun.recordCreatedRoom(call.nameAt(room));
             // A transaction that has already written may exceed the limit by overshoot(), so that it does not fail
             // halfway.
             limits.checkCanCreateRooms(
-                    call.loop().node().engine(), added - access.transaction().overshoot());
+                    call.loop().node().engine(),
+                    createdRooms - access.transaction().overshoot());
             Settings defaults = access.defaultsOf(call.nameAt(room));
             if (defaults != null) {
                 var _ = streamService.configure(call.nameAt(room), Mode.CREATE, defaults);
@@ -146,7 +155,11 @@ public final class RespStreamReader {
         }
     }
 
-    /** @throws SynapException WRONG_TYPE if the name belongs to a key and not to a room */
+    /**
+     * Returns whether the room exists.
+     *
+     * @throws SynapException WRONG_TYPE if the name belongs to a key and not to a room
+     */
     public boolean exists(NativeRange room) {
         boolean found = open(room) != null;
         close();
@@ -187,13 +200,20 @@ public final class RespStreamReader {
                 && (events == 0 || room.bytes() / room.length() * events <= SINGLE_READ_BYTES_MAX);
     }
 
-    /** Writes events into a reply; see {@link HistoryReader#readAll}. */
+    /**
+     * Writes up to {@code countMax} events between two inclusive offsets into a reply, including events on disk; see
+     * {@link HistoryReader#readAll}.
+     */
     public void readAll(RespReplyEncoder reply, StreamRoom room, boolean reverse, long from, long to, int countMax) {
         target = reply;
         access.historyReader().readAll(room, reverse, from, to, countMax, writeSink);
     }
 
-    /** Writes events into a reply; see {@link HistoryReader#readSlice}. */
+    /**
+     * Writes one slice of the events between two inclusive offsets into a reply; see {@link HistoryReader#readSlice}.
+     *
+     * @return the offset at which to continue; -1 at the end
+     */
     long readSlice(
             RespReplyEncoder reply, StreamRoom room, boolean reverse, long from, long to, int countMax, long bytesMax) {
         target = reply;
@@ -232,7 +252,7 @@ public final class RespStreamReader {
         write(event);
     }
 
-    private void count(long event) {
+    private void countEvent(long event) {
         counted++;
     }
 

@@ -17,7 +17,7 @@ public final class RespXReadCommand {
     /** Maximum number of events in the reply of a command that has blocked. */
     private static final int COUNT_AFTER_WAIT = 1000;
 
-    private static final String NOT_GROUPED =
+    private static final String GROUP_REQUIRED_MESSAGE =
             "The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.";
 
     private final RespStreamReader reader;
@@ -56,7 +56,7 @@ public final class RespXReadCommand {
         Request request;
         call.access().begin(options.shards(call));
         try {
-            request = request(call);
+            request = parseRequest(call);
             if (tryReply(call, request)) {
                 return;
             }
@@ -64,10 +64,11 @@ public final class RespXReadCommand {
             call.access().commit();
         }
         request.countMax = Math.min(request.countMax, COUNT_AFTER_WAIT);
+        // Block if BLOCK was given, and otherwise reply with null.
         options.await(call, request.names, (reply, lastAttempt) -> tryReplyBlocked(reply, request, lastAttempt));
     }
 
-    private Request request(RespCommandContext call) {
+    private Request parseRequest(RespCommandContext call) {
         Request request = new Request(options.roomCount, options.count == 0 ? Long.MAX_VALUE : options.count);
         for (int i = 0; i < options.roomCount; i++) {
             int room = options.firstRoomIndex + i;
@@ -80,18 +81,18 @@ public final class RespXReadCommand {
         return request;
     }
 
-    private void readId(RespCommandContext call, int room, int argument) {
+    private void readId(RespCommandContext call, int roomArgument, int argument) {
         if (call.is(argument, "$")) {
-            StreamRoom streamRoom = reader.open(call.nameAt(room));
+            StreamRoom streamRoom = reader.open(call.nameAt(roomArgument));
             id.set(
                     streamRoom == null ? 0 : streamRoom.lastIdMillis(),
                     streamRoom == null ? 0 : streamRoom.lastIdNumber());
             reader.close();
         } else if (call.is(argument, "+")) {
-            beforeLastEvent(reader.open(call.nameAt(room)));
+            beforeLastEvent(reader.open(call.nameAt(roomArgument)));
             reader.close();
         } else if (call.is(argument, ">")) {
-            throw RespCommandContext.error(NOT_GROUPED);
+            throw RespCommandContext.error(GROUP_REQUIRED_MESSAGE);
         } else {
             RespStreamCommands.readId(call, argument, id);
         }

@@ -24,7 +24,7 @@ public final class RoomSettingsJson {
                 JsonObjectReader.of(fields.find(StreamDescriptors.RETENTION)).allowOnly(RETENTION);
         return new Settings(
                 bound(retention, StreamDescriptors.RETENTION_COUNT.name()),
-                bound(retention, StreamDescriptors.BYTES.name()),
+                bound(retention, StreamDescriptors.RETENTION_BYTES.name()),
                 bound(retention, StreamDescriptors.AGE_MS.name()),
                 compacted(fields),
                 bound(retention, StreamDescriptors.MEMORY_BYTES.name()));

@@ -83,7 +83,10 @@ final class SlicedStreamRead {
     private final boolean withRoomNames;
 
     private final List<RoomRead> roomReads = new ArrayList<>(1);
+
+    /** The truncated command arguments, for the slow log. */
     private final List<byte[]> arguments;
+
     private @Nullable SuspendedCommand suspension;
     private long iterationNanos = EventLoopTimeSlices.SLICE_NANOS;
     private long elapsedNanos;
@@ -124,19 +127,20 @@ final class SlicedStreamRead {
      */
     private void measure(StreamRoom room, boolean reverse, long first, long last, long countMax) {
         long offset = first;
-        long adjacent = -1;
+        long adjacentOffset = -1;
         for (long remaining = countMax;
                 remaining > 0 && offset >= 0 && (reverse ? offset >= last : offset <= last) && isShort();
                 remaining--) {
             long event = room.event(offset);
-            boolean beginsRange = offset != adjacent && StoredStreamEvent.isSealed(event);
+            boolean beginsRange = offset != adjacentOffset && StoredStreamEvent.isSealed(event);
             events++;
             fieldBytes += StoredStreamEvent.fieldsLength(event) + (beginsRange ? SEALED_RANGE_BYTES : 0);
-            adjacent = reverse ? offset - 1 : offset + 1;
-            offset = reverse ? room.floor(adjacent) : room.ceiling(adjacent);
+            adjacentOffset = reverse ? offset - 1 : offset + 1;
+            offset = reverse ? room.floor(adjacentOffset) : room.ceiling(adjacentOffset);
         }
     }
 
+    /** Whether the read is small enough to run at once, without yielding. */
     private boolean isShort() {
         return events <= ATOMIC_EVENTS_MAX && fieldBytes <= ATOMIC_BYTES_MAX;
     }
@@ -179,6 +183,7 @@ final class SlicedStreamRead {
             awaitedPosition = Math.max(awaitedPosition, loop.access().takeAwaitedPosition());
             connection.setPartialReplyBytes(roomIndex == roomReads.size() ? 0 : bytes());
         } catch (SynapException e) {
+            // The shard is temporarily unavailable. Retry later, unless the wait has timed out.
             if (e instanceof ShardBusyException busy && !busy.isOverdue()) {
                 awaitedPosition = Math.max(awaitedPosition, loop.access().takeAwaitedPosition());
                 busy.retry(loop.eventLoop(), this::runIteration);

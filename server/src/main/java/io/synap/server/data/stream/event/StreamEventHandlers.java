@@ -25,7 +25,9 @@ public final class StreamEventHandlers {
     /** The log space to allow for removing one event. */
     private static final int REMOVE_LOG_BYTES = 32;
 
+    /** Holds the current room (stream), which its {@code selectRoom} methods read from the request and authorize. */
     private final StreamServiceAdapter adapter;
+
     private final JsonEventAppender appender;
     private final CorrelationIdSearch correlationSearch;
 
@@ -95,6 +97,7 @@ public final class StreamEventHandlers {
         if (reverse && waitMillis > 0) {
             throw JsonObjectReader.invalid("'reverse' and 'wait_ms' exclude each other");
         }
+        // The two callbacks begin and end the page. Data.NATURAL writes payloads as JSON values.
         new StreamPageLongPoll(
                         adapter,
                         start(query, reverse).inNodeTime(adapter.access()),

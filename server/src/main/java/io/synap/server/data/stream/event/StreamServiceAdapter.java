@@ -57,7 +57,11 @@ public final class StreamServiceAdapter {
     private final StreamEventCopyBuffer batch;
     private final NativeByteString scratchName = new NativeByteString();
 
-    /** @param topics used to delete a room together with the exclusive (Kafka-style) consumer groups that read it */
+    /**
+     * Creates the adapter.
+     *
+     * @param topics used to delete a room together with the exclusive (Kafka-style) consumer groups that read it
+     */
     public StreamServiceAdapter(
             StreamService streamService,
             TopicService topics,
@@ -88,7 +92,7 @@ public final class StreamServiceAdapter {
         return json;
     }
 
-    /** @throws SynapException ROOM_NOT_FOUND */
+    /** Returns the current room's statistics. @throws SynapException ROOM_NOT_FOUND */
     public RoomStatsSnapshot snapshot() {
         return withRoom(lockedRoom -> RoomStatsSnapshot.of(lockedRoom, access()));
     }
@@ -120,6 +124,7 @@ public final class StreamServiceAdapter {
 
     /** Whether the client has no grant on the room, but may read the topic of which it is a partition. */
     private boolean isGrantedByTopic(CommandCall call) {
+        // unguarded() checks the granted permissions alone, without the rules of namespaces.
         if (call.accessFilter().unguarded().contains(room)) {
             return false;
         }
@@ -133,7 +138,12 @@ public final class StreamServiceAdapter {
         return access().isPartitionRoom(name);
     }
 
-    /** Like {@link #selectRoom}, for a publish. Returns the payload; see {@link NamespaceAuthorizer#authorizePublish}. */
+    /**
+     * Like {@link #selectRoom}, for a publish. Returns the payload as approved by
+     * {@link NamespaceAuthorizer#authorizePublish}.
+     *
+     * @param isBatch tests whether a payload holds several events
+     */
     public JsonObjectReader selectRoomToPublish(CommandCall call, Predicate<JsonObjectReader> isBatch) {
         call.name(0, room, StreamDescriptors.ROOM.name(), "name", StreamDescriptors.KEY.name());
         checkNameLength();
@@ -255,6 +265,7 @@ public final class StreamServiceAdapter {
                 throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
             }
             batch.begin(access().openShard().streams(), 1, 0);
+            // If the event was moved to disk, withFields supplies a loaded copy.
             batch.value(access().historyReader().withFields(lockedRoom, event));
             return RoomIdentity.of(lockedRoom);
         });

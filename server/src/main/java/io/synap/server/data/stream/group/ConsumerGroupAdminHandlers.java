@@ -44,7 +44,7 @@ public final class ConsumerGroupAdminHandlers {
 
     public void register(CommandRegistry registry) {
         registry.add(SharedGroupDescriptors.GROUPS, this::list)
-                .add(SharedGroupDescriptors.GROUP_CREATE, this::put)
+                .add(SharedGroupDescriptors.GROUP_CREATE, this::createOrUpdate)
                 .add(SharedGroupDescriptors.GROUP_COMMAND, this::get)
                 .add(SharedGroupDescriptors.GROUP_DELETE, this::delete);
     }
@@ -85,7 +85,7 @@ public final class ConsumerGroupAdminHandlers {
         return slice;
     }
 
-    private void put(CommandCall call) {
+    private void createOrUpdate(CommandCall call) {
         adapter.selectGroup(call);
         JsonObjectReader fields = call.payload();
         String type = fields.textOrNull(SharedGroupDescriptors.TYPE);
@@ -117,7 +117,7 @@ public final class ConsumerGroupAdminHandlers {
             create(fields);
         }
         call.created(!sharedExists);
-        show(call);
+        writeSharedGroupStatus(call);
     }
 
     private void configure(JsonObjectReader fields) {
@@ -133,6 +133,7 @@ public final class ConsumerGroupAdminHandlers {
                 SharedGroupSettingsJson.defaults(adapter.groupService().limits().pendingMax());
         Config config = SharedGroupSettingsJson.read(fields, defaults);
         Start start = start(fields);
+        // -1 means that the number of entries read is unknown.
         OperationOutcomes.checked(adapter.groupService()
                 .create(adapter.room(), adapter.group, config, start, -1, /* createRoom= */ false));
     }
@@ -154,7 +155,7 @@ public final class ConsumerGroupAdminHandlers {
         if (adapter.isExclusive()) {
             authorizedExclusiveDelegate(call).get(call, adapter.group);
         } else {
-            show(call);
+            writeSharedGroupStatus(call);
         }
     }
 
@@ -167,7 +168,7 @@ public final class ConsumerGroupAdminHandlers {
         return adapter.exclusive();
     }
 
-    private void show(CommandCall call) {
+    private void writeSharedGroupStatus(CommandCall call) {
         SharedGroupStatus status = adapter.withGroup(
                 group -> SharedGroupStatus.of(group, adapter.groupService().access()));
         status.write(call.out(), RoomIdentity.text(adapter.room().toArray()));

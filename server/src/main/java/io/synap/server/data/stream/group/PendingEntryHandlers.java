@@ -32,7 +32,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Handles the commands on a shared group's pending events and its dead letters. Confined to one event loop. */
+/**
+ * Handles the commands on the pending (delivered but unacknowledged) events and the dead letters of a shared group,
+ * which is a consumer group as in Redis Streams. Confined to one event loop.
+ */
 public final class PendingEntryHandlers {
     /** The log space to allow for each selected offset. */
     private static final long OFFSET_LOG_BYTES = 16L;
@@ -113,6 +116,7 @@ public final class PendingEntryHandlers {
 
     private void deadLetter(CommandCall call) {
         adapter.selectSharedGroup(call);
+        // The offset is the third path variable, after the room and the group.
         long offset = call.number(2, StreamDescriptors.OFFSET.name());
         PendingEntryInfo entry = adapter.withGroup(group -> {
             long entryAddress = group.deadLetter(offset);
@@ -131,6 +135,7 @@ public final class PendingEntryHandlers {
             List<Long> offsets = offsets(fields);
             adapter.requireLogCapacity(OFFSET_LOG_BYTES * offsets.size());
             List<String> names = offsets.stream().map(String::valueOf).toList();
+            // The two zeros mean no count limit and no rate limit.
             OperationOutcome outcome =
                     deadLetters.redrive(adapter.room(), adapter.group, new Selection.Offsets(offsets), 0, 0);
             OperationOutcomes.writeItems(call.out(), "offset", names, OperationOutcomes.checked(outcome));
@@ -187,6 +192,7 @@ public final class PendingEntryHandlers {
                 readNodeTime(fields, DeliveryFields.DIED_BEFORE_MS.name()));
     }
 
+    /** Reads a Unix time in milliseconds and converts it to the node's clock; 0 if the field is absent. */
     private long readNodeTime(JsonObjectReader fields, String name) {
         long time = fields.integer(name, 0);
         return time <= 0 ? time : adapter.groupService().access().ofWall(time);
@@ -224,6 +230,7 @@ public final class PendingEntryHandlers {
                 : readFilter(fields);
         Purge purge = new Purge(selection);
         if (!purge.write(call.out())) {
+            // Later commands of this connection must not overtake the purge.
             call.holdLaterCommands();
             call.defer(purge);
         }

@@ -38,7 +38,9 @@ final class RespStreamClaimCommands {
     /** The greatest COUNT that Redis accepts. */
     private static final long COUNT_MAX = Long.MAX_VALUE / 16;
 
+    /** Its {@code require(call, 1, 2)} throws unless the stream in argument 1 has the group in argument 2. */
     private final RespConsumerGroupContext context;
+
     private final SharedGroupDeliveryService deliveries;
     private final StreamIdCodec id = new StreamIdCodec();
 
@@ -57,6 +59,7 @@ final class RespStreamClaimCommands {
         long idleMillis = parseMinIdle(call, "Invalid min-idle-time argument for XCLAIM");
         int idsEnd = FIRST_ID_INDEX;
         while (idsEnd < call.count() && id.read(call.argument(idsEnd), 0)) {
+            // Check the limit on heap copies of arguments before anything is claimed.
             call.arguments().countCopy(idsEnd);
             idsEnd++;
         }
@@ -104,7 +107,7 @@ final class RespStreamClaimCommands {
                                     chunk,
                                     ShardAccessor.noSink())),
                     () -> forEachChunk(
-                            ids, chunk -> progress.addResults(chunk.size(), claim(call, options, chunk, events))));
+                            ids, chunk -> progress.addResults(chunk.size(), claimChunk(call, options, chunk, events))));
             if (to == idsEnd) {
                 call.reply().array((int) progress.total());
                 call.reply().append(events);
@@ -176,7 +179,7 @@ final class RespStreamClaimCommands {
                 id.sequence());
     }
 
-    private int claim(RespCommandContext call, Claim options, List<Target.Id> ids, RespReplyEncoder target) {
+    private int claimChunk(RespCommandContext call, Claim options, List<Target.Id> ids, RespReplyEncoder target) {
         GroupDeliveryCopyBuffer batch = context.beginBatch(call.nameAt(1), Math.max(1, ids.size()));
         OperationOutcome outcome =
                 deliveries.claim(call.nameAt(1), call.argument(2), call.argument(3), options, ids, batch);
@@ -198,6 +201,7 @@ final class RespStreamClaimCommands {
                 continue;
             }
             written++;
+            // With JUSTID the batch holds no event, only its ID.
             if (batch.eventIndex(i) < 0) {
                 RespStreamEntryWriter.writeId(target, batch.millis(i), batch.sequence(i));
             } else {

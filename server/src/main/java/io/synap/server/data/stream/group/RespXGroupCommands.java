@@ -13,9 +13,12 @@ import io.synap.server.transport.resp.SlicedCommandProgress;
 import io.synap.server.transport.resp.SubcommandDispatcher;
 import java.util.function.Supplier;
 
-/** XGROUP: creates, changes and deletes groups and their consumers. Confined to one event loop. */
+/**
+ * XGROUP: creates, changes and deletes consumer groups and their consumers. In every subcommand, argument 2 is the room
+ * (stream) and argument 3 the group; argument 4 is an ID or a consumer. Confined to one event loop.
+ */
 final class RespXGroupCommands {
-    private static final String NO_KEY =
+    private static final String KEY_REQUIRED_MESSAGE =
             "The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM"
                     + " option to create an empty stream automatically.";
 
@@ -23,6 +26,8 @@ final class RespXGroupCommands {
     private final SharedGroupService groupService;
     private final StreamIdCodec id = new StreamIdCodec();
     private boolean createRoom;
+
+    /** The ENTRIESREAD option of the current command; -1 for unknown. */
     private long entriesRead;
 
     RespXGroupCommands(RespConsumerGroupContext context) {
@@ -62,7 +67,7 @@ final class RespXGroupCommands {
 
     private void requireRoom(RespCommandContext call) {
         if (!context.reader().exists(call.nameAt(2))) {
-            throw RespCommandContext.error(NO_KEY);
+            throw RespCommandContext.error(KEY_REQUIRED_MESSAGE);
         }
     }
 
@@ -76,18 +81,23 @@ final class RespXGroupCommands {
     private void create(RespCommandContext call) {
         readOptions(call, /* creating= */ true);
         if (!context.reader().exists(call.nameAt(2)) && !createRoom) {
-            throw RespCommandContext.error(NO_KEY);
+            throw RespCommandContext.error(KEY_REQUIRED_MESSAGE);
         }
         Start start = start(call, id.read(call.argument(4), 0));
         Supplier<OperationOutcome> create = () -> groupService.create(
                 call.nameAt(2), call.argument(3), groupService.redisGroupConfig(), start, entriesRead, createRoom);
         OperationOutcome outcome = createRoom ? context.reader().writeCreatingRoom(call, 2, create) : create.get();
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
-            throw RespCommandContext.error(NO_KEY);
+            throw RespCommandContext.error(KEY_REQUIRED_MESSAGE);
         }
         reply(call, outcome);
     }
 
+    /**
+     * Returns the position in argument 4.
+     *
+     * @param isId whether the caller has successfully parsed it into {@link #id}
+     */
     private Start start(RespCommandContext call, boolean isId) {
         if (call.is(4, "$")) {
             return new Start.Last();

@@ -17,7 +17,10 @@ import io.synap.server.transport.resp.SubcommandDispatcher;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import org.jspecify.annotations.Nullable;
 
-/** XINFO: describes rooms, groups and consumers. Confined to one event loop. */
+/**
+ * XINFO: describes rooms (streams), consumer groups and consumers. Events and pending entries are passed as native
+ * addresses, where 0 means none. Confined to one event loop.
+ */
 final class RespXInfoCommand {
     private static final int COUNT_DEFAULT = 10;
     /** Maximum number of items in each list of FULL; a greater COUNT has no effect. */
@@ -49,7 +52,7 @@ final class RespXInfoCommand {
 
     private void stream(RespCommandContext call) {
         boolean full = call.count() > 3;
-        long count = full ? fullCount(call) : 0;
+        long count = full ? parseFullCount(call) : 0;
         RespReplyEncoder reply = call.reply();
         StreamRoom room = open(call);
         try {
@@ -70,7 +73,7 @@ final class RespXInfoCommand {
         }
     }
 
-    private static long fullCount(RespCommandContext call) {
+    private static long parseFullCount(RespCommandContext call) {
         boolean hasCount = call.count() == 6 && call.is(4, "COUNT");
         if (!call.is(3, "FULL") || (call.count() != 4 && !hasCount)) {
             throw SubcommandDispatcher.wrongArguments(call, "XINFO");
@@ -178,6 +181,10 @@ final class RespXInfoCommand {
         }
     }
 
+    /**
+     * Writes up to {@code count} pending entries of a consumer, or of the whole group with their owners if
+     * {@code consumer} is null.
+     */
     private void writePending(
             RespReplyEncoder reply,
             SharedConsumerGroup group,

@@ -93,7 +93,7 @@ final class RespXReadGroupCommand {
         Request request;
         call.access().begin(options.shards(call));
         try {
-            request = request(call);
+            request = parseRequest(call);
             if (tryReply(call.reply(), request, call.loop())) {
                 return;
             }
@@ -101,12 +101,12 @@ final class RespXReadGroupCommand {
             call.access().commit();
         }
         if (request.groupFullRejection != null && !options.blocks()) {
-            throw SharedGroupDeliveryService.groupFull(request.groupFullRejection);
+            throw SharedGroupDeliveryService.groupFullError(request.groupFullRejection);
         }
         options.await(call, request.rooms, (reply, lastAttempt) -> tryReplyBlocked(reply, request, lastAttempt));
     }
 
-    private Request request(RespCommandContext call) {
+    private Request parseRequest(RespCommandContext call) {
         int limit = context.groupService().limits().countMax();
         int countMax = (int) (options.count == 0 ? limit : Math.min(options.count, limit));
         Request request = new Request(
@@ -138,7 +138,7 @@ final class RespXReadGroupCommand {
     /** Writes the reply; returns false, without a reply, when no room has events. */
     private boolean tryReply(RespReplyEncoder reply, Request request, RespEventLoop loop) {
         if (request.rooms.size() == 1) {
-            return write(reply, request, /* index= */ 0, /* rooms= */ 1, /* hasOthers= */ false);
+            return deliverAndWriteRoom(reply, request, /* index= */ 0, /* rooms= */ 1, /* hasOthers= */ false);
         }
         RespReplyEncoder buffer = loop.newReply(reply.isResp3());
         try {
@@ -176,12 +176,14 @@ final class RespXReadGroupCommand {
                 continue;
             }
             try {
-                request.roomsWritten += write(target, request, i, 0, request.roomsWritten > 0) ? 1 : 0;
+                request.roomsWritten += deliverAndWriteRoom(target, request, i, 0, request.roomsWritten > 0) ? 1 : 0;
             } catch (SynapException e) {
                 // Events of earlier rooms are already pending for this consumer, so an error must not replace them in
                 // the reply.
                 if (request.roomsWritten == 0) {
                     if (e.code().isCapacityRefusal()) {
+                        // Record the refused read, so that a later command of this transaction cannot trim the
+                        // undelivered events.
                         request.rooms.forEach(
                                 room -> reader.access().transaction().noteRefusedRead(roomName.set(room)));
                     }
@@ -204,12 +206,12 @@ final class RespXReadGroupCommand {
                 reply.error("UNBLOCKED the stream key no longer exists");
                 return true;
             }
-            if (request.unread[i] && write(reply, request, i, 1, /* hasOthers= */ false)) {
+            if (request.unread[i] && deliverAndWriteRoom(reply, request, i, 1, /* hasOthers= */ false)) {
                 return true;
             }
         }
         if (lastAttempt && request.groupFullRejection != null) {
-            throw SharedGroupDeliveryService.groupFull(request.groupFullRejection);
+            throw SharedGroupDeliveryService.groupFullError(request.groupFullRejection);
         }
         if (lastAttempt) {
             reply.nullArray();
@@ -223,7 +225,8 @@ final class RespXReadGroupCommand {
      * @param rooms the number of rooms with which to begin the reply; 0 if the caller does it
      * @param hasOthers whether the reply contains deliveries of other rooms, which an error would lose
      */
-    private boolean write(RespReplyEncoder reply, Request request, int index, int rooms, boolean hasOthers) {
+    private boolean deliverAndWriteRoom(
+            RespReplyEncoder reply, Request request, int index, int rooms, boolean hasOthers) {
         byte[] room = request.rooms.get(index);
         roomName.set(room);
         groupName.set(request.group);
@@ -246,7 +249,7 @@ final class RespXReadGroupCommand {
             }
             RespStreamReader.beginRoom(reply);
             reply.bulk(room);
-            write(reply, batch);
+            writeEntries(reply, batch);
         }
         batch.clear();
         return includesRoom;
@@ -260,6 +263,7 @@ final class RespXReadGroupCommand {
             if (room == null || group == null) {
                 throw new SynapException(ErrorCode.GROUP_NOT_FOUND, GROUP_GONE);
             }
+            // Either events await redelivery, or one exists at or after the group's read position.
             return group.availableCount() > 0 || room.ceiling(group.cursor()) >= 0;
         } finally {
             reader.close();
@@ -281,7 +285,7 @@ final class RespXReadGroupCommand {
                         batch);
     }
 
-    private void write(RespReplyEncoder reply, GroupDeliveryCopyBuffer batch) {
+    private void writeEntries(RespReplyEncoder reply, GroupDeliveryCopyBuffer batch) {
         reply.array(batch.count());
         for (int i = 0; i < batch.count(); i++) {
             int event = batch.eventIndex(i);

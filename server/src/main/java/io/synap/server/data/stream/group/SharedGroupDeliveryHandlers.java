@@ -70,7 +70,7 @@ public final class SharedGroupDeliveryHandlers {
             adapter.room().set(room);
             adapter.group.set(group);
             adapter.consumer.set(consumer);
-            return receive(out, countMax, noAck, leaseMillis, lastAttempt);
+            return tryReceiveAndReply(out, countMax, noAck, leaseMillis, lastAttempt);
         };
         if (waitMillis > 0) {
             call.poll(DataTypeStore.Kind.ROOM, List.of(room), waitMillis, attempt);
@@ -79,15 +79,17 @@ public final class SharedGroupDeliveryHandlers {
         }
     }
 
-    private boolean receive(ResultEncoder out, int countMax, boolean noAck, long leaseMillis, boolean lastAttempt) {
+    private boolean tryReceiveAndReply(
+            ResultEncoder out, int countMax, boolean noAck, long leaseMillis, boolean lastAttempt) {
         adapter.requireLogCapacity(READ_LOG_BYTES);
         RoomIdentity identity = adapter.rooms.withRoom(RoomIdentity::of);
         GroupDeliveryCopyBuffer batch = adapter.beginBatch(countMax);
         OperationOutcome outcome =
                 deliveries.read(adapter.room(), adapter.group, adapter.consumer, countMax, noAck, leaseMillis, batch);
+        // The group has reached its limit of unacknowledged events, or the memory limit. A long poll keeps waiting.
         if (SharedGroupDeliveryService.isGroupFull(outcome)) {
             if (lastAttempt) {
-                throw SharedGroupDeliveryService.groupFull(outcome.rejection());
+                throw SharedGroupDeliveryService.groupFullError(outcome.rejection());
             }
             return false;
         }
@@ -131,6 +133,7 @@ public final class SharedGroupDeliveryHandlers {
                     "'delay_ms' must not be negative, and 'delay_ms', 'backoff' and 'release' exclude each other");
         }
         if (release) {
+            // A release does not count as a failed delivery.
             nack(call, new Retry.Released());
         } else if (backoff) {
             nack(call, new Retry.Backoff());

@@ -52,7 +52,7 @@ final class RespCompatStreamCommands {
 
     void register(RespCommandTable table) {
         table.add(StreamDescriptors.CREATE_COMMAND, call -> {
-            if (!call.replyIfRejected(create(call, Mode.CREATE))) {
+            if (!call.replyIfRejected(createOrConfigure(call, Mode.CREATE))) {
                 call.reply().ok();
             }
         });
@@ -62,14 +62,14 @@ final class RespCompatStreamCommands {
     }
 
     private void createOrChange(RespCommandContext call) {
-        OperationOutcome outcome = create(call, Mode.EITHER);
+        OperationOutcome outcome = createOrConfigure(call, Mode.EITHER);
         if (!call.replyIfRejected(outcome)) {
             call.reply().simple(outcome.number() == 1 ? "CREATED" : "EXISTS");
         }
     }
 
-    private OperationOutcome create(RespCommandContext call, Mode mode) {
-        Settings settings = settings(call, mode);
+    private OperationOutcome createOrConfigure(RespCommandContext call, Mode mode) {
+        Settings settings = parseSettings(call, mode);
         NativeRange room = call.nameAt(1);
         // As in the HTTP API, a key with the same name does not prevent creating the room.
         boolean isMissing = reader.open(room.toArray()) == null;
@@ -81,7 +81,7 @@ final class RespCompatStreamCommands {
     }
 
     /** Parses {@code [MAXLEN count] [MAXBYTES bytes] [MAXAGE milliseconds] [MEMORYBYTES bytes]}. */
-    private static Settings settings(RespCommandContext call, Mode mode) {
+    private static Settings parseSettings(RespCommandContext call, Mode mode) {
         Map<String, Long> values = new HashMap<>();
         for (int position = 2; position < call.count(); position += 2) {
             int index = position;
@@ -168,6 +168,7 @@ final class RespCompatStreamCommands {
         }
     }
 
+    /** Moves {@link #fields} to the field with this code in one event of the batch, and returns whether it exists. */
     private boolean seek(int index, int code) {
         return fields.of(batch.fields(index), batch.fieldsLength(index)).seek(code);
     }

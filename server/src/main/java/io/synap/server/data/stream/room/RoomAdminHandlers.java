@@ -94,8 +94,8 @@ final class RoomAdminHandlers {
     /** The fields that can determine which events a trim removes. */
     @SuppressWarnings("ImmutableEnumChecker") // Field is immutable.
     private enum Bound {
-        COUNT(StreamDescriptors.KEPT_COUNT, Trim.By.LENGTH),
-        BYTES(StreamDescriptors.KEPT_BYTES, Trim.By.BYTES),
+        COUNT(StreamDescriptors.TRIM_TO_COUNT, Trim.By.LENGTH),
+        BYTES(StreamDescriptors.TRIM_TO_BYTES, Trim.By.BYTES),
         OFFSET(StreamDescriptors.BEFORE_OFFSET, Trim.By.OFFSET),
         ID(StreamDescriptors.BEFORE_STREAM_ID, Trim.By.ID),
         TIME(StreamDescriptors.BEFORE_MS, Trim.By.TIME);

@@ -70,6 +70,7 @@ final class RemotePartitionPoller {
         subscriptions.remove(subscription);
     }
 
+    /** Moves a subscription to the end of the polling order. */
     void markServed(RemotePartitionSubscription subscription) {
         if (subscriptions.contains(subscription)) {
             subscriptions.addLast(subscription);
@@ -87,6 +88,7 @@ final class RemotePartitionPoller {
         }
     }
 
+    /** Sends one request to each shard group that is not busy. Subscriptions with equal reads share one entry. */
     private void poll(EventExecutor loop) {
         Map<Integer, Map<Read, List<RemotePartitionSubscription>>> byGroup = new HashMap<>();
         for (RemotePartitionSubscription subscription : List.copyOf(subscriptions)) {
@@ -119,7 +121,7 @@ final class RemotePartitionPoller {
                     boolean progressed = false;
                     try {
                         if (failure == null) {
-                            progressed = deliver(reads, results);
+                            progressed = deliverResults(reads, results);
                         } else {
                             reads.values().forEach(readers -> fail(readers, failure));
                         }
@@ -130,7 +132,7 @@ final class RemotePartitionPoller {
                 loop);
     }
 
-    private boolean deliver(Map<Read, List<RemotePartitionSubscription>> reads, Map<Read, Result> results) {
+    private boolean deliverResults(Map<Read, List<RemotePartitionSubscription>> reads, Map<Read, Result> results) {
         boolean progressed = false;
         for (Map.Entry<Read, List<RemotePartitionSubscription>> entry : reads.entrySet()) {
             Result result = results.get(entry.getKey());
@@ -139,7 +141,7 @@ final class RemotePartitionPoller {
             }
             List<RemotePartitionSubscription> readers = entry.getValue();
             try {
-                progressed |= deliver(entry.getKey(), result, readers);
+                progressed |= deliverResult(entry.getKey(), result, readers);
             } catch (IOException | RuntimeException e) {
                 fail(readers, e);
             } finally {
@@ -149,8 +151,9 @@ final class RemotePartitionPoller {
         return progressed;
     }
 
-    /** Returns whether the subscriptions can have more to read. */
-    private boolean deliver(Read read, Result result, List<RemotePartitionSubscription> readers) throws IOException {
+    /** Passes one result to the subscriptions that requested it, and returns whether they may have more to read. */
+    private boolean deliverResult(Read read, Result result, List<RemotePartitionSubscription> readers)
+            throws IOException {
         switch (result) {
             case RemotePartitionReader.Opened opened ->
                 readers.forEach(subscription -> subscription.onOpened(opened.start()));

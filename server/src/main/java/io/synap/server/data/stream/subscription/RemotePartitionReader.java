@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * result or the error message.
  */
 public final class RemotePartitionReader {
-    private static final String READ = "read partitions";
+    private static final String READ_RPC = "read partitions";
 
     /** Once a response has this size, the remaining reads are left for the next request. */
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
@@ -55,7 +55,7 @@ public final class RemotePartitionReader {
     /** Resolves the position at which a subscription begins. */
     record Open(Bytes room, SubscriptionStartPosition start) implements Read {}
 
-    /** Reads a slice. */
+    /** Reads a slice from an offset on. @param epoch distinguishes the room from deleted rooms with the same name */
     record Fetch(Bytes room, long epoch, long offset) implements Read {}
 
     /** The response to a read. */
@@ -63,7 +63,11 @@ public final class RemotePartitionReader {
 
     record Opened(ResolvedStart start) implements Result {}
 
-    /** @param slice the serialized slice, to be read with {@link RoomSliceReader#readFrom} */
+    /**
+     * The result of a {@link Fetch}.
+     *
+     * @param slice the serialized slice, to be read with {@link RoomSliceReader#readFrom}
+     */
     record Fetched(DataInputStream slice) implements Result {}
 
     /** A failed read. A room that was recreated with another epoch is reported as ROOM_NOT_FOUND. */
@@ -90,7 +94,7 @@ public final class RemotePartitionReader {
         // The handler has one accessor, and its requests are serialized.
         Map<ShardAccessor, RemotePartitionReader> readers = new HashMap<>();
         rpcClient.onShards(
-                READ,
+                READ_RPC,
                 (access, shardMask, in, out) -> readers.computeIfAbsent(access, RemotePartitionReader::new)
                         .respond(shardMask, in, out));
     }
@@ -111,7 +115,7 @@ public final class RemotePartitionReader {
             }
         });
         Map<Read, Result> results = new LinkedHashMap<>();
-        for (DataInputStream in : groups.query(READ, shardMask, request)) {
+        for (DataInputStream in : groups.query(READ_RPC, shardMask, request)) {
             while (in.available() > 0) {
                 Read read = reads.get(in.readInt());
                 results.put(read, readResult(read, in));
@@ -157,7 +161,7 @@ public final class RemotePartitionReader {
                     ? new Open(room, SubscriptionStartPosition.readFrom(in))
                     : new Fetch(room, in.readLong(), in.readLong());
             if ((shardMask & 1L << HashSlots.shardOf(room.toArray())) != 0) {
-                respond(index, read, out);
+                writeReadResult(index, read, out);
             }
         }
     }
@@ -166,7 +170,7 @@ public final class RemotePartitionReader {
      * Writes the result of one read, or nothing if its history is still loading. The next poll retries it, so other
      * reads are not delayed.
      */
-    private void respond(int index, Read read, DataOutputStream out) throws IOException {
+    private void writeReadResult(int index, Read read, DataOutputStream out) throws IOException {
         try {
             byte[] body = switch (read) {
                 case Open open -> open(open);
@@ -237,6 +241,7 @@ public final class RemotePartitionReader {
         }
     }
 
+    /** Keeps a disk load for the next poll, and releases it {@link #LOAD_RETENTION_MILLIS} after it has ended. */
     private void retainLoad(Fetch read, HistoryLoad load) {
         loads.put(read, load);
         var _ = load.ended()

@@ -34,7 +34,7 @@ import java.util.concurrent.TimeUnit;
  * subscription leaves, the room is deleted, or this node stops serving the shard.
  */
 final class RoomFanOut {
-    /** Slices that are read before the event loop serves other connections. */
+    /** The number of slices (batches of events) that are read before the event loop serves other connections. */
     private static final int SLICES_PER_ITERATION = 4;
     /**
      * The fan-out's pause per subscriber after a delivery. This is about the time of a socket write, so
@@ -62,14 +62,19 @@ final class RoomFanOut {
     private long position;
 
     private long throttledUntilNanos = System.nanoTime();
-    private boolean throttled;
+    private boolean throttleTimerScheduled;
 
     /** Whether the fan-out waits for a long-running Lua script to release the room's shard. */
     private boolean awaitsScript;
 
     private boolean ended;
 
-    /** @throws io.synap.protocol.error.SynapException OVERLOADED when there are too many waiters */
+    /**
+     * Creates the fan-out and registers its waiter.
+     *
+     * @param key the room's name
+     * @throws io.synap.protocol.error.SynapException OVERLOADED when there are too many waiters
+     */
     RoomFanOut(
             RoomFanOutRegistry registry,
             RoomSliceReader reader,
@@ -103,15 +108,15 @@ final class RoomFanOut {
         long remainingNanos = throttledUntilNanos - System.nanoTime();
         if (remainingNanos <= 0) {
             fanOutEvents();
-        } else if (!throttled) {
-            throttled = true;
+        } else if (!throttleTimerScheduled) {
+            throttleTimerScheduled = true;
             var _ = loop.schedule(this::throttleEnded, remainingNanos, TimeUnit.NANOSECONDS);
         }
         return false;
     }
 
     private void throttleEnded() {
-        throttled = false;
+        throttleTimerScheduled = false;
         fanOutEvents();
     }
 
@@ -193,6 +198,11 @@ final class RoomFanOut {
         List.copyOf(subscriptions).forEach(RoomSubscription::resume);
     }
 
+    /**
+     * Sends the reader's slice to the caught-up subscriptions.
+     *
+     * @param logPositionToSync the write-ahead log position that must be durable before clients see the events
+     */
     private void deliver(long logPositionToSync) {
         position = reader.next();
         // Backwards, because a subscription that leaves or falls behind is exchanged with the last one.
@@ -204,7 +214,7 @@ final class RoomFanOut {
     }
 
     void add(RoomSubscription subscription) {
-        subscription.listIndex(subscriptions.size());
+        subscription.setListIndex(subscriptions.size());
         subscriptions.add(subscription);
     }
 
@@ -230,8 +240,8 @@ final class RoomFanOut {
         RoomSubscription second = subscriptions.get(right);
         subscriptions.set(left, second);
         subscriptions.set(right, first);
-        second.listIndex(left);
-        first.listIndex(right);
+        second.setListIndex(left);
+        first.setListIndex(right);
     }
 
     void remove(RoomSubscription subscription) {

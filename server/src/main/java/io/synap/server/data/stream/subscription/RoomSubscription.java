@@ -31,9 +31,12 @@ final class RoomSubscription implements SubscriptionHandle {
     private static final long RETRY_MILLIS = 100;
 
     /**
+     * The options of a subscription.
+     *
+     * @param form the JSON encoding of payloads
      * @param subscriber the subscriber_id of the client; may be empty
      * @param recovered whether the room still had all requested events
-     * @param presence the subscription to the room's members, if requested
+     * @param presence the subscription to the room's members; null unless requested
      */
     record Options(
             Data form,
@@ -75,7 +78,7 @@ final class RoomSubscription implements SubscriptionHandle {
         return listIndex;
     }
 
-    void listIndex(int index) {
+    void setListIndex(int index) {
         listIndex = index;
     }
 
@@ -171,7 +174,11 @@ final class RoomSubscription implements SubscriptionHandle {
         return false;
     }
 
-    /** Sends the slice that the fan-out has read, as far as the sink has capacity. */
+    /**
+     * Sends the slice (batch of events) that the fan-out has read, as far as the sink has capacity.
+     *
+     * @param logPositionToSync the write-ahead log position that must be durable before the client sees the events
+     */
     void deliver(RoomSliceReader reader, long logPositionToSync) {
         int capacity = sink.capacity();
         boolean sent = sendGapIfTrimmed(reader.trimmedTo());

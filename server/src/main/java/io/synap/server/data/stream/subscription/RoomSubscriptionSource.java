@@ -28,7 +28,11 @@ import io.synap.server.data.stream.event.StreamServiceAdapter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Opens subscriptions to rooms. Confined to one event loop. */
+/**
+ * Opens subscriptions to rooms (event streams). A subscriber can also join or watch the room's presence, its list of
+ * online members. The policy of the room's namespace can impose a start position or an automatic join. Confined to one
+ * event loop.
+ */
 public final class RoomSubscriptionSource {
 
     private final StreamServiceAdapter adapter;
@@ -91,7 +95,7 @@ public final class RoomSubscriptionSource {
     private SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         NamespaceAuthorizer.NamespacePolicy policy = adapter.selectRoomToRead(call);
         RequestParameters arguments = call.arguments();
-        SubscriptionStartPosition start = start(
+        SubscriptionStartPosition start = effectiveStart(
                 policy, SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), adapter.access()));
         PresenceOptions presenceOptions = presenceOptions(call, PresenceJoinRequest.find(call), policy);
         Bytes name = Bytes.of(adapter.room.toArray());
@@ -102,7 +106,7 @@ public final class RoomSubscriptionSource {
         return open(name, start, Data.NATURAL, "", presenceOptions, sink);
     }
 
-    /** Creates the room. A member that cannot write asks the leader to create it. */
+    /** Creates the room. A follower asks the leader to create it. */
     private void create(Bytes name) {
         try {
             var _ = adapter.configure(Mode.EITHER, context.newRooms().apply(name));
@@ -114,12 +118,12 @@ public final class RoomSubscriptionSource {
     }
 
     /** Returns the start position that the namespace policy imposes, or else the requested one. */
-    private SubscriptionStartPosition start(
+    private SubscriptionStartPosition effectiveStart(
             NamespaceAuthorizer.NamespacePolicy policy, SubscriptionStartPosition requested) {
         return policy.from() == null ? requested : SubscriptionStartPosition.from(policy.from(), adapter.access());
     }
 
-    /** @param watches whether the subscriber receives joins and leaves */
+    /** The presence options of a subscription. @param watches whether the subscriber receives joins and leaves */
     private record PresenceOptions(PresenceJoinRequest joinRequest, boolean watches) {}
 
     /** Returns null if the subscriber neither joins the room's presence nor watches it. */
@@ -141,7 +145,7 @@ public final class RoomSubscriptionSource {
                 : StreamPageStart.FIRST;
         return open(
                 Bytes.of(adapter.room.toArray()),
-                start(policy, new SubscriptionStartPosition(null, first)),
+                effectiveStart(policy, new SubscriptionStartPosition(null, first)),
                 Data.OCTETS,
                 RoomIdentity.text(subscriber.toArray()),
                 presenceOptions(call, null, policy),

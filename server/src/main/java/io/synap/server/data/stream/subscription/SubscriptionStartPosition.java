@@ -52,7 +52,7 @@ public record SubscriptionStartPosition(
         return from(text(arguments, from), access);
     }
 
-    /** Parses a value of {@code from}. */
+    /** Parses the {@code from} argument: first, last, next, an offset, a stream ID or a time. Null means next. */
     static SubscriptionStartPosition from(@Nullable String text, ShardAccessor access) {
         if (text == null || text.equals("next")) {
             return new SubscriptionStartPosition(null, null);

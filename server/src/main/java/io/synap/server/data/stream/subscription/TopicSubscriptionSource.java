@@ -52,8 +52,8 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         JsonObjectReader cursors = JsonObjectReader.of(arguments.find("cursors"));
         SubscriptionStartPosition start =
                 SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), topics.access());
-        PartitionSubscription subscription =
-                new PartitionSubscription(RoomIdentity.text(topic.name().toArray()), sink);
+        MultiPartitionSubscription subscription =
+                new MultiPartitionSubscription(RoomIdentity.text(topic.name().toArray()), sink);
         List<Integer> requestedPartitions = partitions(arguments, topic);
         boolean usesPolling = isAcrossGroups(topic, requestedPartitions);
         boolean succeeded = false;
@@ -130,8 +130,11 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         return requestedPartitions;
     }
 
-    /** A subscription to several partitions, which ends when one of them is deleted. */
-    private static final class PartitionSubscription implements SubscriptionHandle, SubscriptionSink {
+    /**
+     * Combines one subscription per partition, and acts as their sink. It ends when any of them ends, for example
+     * because its partition was deleted.
+     */
+    private static final class MultiPartitionSubscription implements SubscriptionHandle, SubscriptionSink {
         private record Part(int number, SubscriptionHandle subscription) {}
 
         private final String topic;
@@ -140,7 +143,7 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         private int nextResumeIndex;
         private boolean ended;
 
-        PartitionSubscription(String topic, SubscriptionSink sink) {
+        MultiPartitionSubscription(String topic, SubscriptionSink sink) {
             this.topic = topic;
             this.sink = sink;
         }

@@ -41,7 +41,7 @@ final class ExclusiveGroupHandlers {
     private final SharedTopicClient sharedTopicClient;
     private final RandomGenerator random;
 
-    /** @param random generates the ids of members */
+    /** Creates the handlers. @param random generates the ids of members */
     ExclusiveGroupHandlers(
             TopicArgumentReader argumentReader, SharedTopicClient sharedTopicClient, RandomGenerator random) {
         this.argumentReader = argumentReader;
@@ -71,7 +71,7 @@ final class ExclusiveGroupHandlers {
      *
      * @throws SynapException NO_PERMISSION
      */
-    private Bytes group(CommandCall call) {
+    private Bytes readAuthorizedGroupName(CommandCall call) {
         Bytes name = argumentReader.group(call);
         ExclusiveGroupState group = call.accessFilter().allowsAllNames() ? null : groups.find(name);
         if (group != null) {
@@ -93,6 +93,8 @@ final class ExclusiveGroupHandlers {
         int partitions = TopicArgumentReader.count(fields, SharedGroupDescriptors.PARTITION_COUNT.name(), 0);
         long sessionTimeoutMillis = sessionMillis(fields);
         if (!isRoomGroup) {
+            // If the topic is in another shard group, its metadata is first copied to all shard groups. That suspends
+            // this handler, which then runs again.
             sharedTopicClient.shareFor(group, source);
         }
         argumentReader.ensureLogCapacity(0);
@@ -124,7 +126,7 @@ final class ExclusiveGroupHandlers {
     }
 
     private void delete(CommandCall call) {
-        Bytes group = group(call);
+        Bytes group = readAuthorizedGroupName(call);
         argumentReader.ensureLogCapacity(0);
         groups.delete(group);
         call.out().beginObject().name("success").flag(true);
@@ -165,17 +167,19 @@ final class ExclusiveGroupHandlers {
     }
 
     private void stats(CommandCall call) {
-        ExclusiveGroupState group = groups.get(group(call));
+        ExclusiveGroupState group = groups.get(readAuthorizedGroupName(call));
         ExclusiveGroupJsonWriter.writeStats(
                 call.out(), group, groups, argumentReader.topicService().access());
     }
 
     private void join(CommandCall call) {
-        Bytes group = group(call);
+        Bytes group = readAuthorizedGroupName(call);
         JsonObjectReader fields = call.payload();
         String requestedId = fields.textOrNull(SharedGroupDescriptors.MEMBER_ID);
         Bytes member = Bytes.utf8(requestedId == null ? newMemberId() : requestedId);
         long sessionTimeoutMillis = TopicArgumentReader.millis(fields, "session_timeout", 0);
+        // Without a generation the member does not rebalance cooperatively, so its revoked partitions are reassigned at
+        // once.
         long generation = fields.integer(StreamDescriptors.GENERATION, TopicOperation.Join.NO_RELEASE);
         if (generation < 0 && fields.has(StreamDescriptors.GENERATION)) {
             throw JsonObjectReader.invalid("'generation' must be 0 or more");
@@ -190,7 +194,7 @@ final class ExclusiveGroupHandlers {
     }
 
     private void assignment(CommandCall call) {
-        writeAssignment(call, group(call), argumentReader.member(call));
+        writeAssignment(call, readAuthorizedGroupName(call), argumentReader.member(call));
     }
 
     private void writeAssignment(CommandCall call, Bytes name, Bytes id) {
@@ -203,7 +207,7 @@ final class ExclusiveGroupHandlers {
     }
 
     private void leave(CommandCall call) {
-        Bytes group = group(call);
+        Bytes group = readAuthorizedGroupName(call);
         Bytes member = argumentReader.member(call);
         argumentReader.ensureLogCapacity(0);
         groups.leave(group, member);
@@ -215,7 +219,7 @@ final class ExclusiveGroupHandlers {
     }
 
     private void heartbeat(CommandCall call) {
-        Bytes group = group(call);
+        Bytes group = readAuthorizedGroupName(call);
         Bytes member = argumentReader.member(call);
         JsonObjectReader fields = call.payload();
         long clientGeneration = fields.integer(StreamDescriptors.GENERATION, -1);
@@ -230,7 +234,7 @@ final class ExclusiveGroupHandlers {
     }
 
     private void commit(CommandCall call) {
-        Bytes group = group(call);
+        Bytes group = readAuthorizedGroupName(call);
         JsonObjectReader fields = call.payload();
         String member = fields.textOrNull(SharedGroupDescriptors.MEMBER_ID);
         // Either both fields are given, or neither.
@@ -249,7 +253,7 @@ final class ExclusiveGroupHandlers {
                 offsets);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         if (fields.has(TopicDescriptors.COMMIT_OFFSETS)) {
-            ExclusiveGroupJsonWriter.offsets(out, offsets);
+            ExclusiveGroupJsonWriter.writeOffsets(out, offsets);
         } else {
             out.name("partition_id").number(offsets.getFirst().partition());
             out.name("offset").number(offsets.getFirst().offset());
@@ -258,7 +262,7 @@ final class ExclusiveGroupHandlers {
     }
 
     private void offset(CommandCall call) {
-        ExclusiveGroupState group = groups.get(group(call));
+        ExclusiveGroupState group = groups.get(readAuthorizedGroupName(call));
         int partition = argumentReader.partition(call);
         PartitionStats state = groups.findPartitions(group, List.of(partition)).getFirst();
         ResultEncoder out = call.out().beginObject();
@@ -269,7 +273,7 @@ final class ExclusiveGroupHandlers {
     }
 
     private void offsets(CommandCall call) {
-        ExclusiveGroupState group = groups.get(group(call));
+        ExclusiveGroupState group = groups.get(readAuthorizedGroupName(call));
         List<@Nullable PartitionStats> partitions = groups.allPartitions(group);
         ResultEncoder out = call.out().beginObject();
         out.name("group_id").text(TopicArgumentReader.displayName(group.name()));
@@ -285,9 +289,9 @@ final class ExclusiveGroupHandlers {
 
     /** Sets offsets to numbers, or to the earliest or latest offset of one partition or of all. */
     private void reset(CommandCall call) {
-        Bytes name = group(call);
+        Bytes name = readAuthorizedGroupName(call);
         JsonObjectReader fields = call.payload();
-        List<PartitionOffset> offsets = fields.has(TopicDescriptors.TO)
+        List<PartitionOffset> offsets = fields.has(TopicDescriptors.RESET_TO)
                 ? resolveResetOffsets(groups.get(name), fields)
                 : argumentReader.offsets(fields);
         argumentReader.ensureLogCapacity(offsets.size());
@@ -295,12 +299,12 @@ final class ExclusiveGroupHandlers {
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("group_id").text(TopicArgumentReader.displayName(name));
         out.name("generation").number(generation);
-        ExclusiveGroupJsonWriter.offsets(out, offsets);
+        ExclusiveGroupJsonWriter.writeOffsets(out, offsets);
         out.endObject();
     }
 
     private List<PartitionOffset> resolveResetOffsets(ExclusiveGroupState group, JsonObjectReader fields) {
-        String to = fields.text(TopicDescriptors.TO);
+        String to = fields.text(TopicDescriptors.RESET_TO);
         if (fields.has(StreamDescriptors.OFFSET) || fields.has(TopicDescriptors.COMMIT_OFFSETS)) {
             throw JsonObjectReader.invalid("'to' excludes 'offset' and 'offsets'");
         }
@@ -308,7 +312,7 @@ final class ExclusiveGroupHandlers {
             throw JsonObjectReader.invalid("'to' must be earliest or latest");
         }
         List<Integer> numbers = fields.has(StreamDescriptors.PARTITION_ID)
-                ? List.of(TopicArgumentReader.partition(fields.integer(StreamDescriptors.PARTITION_ID)))
+                ? List.of(TopicArgumentReader.narrowPartition(fields.integer(StreamDescriptors.PARTITION_ID)))
                 : IntStream.range(0, group.partitions()).boxed().toList();
         List<PartitionStats> partitions = groups.partitions(group, numbers);
         List<PartitionOffset> offsets = new ArrayList<>();

@@ -32,6 +32,7 @@ final class ExclusiveGroupJsonWriter {
         writeSource(out, group).name("generation").number(group.generation());
         out.name("session_timeout_ms").number(member.sessionTimeoutMillis());
         writePartitions(out, member);
+        // Only a member that rebalances cooperatively has an epoch, and revoked partitions to release.
         if (member.epoch() != 0) {
             out.name("member_epoch").number(member.epoch()).name("revoked").beginArray();
             member.revoked().forEach(out::number);
@@ -112,6 +113,7 @@ final class ExclusiveGroupJsonWriter {
         out.endArray().name("lag").number(lag);
     }
 
+    /** Returns the ID of each partition's member; null for an unassigned partition. */
     private static @Nullable String[] owners(ExclusiveGroupState group) {
         @Nullable String[] owners = new String[group.partitions()];
         for (MemberState member : group.members()) {
@@ -128,7 +130,7 @@ final class ExclusiveGroupJsonWriter {
         out.name("lag").any(partition == null ? null : partition.lag(committed));
     }
 
-    static void offsets(ResultEncoder out, List<PartitionOffset> offsets) {
+    static void writeOffsets(ResultEncoder out, List<PartitionOffset> offsets) {
         out.name("offsets").beginArray();
         for (PartitionOffset offset : offsets) {
             out.beginObject().name("partition_id").number(offset.partition());

@@ -55,7 +55,7 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
                 throw JsonObjectReader.invalid("'" + setting + "' is a setting of shared groups");
             }
         }
-        Bytes name = TopicArgumentReader.utf8(group, "group");
+        Bytes name = TopicArgumentReader.requireUtf8(group, "group");
         ExclusiveGroupState existing = groups.find(name);
         if (existing == null) {
             argumentReader.ensureLogCapacity(0);

@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Handles the commands {@code topic.*}. Confined to one event loop. */
+/**
+ * Handles the commands {@code topic.*}. A topic is a set of partitions, each stored as a stream room. Confined to one
+ * event loop.
+ */
 final class TopicAdminHandlers {
     private static final int PARTITIONS_DEFAULT = 3;
 
@@ -38,11 +41,11 @@ final class TopicAdminHandlers {
     void register(CommandRegistry registry) {
         registry.add(TopicDescriptors.TOPIC_CREATE, this::create)
                 .add(TopicDescriptors.TOPIC_DELETE, this::delete)
-                .add(TopicDescriptors.TOPIC_LIST, this::list)
+                .add(TopicDescriptors.TOPIC_LIST, this::listNames)
                 .add(TopicDescriptors.TOPIC_STATS, this::stats)
                 .add(TopicDescriptors.TOPIC_PUBLISH, call -> events.publish(call, /* compatibleApi= */ true))
                 .add(TopicDescriptors.TOPIC_CONSUME, call -> events.consume(call, /* asByteArrays= */ true))
-                .add(TopicDescriptors.TOPICS_ROUTE, this::page)
+                .add(TopicDescriptors.TOPICS_ROUTE, this::listSummaries)
                 .add(TopicDescriptors.PUBLISH_ROUTE, this::publish)
                 .add(TopicDescriptors.RECORDS_ROUTE, events::page)
                 .add(TopicDescriptors.CONSUME_ROUTE, this::consume);
@@ -65,6 +68,7 @@ final class TopicAdminHandlers {
         Settings requested = TopicSettingsParser.read(fields);
         topicService.checkTopic(topic, partitions);
         Settings settings = topicService.access().history().validateSettings(requested, StreamRoom.Config.UNBOUNDED);
+        // False means that the request was not delegated, so this node creates the topic itself.
         if (!sharedTopicClient.create(topic, partitions, settings)) {
             argumentReader.ensureLogCapacity(partitions);
             topicService.createTopic(topic, partitions, settings);
@@ -86,10 +90,11 @@ final class TopicAdminHandlers {
         call.out().name("deleted").text(TopicArgumentReader.displayName(topic)).endObject();
     }
 
-    private void list(CommandCall call) {
+    private void listNames(CommandCall call) {
         Bytes after = TopicArgumentReader.cursor(call.arguments());
         BiConsumer<List<Bytes>, @Nullable String> reply =
                 (names, cursor) -> TopicListScatterGather.names(call, "topics", names, cursor);
+        // If this shard group owns all shards, the local list is complete. Otherwise all groups are queried.
         if (topicService.access().groups().servesAll()) {
             List<Bytes> names = topicService.topicNames(
                     after, argumentReader.listMax(), call.accessFilter().filter());
@@ -100,7 +105,7 @@ final class TopicAdminHandlers {
         }
     }
 
-    private void page(CommandCall call) {
+    private void listSummaries(CommandCall call) {
         int limit = argumentReader.limit(call.arguments());
         Bytes after = TopicArgumentReader.cursor(call.arguments());
         if (!topicService.access().groups().servesAll()) {
@@ -127,31 +132,34 @@ final class TopicAdminHandlers {
         out.name("num_partitions").number(topic.partitions());
         out.name("created_at").number(topicService.access().toWall(topic.createdMillis()));
         out.name("partitions").beginArray();
-        @Nullable PartitionStats sample = null;
+        @Nullable PartitionStats firstAvailable = null;
         for (int partition = 0; partition < topic.partitions(); partition++) {
-            PartitionStats state = partitions.get(partition);
+            PartitionStats partitionStats = partitions.get(partition);
             out.beginObject().name("partition_id").number(partition);
             out.name("topic").text(topicName);
             out.name("room").text(TopicArgumentReader.displayName(TopicService.room(topic.name(), partition)));
-            writeMetrics(out, state);
+            writeMetrics(out, partitionStats);
             out.endObject();
-            sample = sample == null ? state : sample;
+            firstAvailable = firstAvailable == null ? partitionStats : firstAvailable;
         }
         out.endArray();
-        if (sample != null) {
-            RoomSettingsJson.write(out, sample.config());
+        // The room settings of the first available partition are reported for the whole topic.
+        if (firstAvailable != null) {
+            RoomSettingsJson.write(out, firstAvailable.config());
         }
         out.endObject();
     }
 
-    private static void writeMetrics(ResultEncoder out, @Nullable PartitionStats state) {
-        out.name("message_count").any(state == null ? null : state.events());
-        out.name("total_bytes").any(state == null ? null : state.bytes());
-        if (state != null) {
-            RoomSettingsJson.writeHistory(out, state.config(), state.bytes(), state.sealedBytes());
+    /** Writes a partition's size and offsets, or nulls if its statistics are unavailable. */
+    private static void writeMetrics(ResultEncoder out, @Nullable PartitionStats partitionStats) {
+        out.name("message_count").any(partitionStats == null ? null : partitionStats.events());
+        out.name("total_bytes").any(partitionStats == null ? null : partitionStats.bytes());
+        if (partitionStats != null) {
+            RoomSettingsJson.writeHistory(
+                    out, partitionStats.config(), partitionStats.bytes(), partitionStats.sealedBytes());
         }
-        out.name("min_offset").any(state == null ? null : state.firstOffset());
-        out.name("max_offset").any(state == null ? null : Math.max(0, state.nextOffset() - 1));
-        out.name("next_offset").any(state == null ? null : state.nextOffset());
+        out.name("min_offset").any(partitionStats == null ? null : partitionStats.firstOffset());
+        out.name("max_offset").any(partitionStats == null ? null : Math.max(0, partitionStats.nextOffset() - 1));
+        out.name("next_offset").any(partitionStats == null ? null : partitionStats.nextOffset());
     }
 }

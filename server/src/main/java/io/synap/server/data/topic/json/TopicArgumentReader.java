@@ -24,13 +24,16 @@ import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the arguments of the commands on topics and exclusive groups. Confined to one event loop. */
+/**
+ * Reads the arguments of the commands on topics and exclusive groups (Kafka-style consumer groups, with one consumer
+ * per partition). Confined to one event loop.
+ */
 final class TopicArgumentReader {
     private static final int LIST_DEFAULT = 100;
 
     private final TopicService topicService;
     private final int listMax;
-    private final NativeByteString text = new NativeByteString();
+    private final NativeByteString nameBuffer = new NativeByteString();
 
     /** @param listMax maximum number of names in one page */
     TopicArgumentReader(TopicService topicService, int listMax) {
@@ -43,33 +46,40 @@ final class TopicArgumentReader {
     }
 
     Bytes topic(CommandCall call) {
-        return name(call, 0, "topic", "name");
+        return readName(call, 0, "topic", "name");
     }
 
     Bytes group(CommandCall call) {
-        return name(call, 0, "group_id", "group", "name");
+        return readName(call, 0, "group_id", "group", "name");
     }
 
     Bytes member(CommandCall call) {
-        return name(call, 1, "member_id", "member");
+        return readName(call, 1, "member_id", "member");
     }
 
     int partition(CommandCall call) {
-        return partition(call.number(1, StreamDescriptors.PARTITION_ID.name()));
+        return narrowPartition(call.number(1, StreamDescriptors.PARTITION_ID.name()));
     }
 
-    private Bytes name(CommandCall call, int position, String... names) {
-        call.name(position, text, names);
-        Bytes found = utf8(text, names[0]);
+    /**
+     * Reads a name argument. The name at position 0 is the command's subject, so it is also authorized and recorded for
+     * metrics.
+     *
+     * @param position the index of the positional argument
+     * @param names the accepted field names
+     */
+    private Bytes readName(CommandCall call, int position, String... names) {
+        call.name(position, nameBuffer, names);
+        Bytes name = requireUtf8(nameBuffer, names[0]);
         if (position == 0) {
-            call.accessFilter().require(text);
-            call.setMetricSubject(text);
+            call.accessFilter().require(nameBuffer);
+            call.setMetricSubject(nameBuffer);
         }
-        return found;
+        return name;
     }
 
     /** @throws SynapException INVALID_ARGUMENT when the name is not UTF-8, which JSON requires */
-    static Bytes utf8(NativeRange name, String field) {
+    static Bytes requireUtf8(NativeRange name, String field) {
         if (!Utf8.isValid(name.address(), name.length())) {
             throw JsonObjectReader.invalid("field '" + field + "' is not UTF-8");
         }
@@ -146,11 +156,12 @@ final class TopicArgumentReader {
 
     private static PartitionOffset offset(JsonObjectReader fields) {
         return new PartitionOffset(
-                partition(fields.integer(StreamDescriptors.PARTITION_ID)), fields.integer(StreamDescriptors.OFFSET));
+                narrowPartition(fields.integer(StreamDescriptors.PARTITION_ID)),
+                fields.integer(StreamDescriptors.OFFSET));
     }
 
     /** Narrows a partition number to an int; returns -1 if it is negative or too large. */
-    static int partition(long number) {
+    static int narrowPartition(long number) {
         return number < 0 || number > Integer.MAX_VALUE ? -1 : (int) number;
     }
 
@@ -193,7 +204,7 @@ final class TopicArgumentReader {
 
     /** @throws SynapException NO_PERMISSION if the client may not use the name in this command */
     void authorize(CommandCall call, Bytes name) {
-        call.accessFilter().require(text.set(name.toArray()));
+        call.accessFilter().require(nameBuffer.set(name.toArray()));
     }
 
     static String displayName(Bytes name) {

@@ -58,13 +58,17 @@ final class TopicEventHandlers {
         this.groupRoundRobin = roundRobin;
     }
 
-    /** The command {@code topic.publish}: one event, or several in {@code events}. */
+    /**
+     * Handles {@code topic.publish}: one event, or several in {@code events}.
+     *
+     * @param compatibleApi true for the hivellm/synap-compatible API, which tolerates unknown fields
+     */
     void publish(CommandCall call, boolean compatibleApi) {
         TopicState topic = topicService.topic(argumentReader.topic(call));
         JsonObjectReader fields = call.payload();
         boolean isSingle = !fields.has(StreamDescriptors.EVENTS);
         List<JsonObjectReader> eventFields = isSingle ? List.of(fields) : readBatch(fields);
-        int[] partitions = partitions(call, topic, eventFields);
+        int[] partitions = assignPartitions(call, topic, eventFields);
         Map<Integer, List<JsonObjectReader>> byPartition = new TreeMap<>();
         for (int i = 0; i < partitions.length; i++) {
             byPartition
@@ -88,7 +92,7 @@ final class TopicEventHandlers {
         for (int partition : byPartition.keySet()) {
             nextOffsets.put(partition, firstOffsets[index++]);
         }
-        write(call.out(), topic, partitions, nextOffsets, isSingle);
+        writePublishResponse(call.out(), topic, partitions, nextOffsets, isSingle);
     }
 
     private List<JsonObjectReader> readBatch(JsonObjectReader fields) {
@@ -103,7 +107,11 @@ final class TopicEventHandlers {
         return batch;
     }
 
-    private int[] partitions(CommandCall call, TopicState topic, List<JsonObjectReader> eventFields) {
+    /**
+     * Returns the partition of each event. A {@code partition_id} of the request applies to the events that have none.
+     * All keyless events share one partition.
+     */
+    private int[] assignPartitions(CommandCall call, TopicState topic, List<JsonObjectReader> eventFields) {
         JsonObjectReader request = call.payload();
         int[] partitions = new int[eventFields.size()];
         int fixedPartition = KEYLESS;
@@ -111,7 +119,7 @@ final class TopicEventHandlers {
             JsonObjectReader event = eventFields.get(i);
             boolean inherits =
                     request.has(StreamDescriptors.PARTITION_ID) && !event.has(StreamDescriptors.PARTITION_ID);
-            partitions[i] = partition(topic, inherits ? request : event);
+            partitions[i] = explicitOrKeyedPartition(topic, inherits ? request : event);
             fixedPartition = Math.max(fixedPartition, partitions[i]);
         }
         int keylessPartition = KEYLESS;
@@ -140,11 +148,11 @@ final class TopicEventHandlers {
         // The partition must be in a given shard group if another event of the batch has determined it, or if the
         // request cannot be forwarded: it has already been forwarded, or comes from an in-process client (id 0).
         boolean isGroupFixed = fixedPartition != KEYLESS || call.isFromOtherGroup() || call.clientId() == 0;
-        int targetGroup = fixedPartition == KEYLESS ? groups.ownGroup() : owner(topic, fixedPartition);
+        int targetGroup = fixedPartition == KEYLESS ? groups.ownGroup() : owningGroup(topic, fixedPartition);
         int partition = 0;
         for (int tried = 0; tried < topic.partitions(); tried++) {
             partition = Math.floorMod(isGroupFixed ? groupRoundRobin++ : clientRoundRobin++, topic.partitions());
-            int owner = owner(topic, partition);
+            int owner = owningGroup(topic, partition);
             // Take a partition of the required group, or else of any group that has a leader.
             if (isGroupFixed ? owner == targetGroup : owner == groups.ownGroup() || groups.leader(owner) != null) {
                 break;
@@ -153,14 +161,14 @@ final class TopicEventHandlers {
         return partition;
     }
 
-    private int owner(TopicState topic, int partition) {
+    private int owningGroup(TopicState topic, int partition) {
         byte[] room = TopicPartitioner.roomOf(topic.name().toArray(), partition);
         return topicService.access().groups().owner(HashSlots.shardOf(room));
     }
 
-    private int partition(TopicState topic, JsonObjectReader event) {
+    private int explicitOrKeyedPartition(TopicState topic, JsonObjectReader event) {
         if (event.has(StreamDescriptors.PARTITION_ID)) {
-            int requested = TopicArgumentReader.partition(event.integer(StreamDescriptors.PARTITION_ID));
+            int requested = TopicArgumentReader.narrowPartition(event.integer(StreamDescriptors.PARTITION_ID));
             if (requested < 0 || requested >= topic.partitions()) {
                 throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
             }
@@ -172,7 +180,7 @@ final class TopicEventHandlers {
         return TopicPartitioner.partitionOf(key.address(), key.length(), topic.partitions());
     }
 
-    private static void write(
+    private static void writePublishResponse(
             ResultEncoder out, TopicState topic, int[] partitions, Map<Integer, Long> nextOffsets, boolean isSingle) {
         out.beginObject();
         if (isSingle) {
@@ -195,7 +203,11 @@ final class TopicEventHandlers {
         out.name("partition_id").number(partition).name("offset").number(offset);
     }
 
-    /** The command {@code topic.consume}: a page of a partition's events. */
+    /**
+     * Handles {@code topic.consume}, which returns a page of a partition's events.
+     *
+     * @param asByteArrays whether payloads are returned as arrays of byte values instead of JSON
+     */
     void consume(CommandCall call, boolean asByteArrays) {
         TopicState topic = topicService.topic(argumentReader.topic(call));
         int partition = argumentReader.partition(call);

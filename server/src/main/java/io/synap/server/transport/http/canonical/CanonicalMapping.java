@@ -86,7 +86,7 @@ public final class CanonicalMapping {
         if (list == null || !list.addsPages()) {
             return declared;
         }
-        return declared.map(field -> ListMapping.WINDOW.contains(field.name()) ? field.superseded() : field)
+        return declared.map(field -> ListMapping.OFFSET_PARAMETERS.contains(field.name()) ? field.superseded() : field)
                 .and(CommonCommandFields.PAGING);
     }
 

@@ -49,19 +49,22 @@ final class ListMapping {
     static final String DATA = "data";
 
     /** The parameters by which a handler without cursors selects a range of its list. */
-    static final Set<String> WINDOW = Set.of("offset", "count");
+    static final Set<String> OFFSET_PARAMETERS = Set.of("offset", "count");
 
     private static final String METADATA = "metadata";
-    private static final String ID_CURSOR = "id-";
+    private static final String ID_CURSOR_PREFIX = "id-";
     private static final int LIMIT_DEFAULT = 100;
     private static final int LIMIT_MAX = 1000;
 
+    /** The response field that holds the list. */
     private final Field items;
 
     /** Whether this class paginates the list, because the handler has no cursors. */
     private final boolean addsPages;
 
+    /** Whether pages are cut by index, or by ascending or descending ID. */
     private final ListOrder order;
+
     private final boolean handlerTakesOffset;
 
     /**
@@ -81,7 +84,7 @@ final class ListMapping {
         this.items = items;
         this.addsPages = addsPages;
         this.order = order;
-        this.handlerTakesOffset = addsPages && query.names().containsAll(WINDOW);
+        this.handlerTakesOffset = addsPages && query.names().containsAll(OFFSET_PARAMETERS);
         this.requiresTotal = response.fields().stream()
                 .filter(field -> field.name().equals(METADATA))
                 .flatMap(field ->
@@ -94,6 +97,7 @@ final class ListMapping {
 
     /** Creates the mapping of a route; returns null if the route does not return a list. */
     static @Nullable ListMapping of(CommandRoute route, FieldSchema query, FieldSchema response) {
+        // A route declares a list field only if its handler has no cursors.
         boolean addsPages = !route.listField().isEmpty();
         if (!addsPages && !query.names().contains(CommonCommandFields.CURSOR.name())) {
             return null;
@@ -106,20 +110,21 @@ final class ListMapping {
                 .orElse(null);
     }
 
+    /** Records a timestamp field. If the handler cannot filter by it, this class does. */
     private void registerIfTimestamp(Field declared, FieldSchema query) {
         Field canonical = declared.canonical();
         if (canonical == null || !canonical.name().endsWith(TimeFilter.MILLIS_SUFFIX)) {
             return;
         }
-        String time = canonical.name();
-        timestampFields.add(time);
+        String canonicalName = canonical.name();
+        timestampFields.add(canonicalName);
         if (!query.acceptsFilters() || !query.names().contains(declared.name())) {
-            filterableTimes.put(time, time);
-            filterableTimes.put(TimeFilter.synonymOf(time), time);
+            filterableTimes.put(canonicalName, canonicalName);
+            filterableTimes.put(TimeFilter.synonymOf(canonicalName), canonicalName);
             // The declared name is accepted too if its value has the same unit as the canonical field.
             if (declared.spelling() instanceof Spelling.Translated translated
                     && translated.declared() == Spelling.Format.SAME) {
-                filterableTimes.put(declared.name(), time);
+                filterableTimes.put(declared.name(), canonicalName);
             }
         }
     }
@@ -137,11 +142,12 @@ final class ListMapping {
         return timestampFields;
     }
 
+    /** Returns whether the response to this raw query must be rewritten by {@link #page}. */
     boolean changesResponse(@Nullable String query) {
         return addsPages
                 || (query != null
                         && !filterableTimes.isEmpty()
-                        && !filters(QueryString.parse(query)).isEmpty());
+                        && !parseTimeFilters(QueryString.parse(query)).isEmpty());
     }
 
     /** Validates the parameters that this class handles, and returns the query without them. */
@@ -152,9 +158,11 @@ final class ListMapping {
                 values.put(name, value);
             }
         });
+        // Remove the paging parameters. If the client sent any, validate them, and translate them for a handler that
+        // takes an offset.
         if (addsPages && values.keySet().removeAll(CommonCommandFields.PAGING.names())) {
             String limit = Integer.toString(limit(clientQuery));
-            String start = Long.toString(cursor(clientQuery).position());
+            String start = Long.toString(parseCursor(clientQuery).position());
             if (handlerTakesOffset && (values.put("offset", start) != null || values.put("count", limit) != null)) {
                 throw JsonObjectReader.invalid("'limit' or 'cursor' excludes 'offset' and 'count'");
             }
@@ -162,7 +170,7 @@ final class ListMapping {
         return clientQuery.withAll(values);
     }
 
-    private List<TimeFilter> filters(QueryString clientQuery) {
+    private List<TimeFilter> parseTimeFilters(QueryString clientQuery) {
         List<TimeFilter> filters = new ArrayList<>();
         clientQuery.forEach((name, value) -> {
             TimeFilter filter = TimeFilter.parse(name, value, filterableTimes);
@@ -180,10 +188,10 @@ final class ListMapping {
     /** @param position an index, or the id of the last item of the previous page */
     private record Cursor(boolean isId, long position) {}
 
-    private Cursor cursor(QueryString clientQuery) {
+    private Cursor parseCursor(QueryString clientQuery) {
         String text = clientQuery.textOrNull(CommonCommandFields.CURSOR);
-        return order != ListOrder.INDEX && text != null && text.startsWith(ID_CURSOR)
-                ? new Cursor(/* isId= */ true, ListPagination.position(text.substring(ID_CURSOR.length())))
+        return order != ListOrder.INDEX && text != null && text.startsWith(ID_CURSOR_PREFIX)
+                ? new Cursor(/* isId= */ true, ListPagination.position(text.substring(ID_CURSOR_PREFIX.length())))
                 : new Cursor(/* isId= */ false, ListPagination.position(text));
     }
 
@@ -192,18 +200,19 @@ final class ListMapping {
      * metadata.
      */
     Buffer page(JsonScanner json, QueryString clientQuery) {
-        List<TimeFilter> filters = filters(clientQuery);
+        List<TimeFilter> filters = parseTimeFilters(clientQuery);
+        // Index the root object. A span is the byte range of a value in the JSON text.
         Map<String, Span> members = json.members(0);
         Span array = members.remove(items.name());
-        List<Span> all = array == null ? List.of() : json.elements(array.start());
-        List<Integer> indexes = IntStream.range(0, all.size())
-                .filter(index -> filters.stream().allMatch(filter -> filter.matches(json, all.get(index))))
+        List<Span> allItems = array == null ? List.of() : json.elements(array.start());
+        List<Integer> matchingIndexes = IntStream.range(0, allItems.size())
+                .filter(index -> filters.stream().allMatch(filter -> filter.matches(json, allItems.get(index))))
                 .boxed()
                 .toList();
-        List<Span> matching = indexes.stream().map(all::get).toList();
+        List<Span> matching = matchingIndexes.stream().map(allItems::get).toList();
 
         Buffer out = Buffer.buffer(json.length()).appendString("{");
-        Span metadata = members.remove(METADATA);
+        Span handlerMetadata = members.remove(METADATA);
         members.forEach((name, value) -> {
             out.appendString("\"" + name + "\":");
             if (addsPages && name.equals(CommonCommandFields.COUNT.name())) {
@@ -215,11 +224,14 @@ final class ListMapping {
         });
         // Writes all matching items under the handler's field name, unless appendPage writes that same field below.
         if (!addsPages || !items.name().equals(DATA)) {
-            append(out, items.name(), json, matching);
+            appendArrayMember(out, items.name(), json, matching);
         }
-        JsonNode pageMetadata = metadata == null
+        // A response has metadata only if the handler has paginated it.
+        JsonNode pageMetadata = handlerMetadata == null
                 ? appendPage(out, json, matching, clientQuery)
-                : adjustMetadata(BoundedJsonParser.read(json.copy(metadata.start(), metadata.end())), indexes);
+                : adjustMetadata(
+                        BoundedJsonParser.read(json.copy(handlerMetadata.start(), handlerMetadata.end())),
+                        matchingIndexes);
         return out.appendString("\"" + METADATA + "\":" + pageMetadata + "}");
     }
 
@@ -229,12 +241,12 @@ final class ListMapping {
             return appendKeysetPage(out, json, matching, clientQuery);
         }
         int limit = limit(clientQuery);
-        long start = cursor(clientQuery).position();
+        long start = parseCursor(clientQuery).position();
         List<Span> page = matching.stream()
                 .skip(handlerTakesOffset ? 0 : start)
                 .limit(limit)
                 .toList();
-        append(out, DATA, json, page);
+        appendArrayMember(out, DATA, json, page);
         // If the handler has applied the offset, the total is unknown, so a full page is assumed to have a successor.
         boolean hasMore = handlerTakesOffset ? page.size() == limit : start < matching.size() - limit;
         long next = (handlerTakesOffset ? clientQuery.integer("offset", start) : start) + page.size();
@@ -246,21 +258,28 @@ final class ListMapping {
     private JsonNode appendKeysetPage(Buffer out, JsonScanner json, List<Span> matching, QueryString clientQuery) {
         record Row(long id, Span item) {}
         int limit = limit(clientQuery);
-        Cursor cursor = cursor(clientQuery);
+        Cursor cursor = parseCursor(clientQuery);
         Comparator<Long> byId = order == ListOrder.ID_ASCENDING ? Comparator.naturalOrder() : Comparator.reverseOrder();
-        List<Row> rest = matching.stream()
+        List<Row> rowsAfterCursor = matching.stream()
                 .map(item -> new Row(idOf(json, item), item))
                 .filter(row -> !cursor.isId() || byId.compare(row.id(), cursor.position()) > 0)
                 .sorted(Comparator.comparing(Row::id, byId))
                 .skip(cursor.isId() ? 0 : cursor.position())
                 .toList();
-        append(out, DATA, json, rest.stream().limit(limit).map(Row::item).toList());
+        appendArrayMember(
+                out,
+                DATA,
+                json,
+                rowsAfterCursor.stream().limit(limit).map(Row::item).toList());
         return JsonNodeFactory.instance
                 .objectNode()
                 .put("limit", limit)
                 .put(
                         "cursor",
-                        rest.size() > limit ? ID_CURSOR + rest.get(limit - 1).id() : null)
+                        rowsAfterCursor.size() > limit
+                                ? ID_CURSOR_PREFIX
+                                        + rowsAfterCursor.get(limit - 1).id()
+                                : null)
                 .put("total", matching.size());
     }
 
@@ -273,7 +292,7 @@ final class ListMapping {
      * Corrects the handler's page metadata, whose total and row cursors include the items that the filters have
      * removed.
      */
-    private JsonNode adjustMetadata(JsonNode metadata, List<Integer> indexes) {
+    private JsonNode adjustMetadata(JsonNode metadata, List<Integer> matchingIndexes) {
         if (metadata instanceof ObjectNode object) {
             if (requiresTotal) {
                 object.putNull("total");
@@ -282,13 +301,14 @@ final class ListMapping {
             }
             if (object.get("row_cursors") instanceof ArrayNode cursors) {
                 ArrayNode matchingCursors = object.putArray("row_cursors");
-                indexes.forEach(index -> matchingCursors.add(cursors.get(index)));
+                matchingIndexes.forEach(index -> matchingCursors.add(cursors.get(index)));
             }
         }
         return metadata;
     }
 
-    private static void append(Buffer out, String name, JsonScanner json, List<Span> elements) {
+    /** Appends {@code "name":[elements]} and a trailing comma. */
+    private static void appendArrayMember(Buffer out, String name, JsonScanner json, List<Span> elements) {
         out.appendString("\"" + name + "\":[");
         for (int i = 0; i < elements.size(); i++) {
             out.appendString(i == 0 ? "" : ",");

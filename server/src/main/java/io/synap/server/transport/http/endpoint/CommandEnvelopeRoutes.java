@@ -50,7 +50,7 @@ public final class CommandEnvelopeRoutes {
         String name = JsonObjectReader.of(envelope).text("command");
         IdempotencySequencer session = CommandEnvelope.session(JsonObjectReader.of(envelope));
         RequestAttempt attempt = CommandEnvelope.attempt(JsonObjectReader.of(envelope));
-        exchange.attempt(exchange.isRetriedByMember() ? attempt.asRetry() : attempt);
+        exchange.setAttempt(exchange.isRetriedByMember() ? attempt.asRetry() : attempt);
         DurabilityRequirement durability = DurabilityRequirement.of(JsonObjectReader.of(envelope));
         if (!durability.equals(DurabilityRequirement.DEFAULT)) {
             exchange.durability = durability;

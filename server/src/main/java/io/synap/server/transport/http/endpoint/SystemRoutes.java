@@ -89,7 +89,8 @@ public final class SystemRoutes {
     }
 
     private void snapshot(HttpServerExchange exchange) {
-        run(exchange, null, requester -> admin.snapshotNow(requester).thenApply(done -> "Snapshot taken"));
+        runLongOperation(
+                exchange, null, requester -> admin.snapshotNow(requester).thenApply(done -> "Snapshot taken"));
     }
 
     private void backup(HttpServerExchange exchange) {
@@ -97,13 +98,13 @@ public final class SystemRoutes {
         if (name == null) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "query parameter 'name' is missing");
         }
-        run(exchange, name, requester -> admin.backup(name, requester));
+        runLongOperation(exchange, name, requester -> admin.backup(name, requester));
     }
 
     /**
      * Executes a long operation. The response is sent when it ends, or immediately with {@code Prefer: respond-async}.
      */
-    private static void run(
+    private static void runLongOperation(
             HttpServerExchange exchange,
             @Nullable String name,
             Function<OperationRequester, CompletionStage<String>> operation) {
@@ -116,6 +117,7 @@ public final class SystemRoutes {
         }
         OperationRequester requesterWithId = requester.withDefaultRequestId(exchange.requestId());
         CompletableFuture<String> running = operation.apply(requesterWithId).toCompletableFuture();
+        // An immediate failure is reported as an error instead of 202.
         if (running.isCompletedExceptionally()) {
             exchange.await(running, report -> {});
             return;

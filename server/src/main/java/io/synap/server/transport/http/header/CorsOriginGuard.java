@@ -20,12 +20,15 @@ import org.jspecify.annotations.Nullable;
  * itself as the origin.
  */
 public final class CorsOriginGuard {
+    /** The length of "://". */
+    private static final int SCHEME_SEPARATOR_LENGTH = 3;
+
     /** The value in the allowed origins that matches every loopback origin, on any port. */
     public static final String LOOPBACK = "loopback";
 
     private static final String LOCAL_DOMAIN = ".localhost";
     /** A host name. The quantifiers are possessive, because the group would otherwise use stack for each label. */
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]++(?:\\.[A-Za-z0-9_-]++)*+");
+    private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9_-]++(?:\\.[A-Za-z0-9_-]++)*+");
 
     private final boolean allowsLoopback;
     private final List<String> origins;
@@ -59,7 +62,7 @@ public final class CorsOriginGuard {
         String origin = request.getHeader(HeaderNames.ORIGIN);
         boolean allowed = origin == null
                 ? isAllowedWithoutOrigin(request, isRead)
-                : isAllowed(origin) || origin.equalsIgnoreCase(scheme(request, sender) + "://" + requestedHost);
+                : isAllowedOrigin(origin) || origin.equalsIgnoreCase(scheme(request, sender) + "://" + requestedHost);
         if (!allowed) {
             throw new SynapException(ErrorCode.ORIGIN_REFUSED, "only web pages of http.allowed_origins may do this");
         }
@@ -99,10 +102,10 @@ public final class CorsOriginGuard {
         return sender == null || sender.scheme() == null ? request.scheme() : sender.scheme();
     }
 
-    private boolean isAllowed(String origin) {
-        int scheme = origin.indexOf("://");
+    private boolean isAllowedOrigin(String origin) {
+        int schemeEnd = origin.indexOf("://");
         return origins.stream().anyMatch(entry -> matches(entry, origin))
-                || (allowsLoopback && scheme > 0 && isLoopback(origin, scheme + 3));
+                || (allowsLoopback && schemeEnd > 0 && isLoopback(origin, schemeEnd + SCHEME_SEPARATOR_LENGTH));
     }
 
     /** Returns whether the text matches a pattern in which {@code *.} stands for one or more DNS labels. */
@@ -116,7 +119,7 @@ public final class CorsOriginGuard {
         return end > star
                 && text.regionMatches(true, 0, pattern, 0, star)
                 && text.regionMatches(true, end, pattern, star + 1, suffixLength)
-                && NAME.matcher(text.substring(star, end)).matches();
+                && HOST_NAME.matcher(text.substring(star, end)).matches();
     }
 
     /**
@@ -135,15 +138,15 @@ public final class CorsOriginGuard {
 
     /** Whether the host in the request line, which takes precedence over Host, is this server. */
     private boolean isAllowedTarget(@Nullable String target) {
-        int scheme = target == null || target.startsWith("/") ? -1 : target.indexOf("://");
-        if (target == null || scheme < 0) {
+        int schemeEnd = target == null || target.startsWith("/") ? -1 : target.indexOf("://");
+        if (target == null || schemeEnd < 0) {
             return true;
         }
-        int end = scheme + 3;
+        int end = schemeEnd + SCHEME_SEPARATOR_LENGTH;
         while (end < target.length() && "/?#".indexOf(target.charAt(end)) < 0) {
             end++;
         }
-        return isAllowedHost(target.substring(scheme + 3, end));
+        return isAllowedHost(target.substring(schemeEnd + SCHEME_SEPARATOR_LENGTH, end));
     }
 
     /**
@@ -153,7 +156,9 @@ public final class CorsOriginGuard {
     private boolean isAllowedHost(@Nullable String host) {
         return host == null
                 || isLoopback(host, 0)
-                || origins.stream().anyMatch(entry -> matches(entry.substring(entry.indexOf("://") + 3), host))
+                || origins.stream()
+                        .anyMatch(
+                                entry -> matches(entry.substring(entry.indexOf("://") + SCHEME_SEPARATOR_LENGTH), host))
                 || isServerName(host);
     }
 
@@ -171,7 +176,7 @@ public final class CorsOriginGuard {
                 || serverNames.stream().anyMatch(entry -> matches(entry, name));
     }
 
-    /** Whether a request is for localhost or the like, where other programs serve pages too. */
+    /** Returns whether the request's host is a loopback name or address. */
     public static boolean isLoopback(HttpServerRequest request) {
         return hosts(request).stream().allMatch(host -> isLoopback(host, 0));
     }

@@ -55,7 +55,7 @@ public final class HeaderNames {
     /** Whether a request was forwarded by two members, so that it must not be forwarded again. */
     public static final CharSequence FORWARDED_TWICE = HttpHeaders.createOptimized("x-synap-member-again");
 
-    /** A request's hop count between shard groups. */
+    /** A request's hop count between shard groups, as one "+" per hop. */
     public static final CharSequence GROUP_HOPS = HttpHeaders.createOptimized("x-synap-groups-passed");
 
     /** A request's long-poll time in the shard groups that have forwarded it. */
@@ -64,7 +64,7 @@ public final class HeaderNames {
     /** Marks a WebSocket that another group has opened for one of its clients. */
     public static final CharSequence LINK = HttpHeaders.createOptimized("x-synap-link");
 
-    /** The link protocol mode of the node that has opened such a WebSocket. */
+    /** Tells whether the node that opened a {@link #LINK} WebSocket is in the same shard group or another one. */
     public static final CharSequence LINK_MODE = HttpHeaders.createOptimized("x-synap-link-mode");
 
     /** Marks a request that a member sends again, because its first reply was lost. */

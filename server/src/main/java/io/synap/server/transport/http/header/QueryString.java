@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The query of a URI. Immutable. A name without a value has an empty one; a name may occur once, unless it ends with {@code []}: then its values are joined by NUL. */
 public final class QueryString implements RequestParameters {
+    /**
+     * Matches the name of a range filter, which ends with {@code __gt}, {@code __gte}, {@code __lt} or {@code __lte}.
+     */
     private static final Pattern FILTER = Pattern.compile(".+__[gl]te?");
 
     /** The parameter of a client that accepts stale reads from a member of a cluster. */
@@ -70,7 +73,7 @@ public final class QueryString implements RequestParameters {
     }
 
     private static String decode(String query, int from, int to) {
-        // Each character stands for one byte, so letters that are not encoded count as if percent-encoded.
+        // Each character of the raw query is one byte, so unescaped UTF-8 decodes like percent-encoded UTF-8.
         String spaced = query.substring(from, to).replace('+', ' ');
         ByteBuffer bytes = ByteBuffer.allocate(spaced.length());
         for (int i = 0; i < spaced.length(); i++) {

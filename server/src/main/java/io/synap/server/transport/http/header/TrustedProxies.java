@@ -75,13 +75,14 @@ public final class TrustedProxies {
         Sender sender = new Sender(
                 addresses.isEmpty()
                         ? proxy
-                        : client(List.of(String.join(",", addresses).split(",", -1))),
-                scheme(singleValue(headers, HeaderNames.FORWARDED_PROTO)),
+                        : clientAddress(List.of(String.join(",", addresses).split(",", -1))),
+                normalizeScheme(singleValue(headers, HeaderNames.FORWARDED_PROTO)),
                 singleValue(headers, HeaderNames.FORWARDED_HOST));
         if (forwarded.isEmpty()) {
             return sender;
         }
-        Sender standard = sender(ForwardedHeader.parse(String.join(",", forwarded)));
+        // The standard Forwarded header (RFC 7239) takes precedence; X-Forwarded-* supplies the values that it lacks.
+        Sender standard = senderFromForwardedHeader(ForwardedHeader.parse(String.join(",", forwarded)));
         if (!addresses.isEmpty() && !standard.address.equals(sender.address)) {
             // Most proxies write one of these headers and forward what the client has written into the other.
             throw malformed("Forwarded and X-Forwarded-For name different clients");
@@ -92,16 +93,16 @@ public final class TrustedProxies {
                 standard.host == null ? sender.host : standard.host);
     }
 
-    private Sender sender(List<Map<String, String>> elements) {
+    private Sender senderFromForwardedHeader(List<Map<String, String>> elements) {
         List<String> nodes = new ArrayList<>();
         for (Map<String, String> element : elements) {
             nodes.add(element.getOrDefault("for", ""));
         }
         Map<String, String> clientElement = elements.get(clientIndex(nodes));
-        return new Sender(client(nodes), scheme(clientElement.get("proto")), clientElement.get("host"));
+        return new Sender(clientAddress(nodes), normalizeScheme(clientElement.get("proto")), clientElement.get("host"));
     }
 
-    private String client(List<String> nodes) {
+    private String clientAddress(List<String> nodes) {
         return parseNode(nodes.get(clientIndex(nodes))).getHostAddress();
     }
 
@@ -131,7 +132,7 @@ public final class TrustedProxies {
         return address;
     }
 
-    private static @Nullable String scheme(@Nullable String text) {
+    private static @Nullable String normalizeScheme(@Nullable String text) {
         return switch (text) {
             case null -> null;
             case "http", "ws" -> "http";

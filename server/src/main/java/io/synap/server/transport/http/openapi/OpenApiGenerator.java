@@ -23,13 +23,13 @@ final class OpenApiGenerator {
     /** The tag of routes that repeat others, or have no example. */
     static final String OTHER_PATHS = "Other paths";
 
-    private static final String ABOUT = """
+    private static final String COMPLETE_EDITION_DESCRIPTION = """
         Keys, queues, event streams, pub/sub and logs over HTTP. [/openapi/canonical.json](/openapi/canonical.json) omits the aliases.
 
         - A time is in milliseconds since 1970, unless its description names another form.
         """;
 
-    private static final String ABOUT_ALL = """
+    private static final String COMMON_DESCRIPTION = """
         - A server without accounts needs no login. Otherwise send an API key or a token, or a user and its password.
         - An error has a stable `code`. `retry_is_safe` says whether the same request can be sent again.
         - A list has its items in `data`. For the next page send `metadata.cursor`, which is `null` on the last one.
@@ -38,7 +38,7 @@ final class OpenApiGenerator {
         - A later version can add fields to a response. A client should ignore those that it does not know.\
         """;
 
-    private static final String ABOUT_CANONICAL = """
+    private static final String CANONICAL_EDITION_DESCRIPTION = """
         The canonical API. [/openapi.json](/openapi.json) also has its aliases, and the protocols of other programs.
 
         - Names are in snake case. Times and durations are milliseconds, and their names end with `_ms`.
@@ -47,10 +47,19 @@ final class OpenApiGenerator {
 
     private OpenApiGenerator() {}
 
+    /**
+     * Returns the document as JSON.
+     *
+     * @param edition the complete API with all aliases, or only its canonical (preferred) routes and fields
+     */
     static byte[] document(OpenApiEdition edition, List<HttpRoute> routes, String version) {
         ObjectNode document = JsonNodeFactory.instance.objectNode().put("openapi", "3.1.0");
         ObjectNode info = document.putObject("info").put("title", "Synap").put("version", version);
-        info.put("description", edition == OpenApiEdition.CANONICAL ? ABOUT_CANONICAL + ABOUT_ALL : ABOUT + ABOUT_ALL)
+        info.put(
+                        "description",
+                        edition == OpenApiEdition.CANONICAL
+                                ? CANONICAL_EDITION_DESCRIPTION + COMMON_DESCRIPTION
+                                : COMPLETE_EDITION_DESCRIPTION + COMMON_DESCRIPTION)
                 .putObject("license")
                 .put("name", "Apache-2.0")
                 .put("identifier", "Apache-2.0");
@@ -74,6 +83,7 @@ final class OpenApiGenerator {
                 edition, routes.stream().filter(edition::has).toList());
         Set<String> usedTags = new HashSet<>();
         examplesByRoute(edition, routes, examples).forEach((route, routeExamples) -> {
+            // A route without examples borrows those of the route that it is an alias of.
             List<OpenApiExample> shown = routeExamples.isEmpty()
                     ? examples.stream()
                             .filter(example -> example.hasAlias(route))
@@ -99,16 +109,16 @@ final class OpenApiGenerator {
      */
     private static Map<HttpRoute, List<OpenApiExample>> examplesByRoute(
             OpenApiEdition edition, List<HttpRoute> routes, List<OpenApiExample> examples) {
-        List<HttpRoute> shown = routes.stream().filter(edition::has).toList();
+        List<HttpRoute> editionRoutes = routes.stream().filter(edition::has).toList();
         Map<HttpRoute, List<OpenApiExample>> ordered = new LinkedHashMap<>();
         for (OpenApiExample example : examples) {
             Stream<HttpRoute> owner = edition.has(example.route())
                     ? Stream.of(example.route())
-                    : shown.stream().filter(example::hasAlias);
+                    : editionRoutes.stream().filter(example::hasAlias);
             owner.forEach(route ->
                     ordered.computeIfAbsent(route, _ -> new ArrayList<>()).add(example));
         }
-        shown.forEach(route -> ordered.putIfAbsent(route, List.of()));
+        editionRoutes.forEach(route -> ordered.putIfAbsent(route, List.of()));
         return ordered;
     }
 

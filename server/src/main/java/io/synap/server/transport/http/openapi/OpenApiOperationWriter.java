@@ -35,11 +35,11 @@ import java.util.stream.Collectors;
  * complete one includes all aliases of routes and fields, and the canonical one has only the preferred names.
  */
 final class OpenApiOperationWriter {
-    private static final String PROBLEM = "application/problem+json";
-    private static final String BYTES = "application/octet-stream";
-    private static final String FILTERS = "Each field is a filter, also with an operator: `FIELD__ne`, `__gt`,"
-            + " `__gte`, `__lt`, `__lte`, `__in`, `__like`, `__ilike`, `__startswith`, `__endswith`, `__isnull`,"
-            + " `__isnotnull`. ";
+    private static final String PROBLEM_MEDIA_TYPE = "application/problem+json";
+    private static final String BINARY_MEDIA_TYPE = "application/octet-stream";
+    private static final String FILTERS_DESCRIPTION =
+            "Each field is a filter, also with an operator: `FIELD__ne`, `__gt`, `__gte`, `__lt`, `__lte`, `__in`,"
+                    + " `__like`, `__ilike`, `__startswith`, `__endswith`, `__isnull`, `__isnotnull`. ";
 
     private final HttpRoute route;
     private final CommandSpec command;
@@ -72,7 +72,7 @@ final class OpenApiOperationWriter {
             String unknownParametersNote = route.query().accepts("unknown") ? "It ignores unknown parameters. " : "";
             operation.put(
                     "description",
-                    (hasFilters() ? FILTERS : unknownParametersNote) + "Permission: `" + permission + "`.");
+                    (hasFilters() ? FILTERS_DESCRIPTION : unknownParametersNote) + "Permission: `" + permission + "`.");
         }
         // An empty security array means that no login is needed. server.call is excluded, because it executes other
         // commands, which may need one.
@@ -89,7 +89,7 @@ final class OpenApiOperationWriter {
         return schemas.edition() == OpenApiEdition.CANONICAL;
     }
 
-    private FieldSchema response() {
+    private FieldSchema responseSchema() {
         return route.canonical().describeResponse(route.response(), isCanonical());
     }
 
@@ -127,6 +127,7 @@ final class OpenApiOperationWriter {
         }
         if ((isGet && command.needsData() && !route.isMutating() && !route.isPublic())
                 || command.has(CommandTrait.SIGN_IN)) {
+            // Authenticated reads and logins can opt in to a follower's possibly stale data.
             addSharedParameters("query", OpenApiSharedFields.STALE);
         }
     }
@@ -135,19 +136,19 @@ final class OpenApiOperationWriter {
         return operation.withArrayProperty("parameters");
     }
 
-    private void addSharedParameters(String in, Field... shared) {
+    private void addSharedParameters(String location, Field... shared) {
         for (Field field : shared) {
-            components.withObjectProperty("parameters").set(field.name(), parameter(field.optional(), in));
+            components.withObjectProperty("parameters").set(field.name(), parameter(field.optional(), location));
             parameters().addObject().put("$ref", "#/components/parameters/" + field.name());
         }
     }
 
-    private ObjectNode parameter(Field field, String in) {
+    private ObjectNode parameter(Field field, String location) {
         // Path and query values are text, so a field of type "any" needs a concrete type.
-        JsonType forAny = isCanonical() && field.name().endsWith("_ms") ? JsonType.INTEGER : JsonType.STRING;
-        ObjectNode schema =
-                schemas.field(field.type().kind().equals("any") ? field.as(forAny) : field, /* inRequest= */ true);
-        ObjectNode parameter = operation.objectNode().put("name", field.name()).put("in", in);
+        JsonType fallbackType = isCanonical() && field.name().endsWith("_ms") ? JsonType.INTEGER : JsonType.STRING;
+        ObjectNode schema = schemas.field(
+                field.type().kind().equals("any") ? field.as(fallbackType) : field, /* inRequest= */ true);
+        ObjectNode parameter = operation.objectNode().put("name", field.name()).put("in", location);
         parameter.put("required", field.required());
         parameter.set("description", schema.remove("description"));
         parameter.set("schema", schema);
@@ -169,6 +170,7 @@ final class OpenApiOperationWriter {
         boolean required = route.body() != CommandRoute.Body.JSON;
         if (!route.body().isOpaque()) {
             ObjectNode schema = schemas.body(route.request(), /* inRequest= */ true);
+            // A route without request fields documents no body.
             if (route.request().isEmpty() && !schema.has("$ref")) {
                 return;
             }
@@ -182,7 +184,10 @@ final class OpenApiOperationWriter {
                 .filter(example -> example.status() < 400 && isInEdition(example.request()))
                 .forEach(example -> addExample(content, example.request().media(), example.request(), example));
         if (route.body() != CommandRoute.Body.JSON) {
-            content.putObject(BYTES).putObject("schema").put("type", "string").put("format", "binary");
+            content.putObject(BINARY_MEDIA_TYPE)
+                    .putObject("schema")
+                    .put("type", "string")
+                    .put("format", "binary");
         }
         if (isCanonical()) {
             // Generators need a schema for each media type.
@@ -215,7 +220,8 @@ final class OpenApiOperationWriter {
         JsonNode translated = BoundedJsonParser.read(
                 route.canonical().response(ByteBuffer.wrap(compact), null).getBytes());
         return new Content(
-                result.media(), schemas.edition().prune(translated, response()).toString());
+                result.media(),
+                schemas.edition().prune(translated, responseSchema()).toString());
     }
 
     /** Adds a numbered example. A request and its response get the same name. */
@@ -249,11 +255,11 @@ final class OpenApiOperationWriter {
                     .filter(example -> example.status() == status)
                     .toList();
             String name = Integer.toString(status);
-            ObjectNode response = isResult ? result(status) : error(name);
+            ObjectNode response = isResult ? resultResponse(status) : errorResponse(name);
             for (OpenApiExample example : statusExamples) {
                 String media = isResult || route.dialect() != ApiDialect.REST
                         ? example.response().media()
-                        : PROBLEM;
+                        : PROBLEM_MEDIA_TYPE;
                 if (!media.isEmpty()) {
                     Content body = isResult ? adaptToEdition(example.response()) : example.response();
                     addExample(response.withObjectProperty("content"), media, body, example);
@@ -261,10 +267,10 @@ final class OpenApiOperationWriter {
             }
             responses.set(name, isResult || !statusExamples.isEmpty() ? response : sharedResponse(name, response));
         }
-        responses.set("default", sharedResponse("default", error("default")));
+        responses.set("default", sharedResponse("default", errorResponse("default")));
     }
 
-    private ObjectNode result(int status) {
+    private ObjectNode resultResponse(int status) {
         ObjectNode response = operation.objectNode();
         response.put("description", HttpResponseStatus.valueOf(status).reasonPhrase() + ".");
         if (status == 204 || status == 304) {
@@ -278,7 +284,7 @@ final class OpenApiOperationWriter {
         for (String media : route.media()) {
             ObjectNode content = response.withObjectProperty("content").putObject(media);
             if (media.endsWith("json")) {
-                content.set("schema", schemas.body(response(), /* inRequest= */ false));
+                content.set("schema", schemas.body(responseSchema(), /* inRequest= */ false));
             } else if (media.startsWith("text/")) {
                 content.putObject("schema").put("type", "string");
             }
@@ -286,13 +292,13 @@ final class OpenApiOperationWriter {
         return response;
     }
 
-    private ObjectNode error(String status) {
+    private ObjectNode errorResponse(String status) {
         ObjectNode response = operation.objectNode();
 
         ObjectNode content =
                 response.put("description", OpenApiSharedFields.meaning(status)).putObject("content");
         if (route.dialect() == ApiDialect.REST) {
-            content.putObject(PROBLEM)
+            content.putObject(PROBLEM_MEDIA_TYPE)
                     .set("schema", schemas.body(OpenApiSharedFields.PROBLEM_DETAILS, /* inRequest= */ false));
         } else {
             content.putObject(OpenApiExample.JSON)
@@ -305,11 +311,16 @@ final class OpenApiOperationWriter {
         return response;
     }
 
+    /**
+     * Returns whether the route implements a third-party log protocol. Such routes are recognized by producing both
+     * JSON and plain text.
+     */
     private boolean isLogShipperRoute() {
         return command.family() == CommandFamily.LOGS
                 && route.media().containsAll(List.of(OpenApiExample.JSON, "text/plain"));
     }
 
+    /** Stores an error response in the document's components, and returns a {@code $ref} to it. */
     private JsonNode sharedResponse(String status, ObjectNode error) {
         String form = route.dialect() == ApiDialect.REST ? "Problem" : "ShortError";
         String name = (isLogShipperRoute() ? "ShipperError" : form) + "_" + status;

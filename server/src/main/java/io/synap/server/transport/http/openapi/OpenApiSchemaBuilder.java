@@ -33,6 +33,11 @@ final class OpenApiSchemaBuilder {
         return namedSchemas;
     }
 
+    /**
+     * Returns the schema of a body, which is either a single value or an object.
+     *
+     * @param inRequest true for a request, whose schema includes value limits and is inlined instead of referenced
+     */
     ObjectNode body(FieldSchema fields, boolean inRequest) {
         Field value = fields.value();
         if (value != null) {
@@ -47,18 +52,18 @@ final class OpenApiSchemaBuilder {
 
     private ObjectNode schema(JsonType type, boolean inRequest) {
         return switch (type) {
-            case JsonType.Scalar _ -> ofKind(type);
-            case JsonType.Range range -> inRequest ? bounded(range) : ofKind(type);
+            case JsonType.Scalar _ -> baseSchema(type);
+            case JsonType.Range range -> inRequest ? rangeSchema(range) : baseSchema(type);
             case JsonType.Choice choice -> choice(choice);
-            case JsonType.ArrayOf array -> ofKind(type).set("items", schema(array.items(), inRequest));
-            case JsonType.MapOf map -> ofKind(type).set("additionalProperties", schema(map.values(), inRequest));
+            case JsonType.ArrayOf array -> baseSchema(type).set("items", schema(array.items(), inRequest));
+            case JsonType.MapOf map -> baseSchema(type).set("additionalProperties", schema(map.values(), inRequest));
             case JsonType.AnyOf any -> anyOf(any.alternatives(), inRequest);
             case FieldSchema fields ->
                 fields.typeName().isEmpty() ? object(fields, inRequest) : namedType(fields, inRequest);
         };
     }
 
-    private ObjectNode ofKind(JsonType type) {
+    private ObjectNode baseSchema(JsonType type) {
         ObjectNode schema = namedSchemas.objectNode();
         // Without a format, generated clients use 32-bit integers, which cannot hold a timestamp in milliseconds.
         return switch (type.kind()) {
@@ -69,14 +74,14 @@ final class OpenApiSchemaBuilder {
         };
     }
 
-    private ObjectNode bounded(JsonType.Range range) {
+    private ObjectNode rangeSchema(JsonType.Range range) {
         boolean isLength = range.kind().equals("string");
-        ObjectNode schema = ofKind(range).put(isLength ? "minLength" : "minimum", range.min());
+        ObjectNode schema = baseSchema(range).put(isLength ? "minLength" : "minimum", range.min());
         return range.max() == Long.MAX_VALUE ? schema : schema.put(isLength ? "maxLength" : "maximum", range.max());
     }
 
     private ObjectNode choice(JsonType.Choice choice) {
-        ObjectNode schema = ofKind(choice);
+        ObjectNode schema = baseSchema(choice);
         choice.values().forEach(schema.putArray("enum")::add);
         if (!choice.equals(JsonType.ERROR_CODE)) {
             return schema;
@@ -88,6 +93,7 @@ final class OpenApiSchemaBuilder {
     private ObjectNode anyOf(List<JsonType> alternatives, boolean inRequest) {
         JsonType first = alternatives.getFirst();
         boolean isScalar = first instanceof JsonType.Scalar || first instanceof JsonType.Range;
+        // A nullable scalar is written as a type array, such as ["string", "null"].
         if (isScalar && alternatives.equals(List.of(first, JsonType.NULL))) {
             return schema(first, inRequest)
                     .set("type", namedSchemas.arrayNode().add(first.kind()).add("null"));
@@ -97,7 +103,7 @@ final class OpenApiSchemaBuilder {
                         alternative instanceof JsonType.ArrayOf || alternative instanceof JsonType.MapOf);
         if (edition == OpenApiEdition.CANONICAL && hasCollection) {
             // For a union with a collection, OpenAPI Generator writes Java that does not compile.
-            return ofKind(JsonType.ANY);
+            return baseSchema(JsonType.ANY);
         }
         ArrayNode all = namedSchemas.arrayNode();
         alternatives.forEach(alternative -> all.add(schema(alternative, inRequest)));
@@ -105,7 +111,7 @@ final class OpenApiSchemaBuilder {
     }
 
     private ObjectNode object(FieldSchema fields, boolean inRequest) {
-        ObjectNode schema = ofKind(fields);
+        ObjectNode schema = baseSchema(fields);
         ObjectNode properties = schema.putObject("properties");
         for (Field field : edition.fields(fields)) {
             properties.set(field.name(), field(field, inRequest));

@@ -27,7 +27,10 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     private static final int NESTING_DEPTH_MAX = 8;
 
     public final ByteBufAllocator allocator;
+
+    /** Decides whether a command fails when its reply exceeds the limit. */
     public final ReplySizeLimit sizeLimit;
+
     private List<ReplyPart> parts = new ArrayList<>();
     private @Nullable ByteBuf segment;
     private long segmentStart;
@@ -50,6 +53,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
      */
     private long memoryMax = Long.MAX_VALUE;
 
+    /** The number of finished parts at the mark. */
     private int markPartCount;
 
     /** The write address at the mark; 0 if no segment was open. */
@@ -145,10 +149,10 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
             sizeLimit.onExceeded();
         }
         // The extra bytes let a value of the full segment size fit together with its RESP header and CR LF.
-        open(MallocBuffer.allocate(allocator, Math.max(needed, bytes + 2 * HEADER_BYTES_MAX), memoryBytes));
+        openSegment(MallocBuffer.allocate(allocator, Math.max(needed, bytes + 2 * HEADER_BYTES_MAX), memoryBytes));
     }
 
-    private void open(ByteBuf buffer) {
+    private void openSegment(ByteBuf buffer) {
         segment = buffer;
         segmentStart = DirectBufferAddresses.of(buffer);
         writeAddress = segmentStart;
@@ -159,11 +163,11 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         ByteBuf full = segment;
         if (full != null) {
             full.writerIndex((int) (writeAddress - segmentStart));
-            add(new ReplyPart.Text(full));
+            addFinishedPart(new ReplyPart.Text(full));
         }
     }
 
-    private void add(ReplyPart part) {
+    private void addFinishedPart(ReplyPart part) {
         parts.add(part);
         partBytes += part.bytes();
         memoryBytes += part.memory();
@@ -173,13 +177,13 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     /** Appends a part that is written when the socket can take it. */
     public void append(ReplyPart part) {
         closeSegment();
-        add(part);
+        addFinishedPart(part);
     }
 
     /** Moves the content of another reply to the end of this one. */
     public void append(ReplyBuffer other) {
         closeSegment();
-        other.take().forEach(this::add);
+        other.take().forEach(this::addFinishedPart);
     }
 
     /** Remembers this position for {@link #rewind}. */
@@ -224,20 +228,21 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
 
     /** Copies the bytes written since the mark to a native address. */
     public void copySinceMark(long target) {
-        long to = target;
+        long targetAddress = target;
         long skipped = bytesBeforeMark();
         for (int i = markPartCount; i < parts.size(); i++) {
             ReplyPart part = parts.get(i);
             switch (part) {
                 case ReplyPart.Text text ->
-                    RawMemory.copy(DirectBufferAddresses.of(text.buffer()) + skipped, to, text.bytes() - skipped);
-                case ReplyPart.LargeRange range -> range.value().copy(range.from(), range.length(), to);
+                    RawMemory.copy(
+                            DirectBufferAddresses.of(text.buffer()) + skipped, targetAddress, text.bytes() - skipped);
+                case ReplyPart.LargeRange range -> range.value().copy(range.from(), range.length(), targetAddress);
                 case ReplyPart.Streamed _ -> throw new IllegalStateException("a streamed reply cannot be copied");
             }
-            to += part.bytes() - skipped;
+            targetAddress += part.bytes() - skipped;
             skipped = 0;
         }
-        RawMemory.copy(segmentStart + skipped, to, writeAddress - segmentStart - skipped);
+        RawMemory.copy(segmentStart + skipped, targetAddress, writeAddress - segmentStart - skipped);
     }
 
     /** Drops everything since {@link #mark}. */
@@ -253,11 +258,12 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
             memoryBytes -= part.memory();
             part.release();
         }
+        // If the mark lies inside this part, reopen it as the current segment.
         ReplyPart first = parts.remove(markPartCount);
         partBytes -= first.bytes();
         memoryBytes -= first.memory();
         if (markAddress != 0 && first instanceof ReplyPart.Text text) {
-            open(text.buffer());
+            openSegment(text.buffer());
             writeAddress = markAddress;
         } else {
             first.release();
@@ -322,7 +328,10 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         segmentEnd = 0;
     }
 
-    /** Starts a later slice of a read. Writes of other commands since its start do not lift the size limit. */
+    /**
+     * Starts a later time slice of a read. The size limit is lifted for a command that has written, so this call keeps
+     * other commands' writes from counting as this command's.
+     */
     public void beginSlice() {
         sizeLimit.beginCommand();
     }

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * batches do not overlap.
  */
 public final class RespReplyEncoder extends ReplyBuffer {
+    private static final int CRLF_BYTES = 2;
+
     /** The length of a constant reply that is packed into a long. */
     private static final int PACKED_REPLY_BYTES = 5;
 
@@ -158,7 +160,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
         header(resp3 ? '>' : '*', elements);
     }
 
-    /** Appends encoded messages; {@link #rewind} keeps them. */
+    /** Appends encoded push messages, and moves the mark behind them so that {@link #rewind} keeps them. */
     public void push(long address, int length) {
         writeRaw(address, length);
         mark();
@@ -248,6 +250,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
             bulk(bytes);
             return;
         }
+        // The length includes the four-byte format prefix "txt:".
         header('=', bytes.length + 4L);
         writeRaw("txt:".getBytes(StandardCharsets.US_ASCII));
         writeRaw(bytes);
@@ -265,13 +268,13 @@ public final class RespReplyEncoder extends ReplyBuffer {
 
     /** Reserves memory for any value that is not large, so that {@link #smallValue} cannot fail. */
     public void reserveSmallValue() {
-        reserve(SEGMENT_BYTES + HEADER_BYTES_MAX + 2);
+        reserve(SEGMENT_BYTES + HEADER_BYTES_MAX + CRLF_BYTES);
     }
 
     /** Writes the value of an entry that is not large. Its shard must be locked. */
     public void smallValue(long entryAddress) {
         int length = KeyValueEntry.valueLength(entryAddress);
-        long target = reserve(length + HEADER_BYTES_MAX + 2);
+        long target = reserve(length + HEADER_BYTES_MAX + CRLF_BYTES);
         RawMemory.putByte(target, (byte) '$');
         target = RespText.putCrLf(RespText.putLong(target + 1, length));
         KeyValueEntry.copyValue(entryAddress, 0, length, target);
@@ -336,6 +339,6 @@ public final class RespReplyEncoder extends ReplyBuffer {
     }
 
     private void crLf() {
-        writeAddress = RespText.putCrLf(reserve(2));
+        writeAddress = RespText.putCrLf(reserve(CRLF_BYTES));
     }
 }

@@ -32,11 +32,11 @@ record AclPermissions(
         List<String> channels,
         List<PermissionGrant> otherGrants,
         boolean deniesDangerous) {
-    static final String ALL = "*";
+    static final String WILDCARD = "*";
     /** The category {@code @write}. */
     static final Set<Permission> WRITE = EnumSet.of(Permission.WRITE, Permission.CONFIGURE);
 
-    /** The permissions of the category {@code @all}. */
+    /** The permissions of the category {@code @all}. INSPECT is omitted, because READ implies it. */
     static final Set<Permission> EVERYTHING = EnumSet.complementOf(EnumSet.of(Permission.INSPECT));
 
     /** The permissions of {@code @read} and {@code @write} together. */
@@ -47,8 +47,8 @@ record AclPermissions(
 
     static final AclPermissions FULL = new AclPermissions(
             EVERYTHING,
-            List.of(new KeyPattern(ALL, READ_WRITE)),
-            List.of(ALL),
+            List.of(new KeyPattern(WILDCARD, READ_WRITE)),
+            List.of(WILDCARD),
             List.of(),
             /* deniesDangerous= */ false);
 
@@ -79,46 +79,51 @@ record AclPermissions(
      * @param keyRules the key rules as they were last set; see {@link User#keyRules}
      */
     static AclPermissions of(List<PermissionGrant> grants, List<String> keyRules) {
-        AclPermissions allowed = fromGrants(
+        AclPermissions converted = fromGrants(
                 grants.stream()
                         .filter(grant -> !grant.permissions().isEmpty())
                         .map(grant -> new PermissionGrant(grant.resource(), grant.permissions()))
                         .toList(),
                 Set.copyOf(keyRules));
+        // deniesDangerous stands for the rule -@dangerous, which also removes @admin.
         return grants.stream().anyMatch(PermissionGrant::deniesDangerous)
                 ? new AclPermissions(
-                        allowed.allowed(READ_WRITE),
-                        allowed.keys,
-                        allowed.channels,
-                        allowed.otherGrants,
+                        converted.allowed(READ_WRITE),
+                        converted.keys,
+                        converted.channels,
+                        converted.otherGrants,
                         /* deniesDangerous= */ true)
-                : allowed;
+                : converted;
     }
 
+    /**
+     * Extracts the key patterns, then the channel patterns, then {@code @admin}. The grants that remain have no Redis
+     * rule.
+     */
     private static AclPermissions fromGrants(List<PermissionGrant> grants, Set<String> keyRules) {
-        if (grants.stream().anyMatch(grant -> grantsAdmin(grant, ALL))) {
+        if (grants.stream().anyMatch(grant -> grantsAdmin(grant, WILDCARD))) {
             return FULL;
         }
-        Set<PermissionGrant> remaining = new LinkedHashSet<>(grants);
+        Set<PermissionGrant> unconvertedGrants = new LinkedHashSet<>(grants);
         List<KeyPattern> keys = new ArrayList<>();
         Set<Permission> commands = EnumSet.noneOf(Permission.class);
         for (PermissionGrant grant : grants) {
             String pattern = grant.resource().substring(grant.resource().indexOf(':') + 1);
             List<PermissionGrant> keyGrants = keyGrantsFor(pattern, grant.permissions());
             // A grant is a key pattern only if keys, queues and rooms all have the same grant.
-            if (isKeyAccessMode(grant.permissions()) && remaining.containsAll(keyGrants)) {
-                keyGrants.forEach(remaining::remove);
+            if (isKeyAccessMode(grant.permissions()) && unconvertedGrants.containsAll(keyGrants)) {
+                keyGrants.forEach(unconvertedGrants::remove);
                 keys.add(new KeyPattern(pattern, grant.permissions()));
                 commands.addAll(grant.permissions());
             }
         }
         List<String> channels = new ArrayList<>();
-        for (PermissionGrant grant : List.copyOf(remaining)) {
+        for (PermissionGrant grant : List.copyOf(unconvertedGrants)) {
             // Redis channel patterns have no access modes, so the grant's actions must equal the command categories.
             boolean isExpressible = isKeyAccessMode(grant.permissions())
                     && (commands.isEmpty() || grant.permissions().equals(commands));
             if (isExpressible && grant.resource().startsWith(PermissionDomain.PUBSUB.text() + ":")) {
-                remaining.remove(grant);
+                unconvertedGrants.remove(grant);
                 channels.add(grant.resource()
                         .substring(PermissionDomain.PUBSUB.text().length() + 1));
                 commands.addAll(grant.permissions());
@@ -131,10 +136,11 @@ record AclPermissions(
                 keyPattern -> keyPattern.modes().equals(dataPermissions) && !keyRules.contains(keyPattern.toString())
                         ? new KeyPattern(keyPattern.pattern(), READ_WRITE)
                         : keyPattern);
-        if (remaining.removeIf(grant -> grantsAdmin(grant, "admin") || grantsAdmin(grant, "admin:*"))) {
+        if (unconvertedGrants.removeIf(grant -> grantsAdmin(grant, "admin") || grantsAdmin(grant, "admin:*"))) {
             commands.add(Permission.ADMIN);
         }
-        return new AclPermissions(commands, keys, channels, List.copyOf(remaining), /* deniesDangerous= */ false);
+        return new AclPermissions(
+                commands, keys, channels, List.copyOf(unconvertedGrants), /* deniesDangerous= */ false);
     }
 
     /**
@@ -145,6 +151,7 @@ record AclPermissions(
         return grant.resource().equals(resource) && grant.permissions().contains(Permission.ADMIN);
     }
 
+    /** Returns whether the permissions are exactly those of {@code %R~}, {@code %W~} or {@code ~}. */
     private static boolean isKeyAccessMode(Set<Permission> permissions) {
         return permissions.equals(Set.of(Permission.READ))
                 || permissions.equals(WRITE)
@@ -159,8 +166,10 @@ record AclPermissions(
 
     /** Converts the Redis model back to grants. */
     List<PermissionGrant> grants() {
-        if (commands.equals(EVERYTHING) && keys.contains(new KeyPattern(ALL, READ_WRITE)) && channels.contains(ALL)) {
-            return List.of(new PermissionGrant(ALL, EVERYTHING));
+        if (commands.equals(EVERYTHING)
+                && keys.contains(new KeyPattern(WILDCARD, READ_WRITE))
+                && channels.contains(WILDCARD)) {
+            return List.of(new PermissionGrant(WILDCARD, EVERYTHING));
         }
         List<PermissionGrant> grants = new ArrayList<>(otherGrants);
         for (KeyPattern keyPattern : keys) {
@@ -178,7 +187,7 @@ record AclPermissions(
             grants.add(new PermissionGrant(PermissionDomain.ADMIN.text(), EVERYTHING));
         }
         if (deniesDangerous) {
-            grants.add(new PermissionGrant(ALL, Set.of(), /* deniesDangerous= */ true));
+            grants.add(new PermissionGrant(WILDCARD, Set.of(), /* deniesDangerous= */ true));
         }
         return grants;
     }
@@ -205,9 +214,9 @@ record AclPermissions(
     }
 
     /**
-     * Returns whether the grants suggest that the original rules allowed more commands: they contain
-     * {@code -@dangerous}, or channels with more permissions than the keys have. Administrators are not considered,
-     * because they can grant themselves anything.
+     * Returns whether the user may once have had both {@code @read} and {@code @write}, with keys restricted by
+     * {@code %R} or {@code %W}. The signs are {@code -@dangerous}, or channels with more permissions than the keys
+     * have. Administrators are not considered, because they can grant themselves anything.
      */
     boolean mayHaveHadMoreCommands() {
         return deniesDangerous

@@ -48,7 +48,7 @@ final class AclRuleParser {
     /** Whether a command category was added. It has no effect without key or channel patterns. */
     private boolean addsCategory;
 
-    private final AclPermissions current;
+    private final AclPermissions originalPermissions;
 
     /**
      * The user's existing key patterns whose original mode ({@code ~}, {@code %R~} or {@code %W~}) is unknown; see
@@ -59,6 +59,7 @@ final class AclRuleParser {
     /** Whether the rules or the stored permissions suggest that this user has {@code %R} or {@code %W} patterns. */
     private boolean usesModes;
 
+    /** The allowed command categories, as permissions. */
     private Set<Permission> commands = EnumSet.noneOf(Permission.class);
     /** The key rules by pattern. */
     private final Map<String, KeyPattern> keys = new LinkedHashMap<>();
@@ -70,16 +71,16 @@ final class AclRuleParser {
 
     /** Starts from the user's current grants and {@link User#keyRules}. */
     AclRuleParser(List<PermissionGrant> grants, List<String> keyRules) {
-        current = AclPermissions.of(grants, keyRules);
-        if (!current.commands().isEmpty()) {
-            commands = EnumSet.copyOf(current.commands());
+        originalPermissions = AclPermissions.of(grants, keyRules);
+        if (!originalPermissions.commands().isEmpty()) {
+            commands = EnumSet.copyOf(originalPermissions.commands());
         }
-        current.keys().forEach(this::merge);
-        channels.addAll(current.channels());
-        otherGrants.addAll(current.otherGrants());
-        deniesDangerous = current.deniesDangerous();
-        ambiguousPatterns = new LinkedHashSet<>(current.ambiguousKeys(Set.copyOf(keyRules)));
-        usesModes = current.mayHaveHadMoreCommands();
+        originalPermissions.keys().forEach(this::mergeKeyPattern);
+        channels.addAll(originalPermissions.channels());
+        otherGrants.addAll(originalPermissions.otherGrants());
+        deniesDangerous = originalPermissions.deniesDangerous();
+        ambiguousPatterns = new LinkedHashSet<>(originalPermissions.ambiguousKeys(Set.copyOf(keyRules)));
+        usesModes = originalPermissions.mayHaveHadMoreCommands();
     }
 
     /**
@@ -97,7 +98,7 @@ final class AclRuleParser {
                 resetsPassword = true;
             }
             case "allkeys" -> addKeys("~*");
-            case "allchannels" -> addChannel(AclPermissions.ALL);
+            case "allchannels" -> addChannel(AclPermissions.WILDCARD);
             case "resetkeys" -> {
                 removeOtherGrants(AclPermissions.KEY_DOMAINS);
                 keys.clear();
@@ -107,8 +108,8 @@ final class AclRuleParser {
                 removeOtherGrants(List.of(PermissionDomain.PUBSUB));
                 channels.clear();
             }
-            case "allcommands" -> addCommands("+@all");
-            case "nocommands" -> addCommands("-@all");
+            case "allcommands" -> applyCategoryRule("+@all");
+            case "nocommands" -> applyCategoryRule("-@all");
             case PermissionGrant.DENY_DANGEROUS -> {
                 changesPermissions = true;
                 deniesDangerous = true;
@@ -182,7 +183,7 @@ final class AclRuleParser {
             }
             case '~', '%' -> addKeys(rule);
             case '&' -> addChannel(rule.substring(1));
-            case '+', '-' -> addCommands(rule);
+            case '+', '-' -> applyCategoryRule(rule);
             default -> throw invalidRule(rule, SUPPORTED);
         }
     }
@@ -213,13 +214,13 @@ final class AclRuleParser {
         // The pattern's earlier mode is unknown, so only the access that it effectively had is carried over.
         if (ambiguousPatterns.remove(pattern)) {
             keys.remove(pattern);
-            modes.addAll(current.allowed(AclPermissions.READ_WRITE));
+            modes.addAll(originalPermissions.allowed(AclPermissions.READ_WRITE));
         }
-        merge(new KeyPattern(pattern, modes));
+        mergeKeyPattern(new KeyPattern(pattern, modes));
     }
 
     /** As in Redis, the modes of a repeated pattern add up. */
-    private void merge(KeyPattern added) {
+    private void mergeKeyPattern(KeyPattern added) {
         KeyPattern earlier = keys.remove(added.pattern());
         boolean widens = earlier != null && !earlier.equals(added);
         keys.put(added.pattern(), widens ? new KeyPattern(added.pattern(), AclPermissions.READ_WRITE) : added);
@@ -232,7 +233,7 @@ final class AclRuleParser {
         channels.add(pattern);
     }
 
-    private void addCommands(String rule) {
+    private void applyCategoryRule(String rule) {
         Set<Permission> category = switch (rule.substring(1).toLowerCase(Locale.ROOT)) {
             case "@all" -> AclPermissions.EVERYTHING;
             case "@read" -> EnumSet.of(Permission.READ);
@@ -299,16 +300,16 @@ final class AclRuleParser {
         // Adding a category could silently widen a pattern that was meant to be read-only or write-only.
         if (usesModes
                 && !ambiguousPatterns.isEmpty()
-                && !current.commands().containsAll(permissions.allowed(AclPermissions.READ_WRITE))) {
+                && !originalPermissions.commands().containsAll(permissions.allowed(AclPermissions.READ_WRITE))) {
             throw RespCommandContext.error("the added category would apply to ~"
                     + ambiguousPatterns.iterator().next()
                     + ", which may have been given with %R or %W; repeat its rule, or begin with resetkeys");
         }
-        boolean needsNames = addsCategory && !commands.isEmpty() && !commands.contains(Permission.ADMIN);
-        if (needsNames
+        boolean needsPatterns = addsCategory && !commands.isEmpty() && !commands.contains(Permission.ADMIN);
+        if (needsPatterns
                 && keys.isEmpty()
                 && channels.isEmpty()
-                && current.otherGrants().isEmpty()) {
+                && originalPermissions.otherGrants().isEmpty()) {
             throw RespCommandContext.error(
                     "+@read and +@write need keys or channels in the same ACL SETUSER: ~pattern or &pattern");
         }
@@ -319,6 +320,7 @@ final class AclRuleParser {
                 commands, List.copyOf(keys.values()), List.copyOf(channels), otherGrants, deniesDangerous);
     }
 
+    /** Returns the key rules to store. Patterns whose mode is still unknown are omitted. */
     private List<String> keyRules() {
         return keys.values().stream()
                 .filter(keyPattern -> !ambiguousPatterns.contains(keyPattern.pattern()))

@@ -32,7 +32,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** ACL: users in Redis' format, see {@link AclRuleParser}. Confined to one event loop. */
+/**
+ * Implements the ACL command, which shows and changes the server's users with Redis ACL rules. Confined to one event
+ * loop.
+ */
 final class RespAclCommands {
     private static final String DEFAULT_USER = "default";
     private static final List<String> CATEGORIES = List.of("all", "read", "write", "admin", "dangerous");
@@ -48,6 +51,7 @@ final class RespAclCommands {
         this.accounts = accounts;
     }
 
+    /** Registers the subcommands with their Redis arity; a negative arity is a minimum. */
     void register(RespCommandTable table) {
         SubcommandDispatcher acl = new SubcommandDispatcher("ACL");
         acl.add("WHOAMI", 2, "Return the name of this connection's user.", RespAclCommands::whoAmI);
@@ -185,15 +189,15 @@ final class RespAclCommands {
         String name = call.utf8(2);
         User user = accounts.directory().user(name);
         if (user != null) {
-            describe(call.reply(), user.enabled(), !user.password().isEmpty(), permissionsOf(user), user.roles());
+            writeUser(call.reply(), user.enabled(), !user.password().isEmpty(), permissionsOf(user), user.roles());
         } else if (isAuthDisabled() && name.equals(DEFAULT_USER)) {
-            describe(call.reply(), /* enabled= */ true, /* hasPassword= */ false, AclPermissions.FULL, List.of());
+            writeUser(call.reply(), /* enabled= */ true, /* hasPassword= */ false, AclPermissions.FULL, List.of());
         } else {
             call.reply().nullArray();
         }
     }
 
-    private void describe(
+    private void writeUser(
             RespReplyEncoder reply,
             boolean enabled,
             boolean hasPassword,
@@ -209,19 +213,19 @@ final class RespAclCommands {
         flags.forEach(reply::simple);
         reply.bulk("passwords");
         // Redis shows hashes here; clients only count them.
-        strings(reply, hasPassword ? List.of("(hidden)") : List.of());
+        writeStringArray(reply, hasPassword ? List.of("(hidden)") : List.of());
         reply.field("commands", permissions.commandRules());
         reply.field("keys", permissions.keyRules());
         reply.field("channels", permissions.channelRules());
         reply.bulk("selectors");
         reply.array(0);
         reply.bulk("roles");
-        strings(reply, roles);
+        writeStringArray(reply, roles);
         reply.bulk("grants");
-        strings(reply, permissions.otherRules());
+        writeStringArray(reply, permissions.otherRules());
     }
 
-    private static void strings(RespReplyEncoder reply, List<String> strings) {
+    private static void writeStringArray(RespReplyEncoder reply, List<String> strings) {
         reply.array(strings.size());
         strings.forEach(reply::bulk);
     }
@@ -232,6 +236,8 @@ final class RespAclCommands {
         for (int i = 3; i < call.count(); i++) {
             ruleTexts.add(call.utf8(i));
         }
+        // Parse once to validate the rules and get the passwords. They are parsed again below, against the user's state
+        // at the time of the write.
         AclRuleParser rules = parse(ruleTexts, accounts.directory().user(name));
         AccountWriter accountWriter = accounts.writer();
         Author author = author(call);
@@ -282,12 +288,12 @@ final class RespAclCommands {
 
     /** Replies when an account change has completed. The connection executes nothing else in the meantime. */
     private static <T> void replyOnCompletion(
-            RespCommandContext call, CompletionStage<T> change, BiConsumer<RespReplyEncoder, T> replyOnCompletion) {
+            RespCommandContext call, CompletionStage<T> change, BiConsumer<RespReplyEncoder, T> replyWriter) {
         SuspendedCommand suspension = call.connection().suspend();
         call.connection().blockReasons().add(RespBlockReasons.CHANGING_ACCOUNTS);
         change.whenComplete((result, failure) -> suspension.completeFromAnyThread(reply -> {
             if (failure == null) {
-                replyOnCompletion.accept(reply, result);
+                replyWriter.accept(reply, result);
             } else {
                 Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
                 reply.error(

@@ -86,6 +86,7 @@ final class RespAuthCommands {
         // attempt.
         Authenticator provisional = isFollower ? authenticator.deferringAudit(_ -> {}) : authenticator;
         CompletableFuture<ClientIdentity> firstAttempt = provisional.verifyAuth(user, password, address);
+        // Reply at once if the result is known and needs no second attempt.
         if (firstAttempt.isDone() && !(firstAttempt.isCompletedExceptionally() && isFollower)) {
             try {
                 completeLogin(connection, firstAttempt.join(), user, password);
@@ -123,6 +124,7 @@ final class RespAuthCommands {
             RespConnection connection, ClientIdentity identity, String user, String password) {
         connection.loop().changeIdentity(connection, identity);
         if (connection.loop().node().leadership() != null) {
+            // A cluster node keeps the credentials, to replay them when it forwards the connection to the leader.
             connection.client().login(user, password);
         }
     }
@@ -170,9 +172,13 @@ final class RespAuthCommands {
         HelloOptions options = new HelloOptions(
                 client, version == 3, name, call.connection().loop().node().role());
         if (credentialsIndex > 0) {
-            login(call, credential(call, credentialsIndex), credential(call, credentialsIndex + 1), options::write);
+            login(
+                    call,
+                    credential(call, credentialsIndex),
+                    credential(call, credentialsIndex + 1),
+                    options::applyAndReply);
         } else if (client.identity().isValid()) {
-            options.write(call.reply());
+            options.applyAndReply(call.reply());
         } else {
             throw new SynapException(ErrorCode.UNAUTHENTICATED, HELLO_FIRST);
         }
@@ -181,7 +187,7 @@ final class RespAuthCommands {
     /** The options of HELLO, applied once the client is authenticated. */
     private record HelloOptions(
             RespClientState client, boolean resp3, @Nullable String name, ReplicationRole role) {
-        void write(RespReplyEncoder reply) {
+        void applyAndReply(RespReplyEncoder reply) {
             if (name != null) {
                 client.name(name);
             }

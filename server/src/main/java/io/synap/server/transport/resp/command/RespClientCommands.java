@@ -33,6 +33,7 @@ final class RespClientCommands {
         this.accounts = accounts;
     }
 
+    /** Registers the subcommands with their Redis arity; a negative arity is a minimum. */
     void register(RespCommandTable table) {
         SubcommandDispatcher client = new SubcommandDispatcher("CLIENT");
         client.add(
@@ -48,8 +49,8 @@ final class RespClientCommands {
         client.add(
                 "CAPA", -3, "Accepted; it has no effect.", call -> call.reply().ok());
         client.add("KILL", -3, "Close connections.", AdminSubcommand.of(this::kill));
-        client.add("NO-EVICT", 3, "Accepted; connections are not evicted.", RespClientCommands::onOrOff);
-        client.add("NO-TOUCH", 3, "Accepted; it has no effect.", RespClientCommands::onOrOff);
+        client.add("NO-EVICT", 3, "Accepted; connections are not evicted.", RespClientCommands::acceptIgnoredSwitch);
+        client.add("NO-TOUCH", 3, "Accepted; it has no effect.", RespClientCommands::acceptIgnoredSwitch);
         client.add("REPLY", 3, "Turn replies on or off.", RespClientCommands::reply);
         RespTrackingCommands.register(client);
         client.add("UNBLOCK", -3, "Unblock a waiting connection.", AdminSubcommand.of(this::unblock));
@@ -102,7 +103,7 @@ final class RespClientCommands {
         call.reply().ok();
     }
 
-    private static void onOrOff(RespCommandContext call) {
+    private static void acceptIgnoredSwitch(RespCommandContext call) {
         if (!call.is(2, "ON") && !call.is(2, "OFF")) {
             throw RespCommandContext.syntaxError();
         }
@@ -141,6 +142,7 @@ final class RespClientCommands {
         long now = call.access().now();
         shared.pause(new ClientPause(now + call.timeoutMillis(2), pausesAll), now);
         call.loop().pauseGate().refresh();
+        // A command in a transaction or script cannot wait.
         if (call.isAtomic()) {
             call.reply().ok();
             return;
@@ -224,7 +226,7 @@ final class RespClientCommands {
             if (call.is(i, "SKIPME")) {
                 skipMe = parseYesOrNo(call, i + 1);
             } else {
-                matches = matches.and(filter(call, i));
+                matches = matches.and(parseKillFilter(call, i));
                 boolean isIdOrAddress = call.is(i, "ID") || call.is(i, "ADDR");
                 hasIdOrAddress |= isIdOrAddress;
                 hasOtherFilter |= !isIdOrAddress;
@@ -268,7 +270,7 @@ final class RespClientCommands {
         return call.is(argument, "YES");
     }
 
-    private Predicate<RespConnection> filter(RespCommandContext call, int option) {
+    private Predicate<RespConnection> parseKillFilter(RespCommandContext call, int option) {
         String value = call.text(option + 1);
         if (call.is(option, "ID")) {
             long id = clientId(call, option + 1, "client-id should be greater than 0");

@@ -140,10 +140,12 @@ final class RespClusterCommands {
     private ShardGroupView groupView(int group, Stream<Server> members) {
         List<int[]> ranges = new ArrayList<>();
         for (long remainingShards = node.groups().shardsOf(group); remainingShards != 0; ) {
-            int first = Long.numberOfTrailingZeros(remainingShards);
-            int end = first + Long.numberOfTrailingZeros(~(remainingShards >>> first));
-            ranges.add(new int[] {HashSlots.firstSlot(first), HashSlots.firstSlot(end) - 1});
-            remainingShards = end == HashSlots.SHARDS ? 0 : remainingShards & -1L << end;
+            int firstShard = Long.numberOfTrailingZeros(remainingShards);
+            int endShardExclusive = firstShard + Long.numberOfTrailingZeros(~(remainingShards >>> firstShard));
+            ranges.add(new int[] {HashSlots.firstSlot(firstShard), HashSlots.firstSlot(endShardExclusive) - 1});
+            // Clear the bits of this run. A run up to the last shard is a special case, because a shift by 64 does
+            // nothing.
+            remainingShards = endShardExclusive == HashSlots.SHARDS ? 0 : remainingShards & -1L << endShardExclusive;
         }
         return new ShardGroupView(
                 group, members.filter(member -> member.ports().resp() > 0).toList(), ranges);
@@ -151,17 +153,17 @@ final class RespClusterCommands {
 
     private void info(RespCommandContext call) {
         List<ShardGroupView> groupViews = groupViews();
-        int served = groupViews.stream()
+        int servedSlots = groupViews.stream()
                 .filter(view -> !view.members.isEmpty())
                 .flatMap(view -> view.ranges.stream())
                 .mapToInt(range -> range[1] - range[0] + 1)
                 .sum();
         Map<String, Object> fields = new LinkedHashMap<>();
-        fields.put("cluster_state", served == HashSlots.SLOTS ? "ok" : "fail");
+        fields.put("cluster_state", servedSlots == HashSlots.SLOTS ? "ok" : "fail");
         fields.put("cluster_slots_assigned", HashSlots.SLOTS);
-        fields.put("cluster_slots_ok", served);
+        fields.put("cluster_slots_ok", servedSlots);
         fields.put("cluster_slots_pfail", 0);
-        fields.put("cluster_slots_fail", HashSlots.SLOTS - served);
+        fields.put("cluster_slots_fail", HashSlots.SLOTS - servedSlots);
         fields.put(
                 "cluster_known_nodes",
                 requireLeaderTracker().servers().size()
@@ -178,7 +180,12 @@ final class RespClusterCommands {
         call.reply().verbatim(text.toString());
     }
 
-    /** The groups that have a leader. */
+    /**
+     * Returns the groups that have a leader. Also marks the client as a Redis Cluster client, which from then on gets
+     * MOVED redirects.
+     *
+     * @throws SynapException NO_LEADER if this node's group has no leader
+     */
     private List<ShardGroupView> groupsWithLeader(RespCommandContext call) {
         LeaderTracker leaderTracker = requireLeaderTracker();
         call.connection().client().markClusterAware();

@@ -45,7 +45,10 @@ final class RespInfoCommand {
     private static final double MEBIBYTE = 1024.0 * 1024.0;
 
     private final RespAdminOperations admin;
+
+    /** Adds the lines that other features, such as pub/sub, contribute to the stats section. */
     private final Consumer<Map<String, Object>> familyStats;
+
     private final RespSharedState shared;
     private final RespReplicationCommands replication;
 
@@ -215,10 +218,10 @@ final class RespInfoCommand {
     private static void cpu(Map<String, Object> lines) {
         var system = ManagementFactory.getOperatingSystemMXBean();
         if (system instanceof com.sun.management.OperatingSystemMXBean process) {
-            double kernel = ProcessMetrics.systemCpuSeconds();
-            double seconds = process.getProcessCpuTime() / 1e9 - kernel;
-            lines.put("used_cpu_sys", String.format(Locale.ROOT, "%.6f", kernel));
-            lines.put("used_cpu_user", String.format(Locale.ROOT, "%.6f", seconds));
+            double systemSeconds = ProcessMetrics.systemCpuSeconds();
+            double userSeconds = process.getProcessCpuTime() / 1e9 - systemSeconds;
+            lines.put("used_cpu_sys", String.format(Locale.ROOT, "%.6f", systemSeconds));
+            lines.put("used_cpu_user", String.format(Locale.ROOT, "%.6f", userSeconds));
         }
         lines.put("available_processors", Runtime.getRuntime().availableProcessors());
     }
@@ -226,6 +229,7 @@ final class RespInfoCommand {
     private void keyspace(Map<String, Object> lines, RespCommandContext call) {
         for (int database = 0; database < EncodedOperation.DATABASES; database++) {
             KeyCounts counts = KeyCounts.of(call.access(), database);
+            // As in Redis, streams (rooms) count as keys. Internal rooms are excluded.
             long keys = counts.keys() + shared.node().internalRooms().userRoomCount(database);
             if (keys > 0) {
                 long expiring = counts.expiring() + shared.node().engine().expiringRoomCount(database);

@@ -175,6 +175,10 @@ final class RespIntrospectionCommands {
         return categories;
     }
 
+    /**
+     * Writes the Redis 7 key specifications: one for keys in a fixed range or after a keyword, one for keys after a
+     * numkeys argument ({@code countAt}), and one for each STORE option (searched from {@code optionsAt}).
+     */
     private static void describeKeys(RespReplyEncoder reply, CommandSpec spec, KeySpec keys) {
         boolean ranged = keys.first() > 0 || keys.isByKeyword();
         reply.set((ranged ? 1 : 0) + (keys.countAt() > 0 ? 1 : 0) + (keys.optionsAt() > 0 ? STORE_OPTIONS.size() : 0));
@@ -230,6 +234,12 @@ final class RespIntrospectionCommands {
         flags.forEach(reply::simple);
     }
 
+    /**
+     * Writes the {@code find_keys} part of a key specification.
+     *
+     * @param last the last key relative to the first, or counted from the end if negative
+     * @param limit divides the remaining arguments; 0 for no limit
+     */
     private static void describeRange(RespReplyEncoder reply, int last, int step, int limit) {
         beginSpecification(reply, "find_keys", "range", 3);
         reply.field("lastkey", last);
@@ -237,12 +247,12 @@ final class RespIntrospectionCommands {
         reply.field("limit", limit);
     }
 
-    private static void beginSpecification(RespReplyEncoder reply, String name, String type, int fields) {
+    private static void beginSpecification(RespReplyEncoder reply, String name, String type, int fieldCount) {
         reply.bulk(name);
         reply.map(2);
         reply.field("type", type);
         reply.bulk("spec");
-        reply.map(fields);
+        reply.map(fieldCount);
     }
 
     private void docs(RespCommandContext call) {

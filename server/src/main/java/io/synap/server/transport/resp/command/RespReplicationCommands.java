@@ -35,6 +35,9 @@ import org.slf4j.LoggerFactory;
  * are the same on all replicas. Confined to one event loop.
  */
 public final class RespReplicationCommands {
+    /** The maximum length of an argument that an error message quotes. */
+    private static final int ECHOED_CHARS_MAX = 128;
+
     private static final Logger LOG = LoggerFactory.getLogger(RespReplicationCommands.class);
     private static final int PORT_MAX = 65_535;
 
@@ -138,7 +141,7 @@ public final class RespReplicationCommands {
         }
         if (!call.is(1, "SYNAP-PORT")) {
             throw RespCommandContext.error(
-                    "Unrecognized REPLCONF option: " + RespCommandTable.cString(call.arguments(), 1, 128));
+                    "Unrecognized REPLCONF option: " + RespCommandTable.cString(call.arguments(), 1, ECHOED_CHARS_MAX));
         }
         call.reply().integer(replication.state().port());
     }
@@ -161,6 +164,7 @@ public final class RespReplicationCommands {
     private void acceptForwarded(RespCommandContext call) {
         MemberSessionTable sessions = authenticateMember(call).sessionTable();
         requireLeader();
+        // Bind the connection to the optional ticket, so that revoking the ticket closes it.
         if (call.count() == 9
                 && !ForwardedChannel.admit(
                         sessions, call.text(8), call.connection().channel(), () -> false)) {
@@ -234,7 +238,7 @@ public final class RespReplicationCommands {
             lines.put("role", "slave");
             lines.put("master_host", address.host());
             lines.put("master_port", address.port());
-            describe(primary, state.role(), lines);
+            describePrimaryLink(primary, state.role(), lines);
             lines.put("slave_read_repl_offset", state.operations());
             lines.put("slave_repl_offset", state.operations());
             lines.put("slave_priority", 100);
@@ -252,6 +256,8 @@ public final class RespReplicationCommands {
                             + replica.operations() + ",lag=" + seconds(replica.silentMillis()));
         }
         lines.put("master_failover_state", "no-failover");
+        // A history ID corresponds to Redis's replication ID. A promotion branches the history; its parent is shown as
+        // replid2.
         ReplicationHistory history = state.history();
         ReplicationHistory.Origin.Branched branch =
                 history != null && history.origin() instanceof ReplicationHistory.Origin.Branched from ? from : null;
@@ -261,7 +267,7 @@ public final class RespReplicationCommands {
         lines.put("second_repl_offset", branch == null ? -1 : branch.branch().total() + 1);
     }
 
-    private static void describe(PrimaryStatus primary, ReplicationRole role, Map<String, Object> lines) {
+    private static void describePrimaryLink(PrimaryStatus primary, ReplicationRole role, Map<String, Object> lines) {
         boolean up = primary.stage() == PrimaryStatus.Stage.STREAMING && role != ReplicationRole.LOADING;
         boolean copying = primary.stage() == PrimaryStatus.Stage.COPYING;
         lines.put("master_link_status", up ? "up" : "down");

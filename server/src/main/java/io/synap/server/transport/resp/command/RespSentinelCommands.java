@@ -54,7 +54,7 @@ final class RespSentinelCommands {
         return leaderTracker.isLeader(leaderTracker.self()) ? leaderTracker.leader() : leaderTracker.otherLeader();
     }
 
-    private Server leader() {
+    private Server requireLeader() {
         Server leader = findLeader();
         if (leader == null) {
             throw new SynapException(ErrorCode.NO_LEADER);
@@ -62,14 +62,14 @@ final class RespSentinelCommands {
         return leader;
     }
 
-    private void requireName(RespCommandContext call) {
+    private void requireMasterName(RespCommandContext call) {
         if (!call.text(2).equals(masterName)) {
             throw RespCommandContext.error("No such master with that name");
         }
     }
 
     private void address(RespCommandContext call) {
-        Server leader = leader();
+        Server leader = requireLeader();
         if (!call.text(2).equals(masterName)) {
             call.reply().nullArray();
             return;
@@ -84,12 +84,12 @@ final class RespSentinelCommands {
     }
 
     private void master(RespCommandContext call) {
-        requireName(call);
+        requireMasterName(call);
         write(call.reply(), describeLeader());
     }
 
     private Map<String, Object> describeLeader() {
-        Server leader = leader();
+        Server leader = requireLeader();
         int followerCount = membersExcept(leader.name()).size();
         Map<String, Object> fields = describe(leader, masterName, "master");
         fields.put("role-reported", "master");
@@ -99,8 +99,8 @@ final class RespSentinelCommands {
     }
 
     private void replicas(RespCommandContext call) {
-        requireName(call);
-        Server leader = leader();
+        requireMasterName(call);
+        Server leader = requireLeader();
         writeAll(
                 call.reply(),
                 membersExcept(leader.name()).stream()
@@ -118,7 +118,7 @@ final class RespSentinelCommands {
     }
 
     private void sentinels(RespCommandContext call) {
-        requireName(call);
+        requireMasterName(call);
         writeAll(
                 call.reply(),
                 membersExcept(leaderTracker().self()).stream()
@@ -128,7 +128,7 @@ final class RespSentinelCommands {
 
     /** Handles CKQUORUM. A leader steps down when it loses its quorum, so having a leader proves a quorum. */
     private void checkQuorum(RespCommandContext call) {
-        requireName(call);
+        requireMasterName(call);
         String usable = leaderTracker().servers().size() + " usable Sentinels. ";
         if (findLeader() == null) {
             call.reply().error("NOQUORUM " + usable + "This member has no leader");

@@ -18,6 +18,9 @@ import java.util.Map;
 
 /** Commands about the server. Confined to one event loop. */
 final class RespServerCommands {
+    /** The maximum length of an argument that an error message quotes. */
+    private static final int ECHOED_CHARS_MAX = 128;
+
     private static final String NO_DEBUG =
             "DEBUG command not allowed. If the enable-debug-command option is set to \"local\", you can"
                     + " run it from a local connection, otherwise you need to set this option in the"
@@ -28,7 +31,7 @@ final class RespServerCommands {
     /** The default number of entries of SLOWLOG GET. */
     private static final int SLOWLOG_ENTRIES_DEFAULT = 10;
 
-    private static final String ART = """
+    private static final String LOLWUT_ART = """
           o---o
            \\ /|   a synapse: one reaches the other,
             o o   and nothing is lost between.
@@ -69,7 +72,7 @@ final class RespServerCommands {
         Map<String, Object> infoFields = new HashMap<>();
         admin.info("server", infoFields::put);
         Object version = infoFields.getOrDefault("synap_version", "unreleased");
-        call.reply().verbatim(ART + "\nSynap ver. " + version + "\n");
+        call.reply().verbatim(LOLWUT_ART + "\nSynap ver. " + version + "\n");
     }
 
     private static SubcommandDispatcher modules() {
@@ -181,7 +184,7 @@ final class RespServerCommands {
     }
 
     private static void latencyGraph(RespCommandContext call) {
-        throw RespCommandContext.error(
-                "No samples available for event '" + RespCommandTable.cString(call.arguments(), 2, 128) + "'");
+        throw RespCommandContext.error("No samples available for event '"
+                + RespCommandTable.cString(call.arguments(), 2, ECHOED_CHARS_MAX) + "'");
     }
 }

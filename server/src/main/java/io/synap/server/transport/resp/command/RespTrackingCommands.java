@@ -61,8 +61,8 @@ final class RespTrackingCommands {
                     flags,
                     !prefixes.isEmpty(),
                     current == null ? null : current.options().mode());
-            List<byte[]> allPrefixes =
-                    withPrefixes(current == null ? List.of() : current.options().prefixes(), prefixes, mode);
+            List<byte[]> allPrefixes = mergePrefixes(
+                    current == null ? List.of() : current.options().prefixes(), prefixes, mode);
             Options options = new Options(mode, allPrefixes, flags.contains("NOLOOP"), redirect);
             ClientTrackingState tracking =
                     current == null ? new ClientTrackingState(call.connection(), options) : current;
@@ -74,8 +74,8 @@ final class RespTrackingCommands {
         call.reply().ok();
     }
 
-    private static long parseRedirect(RespCommandContext call, int argument, long earlier) {
-        if (earlier != 0) {
+    private static long parseRedirect(RespCommandContext call, int argument, long earlierRedirectId) {
+        if (earlierRedirectId != 0) {
             throw RespCommandContext.error("A client can only redirect to a single other client");
         }
         long id = call.integer(argument);
@@ -119,7 +119,7 @@ final class RespTrackingCommands {
         return optIn ? Mode.OPTIN : optOut ? Mode.OPTOUT : Mode.READ;
     }
 
-    private static List<byte[]> withPrefixes(List<byte[]> current, List<byte[]> added, Mode mode) {
+    private static List<byte[]> mergePrefixes(List<byte[]> current, List<byte[]> added, Mode mode) {
         if (current.size() + added.size() > PREFIXES_MAX
                 || added.stream().anyMatch(prefix -> prefix.length > PREFIX_BYTES_MAX)) {
             throw RespCommandContext.error(
@@ -132,6 +132,7 @@ final class RespTrackingCommands {
         List<byte[]> allPrefixes = new ArrayList<>(current);
         allPrefixes.addAll(added);
         if (mode == Mode.BCAST && added.isEmpty() && allPrefixes.stream().noneMatch(prefix -> prefix.length == 0)) {
+            // BCAST without PREFIX tracks all keys, which the empty prefix matches.
             allPrefixes.add(new byte[0]);
         }
         allPrefixes.sort(Arrays::compareUnsigned);

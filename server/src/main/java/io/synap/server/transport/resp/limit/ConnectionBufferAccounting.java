@@ -80,6 +80,7 @@ public final class ConnectionBufferAccounting {
     /**
      * Reports this connection's current buffer size to the shared budget.
      *
+     * @param held the replies that have not been passed to the socket yet; null if there are none
      * @param requestBytes the size of an incomplete request
      * @throws BufferLimitException if that request alone is too large
      */
@@ -107,11 +108,12 @@ public final class ConnectionBufferAccounting {
      * the free data memory.
      */
     public boolean isMemoryLow() {
-        long retained = node.engine().retainedBytes();
-        // The first test is a shortcut that counts all retained values. The second counts only those that exceed the
-        // free data memory.
-        return budget.isNearlyFull(retained)
-                && budget.isNearlyFull(retained - Math.clamp(node.budget().freeBytes(), 0, retained));
+        long deletedButUnsentBytes = node.engine().retainedBytes();
+        // The first test is a shortcut that counts all such deleted values. The second counts only the part that
+        // exceeds the free data memory.
+        return budget.isNearlyFull(deletedButUnsentBytes)
+                && budget.isNearlyFull(
+                        deletedButUnsentBytes - Math.clamp(node.budget().freeBytes(), 0, deletedButUnsentBytes));
     }
 
     /**
@@ -133,11 +135,13 @@ public final class ConnectionBufferAccounting {
     }
 
     /**
-     * Releases the overcommit permits that the connection does not use. The input after a suspended command does not
-     * count.
+     * Releases the overcommit permits if the buffers are small again or memory is no longer low.
+     *
+     * @param heldBytes the size of the replies that have not been passed to the socket yet
+     * @param isSuspended whether a command is blocked, in which case the input behind it does not count
      */
     public void releaseUnusedPermits(long heldBytes, boolean isSuspended) {
-        if (!isOvercommitted()) {
+        if (!holdsOvercommitPermit()) {
             return;
         }
         long output = heldBytes + unsentBytes() + partialReplyBytes;
@@ -149,7 +153,7 @@ public final class ConnectionBufferAccounting {
         }
     }
 
-    private boolean isOvercommitted() {
+    private boolean holdsOvercommitPermit() {
         return requestPermit.isHeldBy(clientId) || replyPermit.isHeldBy(clientId);
     }
 
@@ -162,7 +166,9 @@ public final class ConnectionBufferAccounting {
         if (bytes - incompleteRequestBytes > Math.max(settings.outputBytesMax(), settings.pushBytesMax())) {
             throw new BufferLimitException("resp.output_buffer_bytes_max");
         }
-        if (bytes - incompleteRequestBytes > BACKPRESSURE_EXEMPT_BYTES && !isOvercommitted() && budget.isExceeded()) {
+        if (bytes - incompleteRequestBytes > BACKPRESSURE_EXEMPT_BYTES
+                && !holdsOvercommitPermit()
+                && budget.isExceeded()) {
             throw new BufferLimitException("resp.buffers_bytes_max");
         }
     }
@@ -188,7 +194,9 @@ public final class ConnectionBufferAccounting {
         return channel.bytesBeforeUnwritable() < UNSENT_BYTES ? compacted(buffer) : buffer;
     }
 
-    /** The same bytes, copied to a smaller buffer if most of this one is empty. */
+    /**
+     * Returns the buffer, or an exactly sized copy if less than a quarter of it is used. The original is then released.
+     */
     static ByteBuf compacted(ByteBuf buffer) {
         int length = buffer.readableBytes();
         if (length >= buffer.capacity() / 4) {
@@ -236,13 +244,15 @@ public final class ConnectionBufferAccounting {
         long unsent = unsentBytes();
         // The memory that waits for the client: unread output if there is any, and otherwise its incomplete request.
         // For a permit holder, the request's whole buffer counts.
-        long outstandingBytes =
-                unsent > 0 ? unsent : requestBytes > 0 && isOvercommitted() ? incompleteRequestBytes : requestBytes;
-        // A socket that was just closed is not writable either, but it has no outstanding bytes.
+        long outstandingBytes = unsent > 0
+                ? unsent
+                : requestBytes > 0 && holdsOvercommitPermit() ? incompleteRequestBytes : requestBytes;
+        // The client must make progress if its socket is full, or if it holds much memory while the budget is tight. A
+        // socket that was just closed is not writable either, but it has no outstanding bytes.
         boolean expectsProgress = outstandingBytes > 0
                 && (!channel.isWritable()
                         || (outstandingBytes > BACKPRESSURE_EXEMPT_BYTES
-                                && (isOvercommitted() || budget.isOverHalfFull())));
+                                && (holdsOvercommitPermit() || budget.isOverHalfFull())));
         ChannelOutboundBuffer queue = channel.unsafe().outboundBuffer();
         long previousProgressBytes = progressBytes;
         // Progress is the output that the socket has accepted, plus the received request bytes if no output is pending.

@@ -68,13 +68,16 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
 
     private long rangeEnd;
 
+    /** The total size of the requests sent so far, which is the end offset of the request stream. */
     private long sentBytes;
+
+    /** The offset in the request stream up to which the leader has replied. */
     private long repliedBytes;
 
     /** The offset after the last request that must not be executed twice. */
     private long nonRetryableEndOffset;
 
-    private int flags;
+    private int checkpointFlags;
 
     /** Whether the client has got output since the last checkpoint. */
     private boolean inReply;
@@ -91,7 +94,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     /** The time of the checkpoint that reported a blocked command; empty if no command is blocked. */
     private OptionalLong blockedSinceNanos = OptionalLong.empty();
 
-    private boolean ending;
+    private boolean isLeaderLost;
     private boolean closed;
 
     /** Accumulates a frame's length prefix, and for a checkpoint also its payload, across socket reads. */
@@ -102,12 +105,12 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     public RespUpstream(Downstream downstream, Channel channel, boolean pinned) {
         this.downstream = downstream;
         this.channel = channel;
-        this.flags = pinned ? RelayCheckpoint.PINNED : 0;
+        this.checkpointFlags = pinned ? RelayCheckpoint.PINNED : 0;
     }
 
     /** Whether the last checkpoint had one of these flags. */
     public boolean hasFlag(int mask) {
-        return (flags & mask) != 0;
+        return (checkpointFlags & mask) != 0;
     }
 
     public long inFlightBytes() {
@@ -129,7 +132,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     }
 
     public boolean hasCapacity() {
-        return !ending && inFlightBytes() < IN_FLIGHT_BYTES_MAX;
+        return !isLeaderLost && inFlightBytes() < IN_FLIGHT_BYTES_MAX;
     }
 
     /** Adds a request, whose memory must stay valid until {@link #endBatch}. */
@@ -137,6 +140,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         if (request.isInline()) {
             send(RespRequestEncoder.encode(request.arguments()));
         } else {
+            // Adjacent requests extend one range, which is copied once.
             if (start != rangeEnd) {
                 writeRange();
                 rangeStart = start;
@@ -240,13 +244,16 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         }
     }
 
+    /** Reads input until {@link #header} has this many bytes, and returns whether it does. */
     private boolean fillHeader(ByteBuf in, int bytes) {
         header.writeBytes(in, Math.clamp((long) bytes - header.writerIndex(), 0, in.readableBytes()));
         return header.writerIndex() >= bytes;
     }
 
     private void onCheckpoint(RelayCheckpoint checkpoint) {
-        flags = checkpoint.flags();
+        checkpointFlags = checkpoint.flags();
+        // Record when a command such as BLPOP blocks. The time is kept if it is then released without a reply, so that
+        // the next leader applies only the remaining timeout.
         if (hasFlag(RelayCheckpoint.BLOCKED) && !hasFlag(RelayCheckpoint.PINNED)) {
             blockedSinceNanos = OptionalLong.of(System.nanoTime());
         } else if (inReply || !hasFlag(RelayCheckpoint.RELEASED)) {
@@ -264,7 +271,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
             }
         }
         downstream.onCheckpoint(checkpoint);
-        if (hasFlag(RelayCheckpoint.RELEASED) || (ending && canFailOverWithoutRelease())) {
+        if (hasFlag(RelayCheckpoint.RELEASED) || (isLeaderLost && canFailOverWithoutRelease())) {
             end(!hasFlag(RelayCheckpoint.PINNED));
         }
     }
@@ -285,7 +292,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
 
     /** Starts to end the upstream, because its peer is no longer the leader. */
     public void leaderLost() {
-        ending = true;
+        isLeaderLost = true;
         extendsWait = true;
         channel.eventLoop().execute(this::awaitRelease);
     }

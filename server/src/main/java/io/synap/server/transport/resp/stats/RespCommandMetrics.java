@@ -37,7 +37,7 @@ public final class RespCommandMetrics {
     private final int[] misses = new int[CommandCatalogue.ALL.size()];
     private final int[] failures = new int[CommandCatalogue.ALL.size()];
     /** The distinct catalogue indexes of the commands in this batch. */
-    private final int[] touched = new int[CommandCatalogue.ALL.size()];
+    private final int[] batchCommandIndexes = new int[CommandCatalogue.ALL.size()];
 
     private int touchedCount;
     /** The native address of the queue or room name of the next counted command; 0 for none. */
@@ -61,15 +61,18 @@ public final class RespCommandMetrics {
         return tracer;
     }
 
-    /** Sets the queue or room that the next counted command is about. The memory is only valid during the call. */
+    /**
+     * Sets the name of the queue or room (stream) for the next counted command. The native memory must stay valid until
+     * that command is counted.
+     */
     public void setResourceName(long address, int length) {
         nameAddress = address;
         nameLength = length;
     }
 
     /** Counts the events of an encoded ROOM_APPEND that was applied. The memory is only valid during the call. */
-    public void recordAppend(long operation) {
-        events.countAppended(operation);
+    public void recordAppend(long operationAddress) {
+        events.countAppended(operationAddress);
     }
 
     /** Records the time from the delivery of an event of a room to its acknowledgement. */
@@ -116,7 +119,7 @@ public final class RespCommandMetrics {
 
     private void countCall(int commandIndex) {
         if (calls[commandIndex]++ == 0) {
-            touched[touchedCount++] = commandIndex;
+            batchCommandIndexes[touchedCount++] = commandIndex;
         }
     }
 
@@ -131,7 +134,7 @@ public final class RespCommandMetrics {
         }
         long errors = queues.endBatch(commands, nanos, span) + rooms.endBatch(commands, nanos, span);
         for (int i = 0; i < touchedCount; i++) {
-            int index = touched[i];
+            int index = batchCommandIndexes[i];
             KvOperationLabel label = CommandMetricLabels.of(index).kv();
             int callCount = calls[index];
             int missCount = misses[index];
@@ -184,7 +187,7 @@ public final class RespCommandMetrics {
         LimitHitCounter.RESP_BUFFERS.recordHit();
     }
 
-    /** Counts an error reply by its code. */
+    /** Counts an error reply if its code means that the server is unavailable. */
     public void recordErrorCode(ErrorCode code) {
         if (RequestMetricSource.isUnavailable(code)) {
             respCounters.add(RespCounterType.UNAVAILABLE, 1);

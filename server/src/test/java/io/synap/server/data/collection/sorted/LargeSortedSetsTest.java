@@ -31,7 +31,7 @@ final class LargeSortedSetsTest {
     static void fill() throws IOException {
         server = RespTestServer.onOneLoop();
         // A million members.
-        server.node().limit(new TransactionSizeLimit(64_000_000));
+        server.node().setTransactionLimit(new TransactionSizeLimit(64_000_000));
         client = new RawRespConnection(server.port());
         other = new RawRespConnection(server.port());
         for (int first = 0; first < SIZE; first += BATCH) {
