@@ -2,7 +2,6 @@ package io.synap.cli.command;
 
 import io.synap.protocol.text.NotTextException;
 import io.synap.protocol.text.TextEncoding;
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -15,14 +14,17 @@ public final class InputLineReader {
     static final int LINE_BYTES_MAX = 64 * 1024 * 1024;
 
     private final InputStream in;
+    private final byte[] buffer = new byte[64 * 1024];
     private final boolean isEncodingKnown;
     private final boolean isText;
     private TextEncoding encoding;
     private byte[] lineEnd;
     private long lineNumber;
+    private int position;
+    private int limit;
 
     public InputLineReader(InputStream in, InputEncoding configured) {
-        this.in = new BufferedInputStream(in, 64 * 1024);
+        this.in = in;
         this.isText = !configured.isBinary();
         this.isEncodingKnown = configured.charset().isPresent() || configured.isBinary();
         this.encoding = configured.charset().map(TextEncoding::new).orElse(TextEncoding.UTF_8);
@@ -56,7 +58,7 @@ public final class InputLineReader {
     private byte[] read() throws IOException {
         Line line = new Line();
         lineNumber++;
-        int octet = in.read();
+        int octet = readByte();
         while (octet >= 0) {
             line.write(octet);
             // Detects the encoding again after each of the first few bytes, because it determines the bytes of the line
@@ -72,9 +74,18 @@ public final class InputLineReader {
                 throw new IllegalArgumentException(
                         "line " + lineNumber + " holds more than " + LINE_BYTES_MAX + " bytes");
             }
-            octet = in.read();
+            octet = readByte();
         }
         return line.toByteArray();
+    }
+
+    /** Returns the next byte, or -1 at the end. A {@code BufferedInputStream} would take a lock for each byte. */
+    private int readByte() throws IOException {
+        if (position >= limit) {
+            limit = in.read(buffer);
+            position = 0;
+        }
+        return position < limit ? buffer[position++] & 0xff : -1;
     }
 
     /** A buffer whose last bytes can be compared. Unlike ByteArrayOutputStream, it takes no lock for each byte. */
@@ -140,7 +151,7 @@ public final class InputLineReader {
     /** Whether input is available without waiting. */
     public boolean isReady() {
         try {
-            return in.available() > 0;
+            return position < limit || in.available() > 0;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
