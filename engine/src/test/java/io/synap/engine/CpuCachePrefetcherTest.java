@@ -8,6 +8,7 @@ import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.testoutput.TestEffort;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -71,7 +72,7 @@ class CpuCachePrefetcherTest {
             List<Future<?>> running = List.of(
                     lookUntil(done, readers, store, random.split()), lookUntil(done, readers, store, random.split()));
             try {
-                for (int round = 0; round < 12; round++) {
+                for (int round = 0; round < TestEffort.of(3, 12); round++) {
                     for (int i = 0; i < KEYS; i++) {
                         store.set("key:" + i, "v".repeat(random.nextInt(3000)));
                     }

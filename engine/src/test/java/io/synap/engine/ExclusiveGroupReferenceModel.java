@@ -171,7 +171,9 @@ final class ExclusiveGroupReferenceModel {
             least = Math.min(least, member.partitions().size());
             most = Math.max(most, member.partitions().size());
             for (int partition : member.partitions()) {
-                assertThat(actual.put(partition, member.id())).as("one owner").isNull();
+                if (actual.put(partition, member.id()) != null) {
+                    throw new AssertionError("partition " + partition + " has two owners");
+                }
             }
         }
         assertThat(ids).isEqualTo(members.keySet());
@@ -190,8 +192,11 @@ final class ExclusiveGroupReferenceModel {
         owners = actual;
         assignmentKnown = true;
         for (int partition = 0; partition < settings.partitions(); partition++) {
-            assertThat(state.committed().get(partition))
-                    .isEqualTo(committed.getOrDefault(partition, ExclusiveGroupState.NONE));
+            long offset = state.committed().get(partition);
+            long expected = committed.getOrDefault(partition, ExclusiveGroupState.NONE);
+            if (offset != expected) {
+                throw new AssertionError("partition " + partition + " has offset " + offset + ", not " + expected);
+            }
         }
     }
 

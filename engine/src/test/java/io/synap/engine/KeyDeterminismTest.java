@@ -12,6 +12,7 @@ import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.state.ShardDigestRange;
 import io.synap.protocol.state.ShardImage;
+import io.synap.testoutput.TestEffort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -37,7 +38,7 @@ final class KeyDeterminismTest {
             KeyspaceReferenceModel model = new KeyspaceReferenceModel(VALUE_BYTES_MAX);
             try (EngineFixture store = store(random.nextLong())) {
                 Shard shard = store.shardOf(RandomKeyOperations.shardKey());
-                for (int i = 0; i < 20_000; i++) {
+                for (int i = 0; i < TestEffort.of(5_000, 20_000); i++) {
                     Operation operation = history.next();
                     model.apply(operation, history.now);
                     store.now = history.now;
@@ -69,7 +70,7 @@ final class KeyDeterminismTest {
         try (EngineFixture store = store(1);
                 EngineFixture copy = store(2)) {
             Shard shard = store.shardOf(RandomKeyOperations.shardKey());
-            List<Logged> log = run(store, shard, history, 40_000);
+            List<Logged> log = run(store, shard, history, TestEffort.of(10_000, 40_000));
             replay(copy.engine, shard.index(), log);
             assertSame(shard, copy.engine.shard(shard.index()));
         }
@@ -91,7 +92,7 @@ final class KeyDeterminismTest {
     @Test
     void snapshotPlusLogReplayReproducesLiveState() throws IOException {
         SplittableRandom random = RandomTestSeed.random();
-        for (int round = 0; round < 8; round++) {
+        for (int round = 0; round < TestEffort.of(2, 8); round++) {
             RandomKeyOperations history = new RandomKeyOperations(random, 4_000, 10_000);
             try (EngineFixture store = store(random.nextLong());
                     EngineFixture copy = store(random.nextLong())) {

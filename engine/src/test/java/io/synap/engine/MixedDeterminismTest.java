@@ -13,6 +13,7 @@ import io.synap.protocol.operation.SystemRecordOperation;
 import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.state.ShardDigestRange;
 import io.synap.protocol.state.ShardImage;
+import io.synap.testoutput.TestEffort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * the same state.
  */
 final class MixedDeterminismTest {
-    private static final int ROUNDS = 4;
+    private static final int ROUNDS = TestEffort.of(1, 4);
     private static final int OPERATIONS = 3_000;
     private static final int IMAGES_MAX = 3;
     private static final int PART_BITS = 3;

@@ -3,6 +3,7 @@ package io.synap.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.kv.LruLfuMode;
+import io.synap.testoutput.TestEffort;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Set;
@@ -15,7 +16,7 @@ final class ScanTest {
     @Test
     void keysThatExistDuringTheWholeScanAreVisited() {
         SplittableRandom random = RandomTestSeed.random();
-        for (int round = 0; round < 30; round++) {
+        for (int round = 0; round < TestEffort.of(8, 30); round++) {
             try (EngineFixture store = new EngineFixture(new EngineOptions(random.nextLong(), LruLfuMode.NONE, 1000))) {
                 Shard shard = store.shardOf("{k}");
                 int kept = random.nextInt(1, 3_000);

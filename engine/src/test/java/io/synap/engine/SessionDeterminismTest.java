@@ -10,6 +10,7 @@ import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardImage;
+import io.synap.testoutput.TestEffort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ final class SessionDeterminismTest {
         RandomSessionOperations history = new RandomSessionOperations(random, 60);
         try (EngineFixture store = store(random.nextLong())) {
             Shard shard = store.shardOf(RandomKeyOperations.shardKey());
-            for (int i = 0; i < 60_000; i++) {
+            for (int i = 0; i < TestEffort.of(30_000, 60_000); i++) {
                 Operation operation = history.next();
                 store.now = history.keys.now;
                 OperationOutcome outcome = store.apply(shard, operation);
@@ -116,7 +117,7 @@ final class SessionDeterminismTest {
     void operationsRoundTripThroughCodecByteForByte() {
         SplittableRandom random = RandomTestSeed.random();
         RandomSessionOperations history = new RandomSessionOperations(random, 100);
-        for (int i = 0; i < 20_000; i++) {
+        for (int i = 0; i < TestEffort.of(5_000, 20_000); i++) {
             Operation operation = history.next();
             Operation decoded = EngineFixture.withEncoded(operation, OperationCodec::decode);
             assertThat(decoded).isEqualTo(operation);
@@ -132,7 +133,7 @@ final class SessionDeterminismTest {
         try (EngineFixture store = store(1);
                 EngineFixture copy = store(2)) {
             Shard shard = store.shardOf(RandomKeyOperations.shardKey());
-            List<Logged> log = run(store, shard, history, 40_000);
+            List<Logged> log = run(store, shard, history, TestEffort.of(10_000, 40_000));
             replay(copy.engine, shard.index(), log);
             assertSame(shard, copy.engine.shard(shard.index()));
         }
@@ -141,7 +142,7 @@ final class SessionDeterminismTest {
     @Test
     void snapshotPlusLogReplayReproducesLiveState() throws IOException {
         SplittableRandom random = RandomTestSeed.random();
-        for (int round = 0; round < 12; round++) {
+        for (int round = 0; round < TestEffort.of(3, 12); round++) {
             RandomSessionOperations history = new RandomSessionOperations(random, 500);
             try (EngineFixture store = store(random.nextLong());
                     EngineFixture copy = store(random.nextLong())) {

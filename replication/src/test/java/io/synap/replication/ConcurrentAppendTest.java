@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Several threads append to a real directory. */
 final class ConcurrentAppendTest {
     private static final int THREADS = 4;
-    private static final int OPERATIONS = 5000;
+    private static final int OPERATIONS = TestEffort.of(1250, 5000);
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets it.

@@ -13,6 +13,7 @@ import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.WalEndState;
 import io.synap.replication.log.WalWatermark;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -87,7 +88,7 @@ final class DataCorruptionTest {
                 for (String name : names(files)) {
                     long bits = files.content(DIRECTORY.resolve(name)).length * 8L;
                     // Most bits at the start, and steps after that which cover every field.
-                    for (long bit = 0; bit < bits; bit += bit < 600 ? 29 : 3701) {
+                    for (long bit = 0; bit < bits; bit += bit < 600 ? 29 : TestEffort.of(14_783, 3701)) {
                         flipOne(files.copy(), DIRECTORY.resolve(name), bit, expected);
                     }
                 }
@@ -213,7 +214,7 @@ final class DataCorruptionTest {
         while (content[end - 1] == 0) {
             end--;
         }
-        for (int cut = end - 700; cut < end; cut++) {
+        for (int cut = end - 700; cut < end; cut += TestEffort.of(3, 1)) {
             SimulatedFileStore torn = files.copy();
             try (var file = torn.open(last)) {
                 file.setSize(cut);

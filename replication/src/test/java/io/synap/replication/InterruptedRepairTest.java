@@ -10,6 +10,7 @@ import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -32,7 +33,7 @@ final class InterruptedRepairTest {
 
     @Test
     void anInterruptedRepairCanBeRepeated() {
-        SeededTestRunner.run(10, seed -> {
+        SeededTestRunner.run(TestEffort.of(4, 10), seed -> {
             Random random = new Random(seed);
             try {
                 SimulatedFileStore files = used(random);
@@ -49,7 +50,7 @@ final class InterruptedRepairTest {
     @Test
     void anInterruptedRestoreCanBeRepeated() {
         Path backup = Path.of("/backup");
-        SeededTestRunner.run(10, seed -> {
+        SeededTestRunner.run(TestEffort.of(3, 10), seed -> {
             try {
                 SimulatedFileStore files = used(new Random(seed));
                 BackupCreator.create(DIRECTORY, files, backup);

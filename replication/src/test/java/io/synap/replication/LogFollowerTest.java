@@ -11,6 +11,7 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.WalTailer;
 import io.synap.replication.log.WalTrimmedException;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -40,7 +41,7 @@ final class LogFollowerTest {
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
     void walTailerReadsEveryOperationOnceInOrderWithinEachShard(FsyncPolicy policy) {
-        SeededTestRunner.run(3, seed -> {
+        SeededTestRunner.run(TestEffort.of(1, 3), seed -> {
             try {
                 follow(policy, new Random(seed), directory.resolve(policy.name() + seed));
             } catch (IOException e) {

@@ -11,6 +11,7 @@ import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotOptions;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -171,7 +172,7 @@ final class PowerCutTest {
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
     void syncedDataSurvivesPowerCuts(FsyncPolicy policy) {
-        SeededTestRunner.run(15, seed -> live(policy, seed));
+        SeededTestRunner.run(TestEffort.of(4, 15), seed -> live(policy, seed));
     }
 
     @ParameterizedTest

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.engine.RandomTestSeed;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
+import io.synap.testoutput.TestEffort;
 import java.util.Comparator;
 import java.util.NavigableMap;
 import java.util.SortedMap;
@@ -32,12 +33,13 @@ final class OrderedIndexTest {
     @Test
     void behavesLikeASortedMap() {
         SplittableRandom random = RandomTestSeed.random();
+        int steps = TestEffort.of(50_000, 200_000);
         for (int spread : new int[] {10, 1_000, 1_000_000}) {
             TreeMap<Item, Long> model = new TreeMap<>(ORDER);
             long sequence = 0;
-            for (int i = 0; i < 200_000; i++) {
-                // Grows to several ten thousand items, then shrinks to none.
-                boolean grows = random.nextInt(100) < (i < 100_000 ? 65 : 30);
+            for (int i = 0; i < steps; i++) {
+                // Grows to thousands of items, then shrinks to none.
+                boolean grows = random.nextInt(100) < (i < steps / 2 ? 65 : 30);
                 if (grows) {
                     Item item = new Item(random.nextInt(spread) + i / 100, ++sequence);
                     model.put(item, random.nextLong());

@@ -8,6 +8,7 @@ import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.operation.OperationType;
+import io.synap.testoutput.TestEffort;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +61,7 @@ final class PagedIndexTest {
         SplittableRandom random = RandomTestSeed.random();
         for (int spread : new int[] {300, 5_000, 1_000_000}) {
             TreeMap<Long, Long> model = new TreeMap<>();
-            for (int i = 0; i < 100_000; i++) {
+            for (int i = 0; i < TestEffort.of(25_000, 100_000); i++) {
                 long number = random.nextInt(100) < 70 ? i + random.nextInt(300) : random.nextInt(spread);
                 if (model.remove(number) != null) {
                     index.remove(number);

@@ -12,6 +12,7 @@ import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.state.ShardImage;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ final class QueueDeterminismTest {
         SplittableRandom random = RandomTestSeed.random();
         try (QueueEngineFixture store = new QueueEngineFixture(1);
                 QueueEngineFixture copy = new QueueEngineFixture(2)) {
-            run(store, new RandomQueueOperations(random, true), 20_000);
+            run(store, new RandomQueueOperations(random, true), TestEffort.of(5_000, 20_000));
             copy.replay(store.log, 0, 1);
             assertSame(store, copy);
         }
@@ -36,7 +37,7 @@ final class QueueDeterminismTest {
     void operationsRoundTripThroughCodecByteForByte() {
         SplittableRandom random = RandomTestSeed.random();
         RandomQueueOperations history = new RandomQueueOperations(random, true);
-        for (int i = 0; i < 10_000; i++) {
+        for (int i = 0; i < TestEffort.of(2_500, 10_000); i++) {
             Operation operation = history.next();
             Operation decoded = QueueEngineFixture.withEncoded(operation, OperationCodec::decode);
             assertThat(decoded).isEqualTo(operation);
@@ -48,7 +49,7 @@ final class QueueDeterminismTest {
     @Test
     void shuffledSnapshotItemsPlusLogReplayReproduceLiveState() throws IOException {
         SplittableRandom random = RandomTestSeed.random();
-        for (int round = 0; round < 20; round++) {
+        for (int round = 0; round < TestEffort.of(5, 20); round++) {
             RandomQueueOperations history = new RandomQueueOperations(random, true);
             try (QueueEngineFixture store = new QueueEngineFixture(random.nextLong());
                     QueueEngineFixture copy = new QueueEngineFixture(random.nextLong())) {

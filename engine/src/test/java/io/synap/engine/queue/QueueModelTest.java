@@ -6,6 +6,7 @@ import io.synap.engine.RandomTestSeed;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.QueueSetting;
+import io.synap.testoutput.TestEffort;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,7 +21,7 @@ final class QueueModelTest {
     @Test
     void randomQueueOperationsMatchReferenceModel() {
         SplittableRandom random = RandomTestSeed.random();
-        for (int round = 0; round < 12; round++) {
+        for (int round = 0; round < TestEffort.of(3, 12); round++) {
             RandomQueueOperations history = new RandomQueueOperations(random, false);
             QueueReferenceModel model = new QueueReferenceModel();
             try (QueueEngineFixture store = new QueueEngineFixture(random.nextLong())) {

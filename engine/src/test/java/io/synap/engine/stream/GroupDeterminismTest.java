@@ -16,6 +16,7 @@ import io.synap.protocol.operation.SharedGroupOperation.Start;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.state.ShardImage;
+import io.synap.testoutput.TestEffort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,7 +37,7 @@ final class GroupDeterminismTest {
     @Test
     void snapshotPlusLogReplayReproducesLiveState() throws IOException {
         random = RandomTestSeed.random();
-        for (int round = 0; round < 10; round++) {
+        for (int round = 0; round < TestEffort.of(3, 10); round++) {
             try (SharedGroupFixture store = new SharedGroupFixture(random.nextLong());
                     SharedGroupFixture copy = new SharedGroupFixture(random.nextLong())) {
                 run(store, random.nextInt(3_000));

@@ -12,6 +12,7 @@ import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.protocol.state.ShardImage;
+import io.synap.testoutput.TestEffort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -33,7 +34,7 @@ final class RoomReferenceModelTest {
             RandomRoomOperations history = new RandomRoomOperations(random, 3, appends);
             RoomReferenceModel model = new RoomReferenceModel();
             try (RoomEngineFixture store = new RoomEngineFixture(random.nextLong())) {
-                for (int i = 0; i < 6_000; i++) {
+                for (int i = 0; i < TestEffort.of(2_000, 6_000); i++) {
                     step(store, model, history, i);
                     if (i % 500 == 0) {
                         assertSame(store, model);
@@ -215,7 +216,7 @@ final class RoomReferenceModelTest {
     @Test
     void shuffledSnapshotItemsPlusLogReplayReproduceLiveState() throws IOException {
         SplittableRandom random = RandomTestSeed.random();
-        for (int round = 0; round < 6; round++) {
+        for (int round = 0; round < TestEffort.of(2, 6); round++) {
             RandomRoomOperations history = new RandomRoomOperations(random, 4, 75);
             try (RoomEngineFixture store = new RoomEngineFixture(random.nextLong());
                     RoomEngineFixture copy = new RoomEngineFixture(random.nextLong())) {

@@ -11,6 +11,7 @@ import io.synap.protocol.operation.SharedGroupOperation.Retry;
 import io.synap.protocol.operation.SharedGroupOperation.Selection;
 import io.synap.protocol.operation.SharedGroupOperation.Start;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,9 +39,9 @@ final class SharedGroupReferenceModelTest {
         random = RandomTestSeed.random();
         store.close();
         for (Config config : CONFIGS) {
-            for (int round = 0; round < Integer.getInteger("synap.rounds", 2); round++) {
+            for (int round = 0; round < Integer.getInteger("synap.rounds", TestEffort.of(1, 2)); round++) {
                 begin(config);
-                for (int i = 0; i < 2_000; i++) {
+                for (int i = 0; i < TestEffort.of(1_000, 2_000); i++) {
                     step();
                     assertThat(store.pending()).isEqualTo(model.pendingText());
                     assertThat(store.dead()).isEqualTo(model.deadText());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.SynapException;
+import io.synap.testoutput.TestEffort;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
@@ -179,7 +180,7 @@ class CronExpressionTest {
     void randomDayOfMonthAndWeekdayExpressionsFireOnDatesComputedByJavaTime() {
         long seed = Long.getLong("synap.seed", 1);
         Random random = new Random(seed);
-        for (int round = 0; round < Integer.getInteger("synap.rounds", 300); round++) {
+        for (int round = 0; round < Integer.getInteger("synap.rounds", TestEffort.of(100, 300)); round++) {
             DayRule rule = DayRule.random(random);
             ZoneId zone = ZoneId.of(ZONES.get(round % ZONES.size()));
             int hour = random.nextInt(4);
@@ -280,7 +281,7 @@ class CronExpressionTest {
     void randomExpressionsMatchMinuteByMinuteReferenceImplementation() {
         long seed = Long.getLong("synap.seed", 1);
         Random random = new Random(seed);
-        for (int round = 0; round < Integer.getInteger("synap.rounds", 300); round++) {
+        for (int round = 0; round < Integer.getInteger("synap.rounds", TestEffort.of(100, 300)); round++) {
             List<Field> fields = List.of(
                     Field.random(random, 0, 59, false),
                     Field.random(random, 0, 23, false),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.testoutput.TestEffort;
 import java.io.ByteArrayOutputStream;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +22,7 @@ class RespParserTest {
     @Test
     void requestsSplitAtAnyByteParseToTheSameArguments() {
         SplittableRandom random = new SplittableRandom(SEED);
-        for (int round = 0; round < 200; round++) {
+        for (int round = 0; round < TestEffort.of(50, 200); round++) {
             List<List<String>> requests = randomRequests(random, 1 + random.nextInt(4));
             byte[] bytes = encode(requests, random);
             for (int cut = 0; cut <= bytes.length; cut++) {
@@ -53,7 +54,7 @@ class RespParserTest {
     @Test
     void garbageCausesOnlyProtocolErrors() {
         SplittableRandom random = new SplittableRandom(SEED);
-        for (int round = 0; round < 20_000; round++) {
+        for (int round = 0; round < TestEffort.of(5_000, 20_000); round++) {
             byte[] bytes = random.nextBoolean() ? noise(random) : damaged(random);
             try {
                 parseInSteps(bytes, random.nextInt(bytes.length + 1), bytes.length);

@@ -7,6 +7,7 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.SeededTestRunner;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -15,8 +16,8 @@ import org.junit.jupiter.api.Test;
 
 /** -Dsynap.seeds=N runs more random histories. */
 class RaftSimulationTest {
-    private static final int SEEDS = 50;
-    private static final int FLIPS = 20;
+    private static final int SEEDS = TestEffort.of(13, 50);
+    private static final int FLIPS = TestEffort.of(5, 20);
 
     @Test
     void membersConvergeAndNoClientVisibleWriteIsLost() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.replication.SeededTestRunner;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -12,8 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class ReplicationSimulationTest {
-    private static final int SEEDS = 15;
-    private static final int SEEDS_WITH_HISTORY = 2;
+    private static final int SEEDS = TestEffort.of(4, 15);
+    private static final int SEEDS_WITH_HISTORY = TestEffort.of(1, 2);
     private static final int SEEDS_FOR_A_BUG = 400;
 
     /** Runs a simulation and returns its most recent events. */

@@ -9,6 +9,7 @@ import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.snapshot.ManifestFile;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -25,7 +26,7 @@ class HistoryPowerCutTest {
 
     @Test
     void aPowerCutLosesNoSyncedEvent() {
-        SeededTestRunner.run(6, seed -> new Schedule(seed).run());
+        SeededTestRunner.run(TestEffort.of(2, 6), seed -> new Schedule(seed).run());
     }
 
     @Test

@@ -31,6 +31,7 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.testkit.TestSeed;
 import io.synap.server.testkit.TestServer;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -109,7 +110,7 @@ class ProjectLogConsumerTest {
                 SynapClient.over(new FailingTransport(server.transport(), random), new ClientOptions()), "shop");
         Map<Integer, ProjectLogConsumer> consumers = new HashMap<>();
         List<String> sent = new ArrayList<>();
-        for (int round = 0; round < 150; round++) {
+        for (int round = 0; round < TestEffort.of(75, 150); round++) {
             List<String> lines = IntStream.range(0, random.nextInt(10) == 0 ? 300 : 5)
                     .mapToObj(i -> message(random) + " " + (sent.size() + i))
                     .toList();
