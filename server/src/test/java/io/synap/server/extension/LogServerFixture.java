@@ -100,7 +100,10 @@ public final class LogServerFixture implements AutoCloseable {
                 "resp.enabled=false",
                 "replication.port=0",
                 "persistence.enabled=false",
+                "persistence.segment_bytes=4mb",
                 "server.event_loops=1",
+                // A stopped mining worker keeps its projects until its presence expires.
+                "presence.grace_millis=10",
                 "jobs.defaults_paused=true",
                 "replay.allowed_hosts=[127.0.0.1]",
                 "logs.allowed_ports=[0, 1024-65535]",

@@ -77,9 +77,10 @@ public class LogsBudgetTest {
             long kept = recordBytes(server, quiet);
             server.post("/api/v1/projects", "{\"id\":\"capped\",\"retention_bytes\":1000000000}")
                     .ok();
+            String lines = lines(100);
             for (String project : List.of("capped", server.newProject(), server.newProject())) {
                 IntStream.range(0, 10)
-                        .forEach(_ -> upload(server, project, lines(100)).ok());
+                        .forEach(_ -> upload(server, project, lines).ok());
                 assertThat(recordBytes(server, project)).isBetween(MB / 2L, project.equals("capped") ? MB : 4L * MB);
             }
 

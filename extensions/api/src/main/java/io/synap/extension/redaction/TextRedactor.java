@@ -82,6 +82,9 @@ public final class TextRedactor {
 
     /** Learns the secrets in a text, so that they are also redacted in text derived from it. */
     public void learn(String original) {
+        if (original.isEmpty()) {
+            return;
+        }
         String text = InvisibleCharacterFilter.strip(original);
         var _ = findSecrets(text, SensitiveValuePattern.prefilterText(text));
     }

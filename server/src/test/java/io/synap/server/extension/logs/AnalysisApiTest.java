@@ -20,7 +20,6 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -153,12 +152,13 @@ class AnalysisApiTest {
         String room = "large-" + analyses.project();
         BlockingRooms<String> rooms = server.client().rooms().blocking();
         rooms.create(room);
-        List<NewEvent<String>> events = Collections.nCopies(10, NewEvent.of("paid".repeat(10_000)));
-        IntStream.range(0, 45).forEach(_ -> rooms.publishAll(room, events));
+        // The room exceeds 16 MiB, but the analysis reads only the first 64 KiB of each event.
+        String event = "paid".repeat(250_000);
+        IntStream.range(0, 18).forEach(_ -> rooms.publish(room, event));
 
         String id = analyses.start("{'room':'" + room + "'}");
 
-        assertThat(analyses.ended(id).path("records").asLong()).isEqualTo(450);
+        assertThat(analyses.ended(id).path("records").asLong()).isEqualTo(18);
         rooms.delete(room);
     }
 

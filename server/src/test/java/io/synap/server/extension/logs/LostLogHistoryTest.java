@@ -86,13 +86,13 @@ class LostLogHistoryTest {
     void newRecordsAreIndexedAndSearchesAreMarkedPartial() {
         SearchFixture project = ingest("indexed", "afterwards");
 
-        Eventually.untilAskingRarely(
-                () -> project.ask("/search", "q=afterwards").json().path("data").size() == 1);
-        assertThat(project.ask("/search", "q=afterwards")
-                        .ok()
-                        .at("/metadata/partial")
-                        .asBoolean())
-                .isTrue();
+        // Each search waits five seconds for the lost records, so both checks use one response.
+        LogServerFixture.Answer[] found = new LogServerFixture.Answer[1];
+        Eventually.untilAskingRarely(() -> {
+            found[0] = project.ask("/search", "q=afterwards");
+            return found[0].json().path("data").size() == 1;
+        });
+        assertThat(found[0].ok().at("/metadata/partial").asBoolean()).isTrue();
     }
 
     @Test

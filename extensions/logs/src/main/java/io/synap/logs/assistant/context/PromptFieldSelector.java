@@ -43,7 +43,10 @@ public record PromptFieldSelector(String minimal, String standard, String full) 
         ObjectNode selected = SnakeCaseJson.object();
         String fields = minimal + " " + (tier == OutputDetailLevel.MINIMAL ? "" : standard) + " "
                 + (tier == OutputDetailLevel.FULL ? full : "");
-        for (String field : fields.strip().split(" +", -1)) {
+        for (String field : fields.split(" ", -1)) {
+            if (field.isEmpty()) {
+                continue;
+            }
             String[] parts = field.replace('@', '=').split("=", -1);
             String path = parts[parts.length - 1];
             JsonNode value = row.at("/" + path);
