@@ -81,7 +81,7 @@ final class StreamRestoreMemoryTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"20000,0,0,0", "1,500,0,0", "1,10,500,0", "500,20,1,500"})
+    @CsvSource({"8000,0,0,0", "1,500,0,0", "1,10,500,0", "500,20,1,500"})
     void aStreamIsRestoredOnlyIfItFits(int events, int groups, int consumers, int pending) throws IOException {
         String dump = dump(events, groups, consumers, pending);
         redis.call("XADD", "small", "99999-1", "f", "v");

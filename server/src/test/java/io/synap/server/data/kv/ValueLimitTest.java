@@ -7,7 +7,6 @@ import io.synap.server.testkit.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,36 +37,34 @@ final class ValueLimitTest {
         }
         try (LogServerFixture server = start("1kb");
                 RespClient redis = new RespClient(server.server().respPort())) {
-            SoftAssertions softly = new SoftAssertions();
             for (String command : List.of("RENAME renamed a", "MOVE moved 1", "COPY copied b", "MOVE list 1")) {
                 String[] words = command.split(" ", -1);
-                softly.assertThat(String.valueOf(redis.call(words))).as(command).contains("limits.value_bytes_max");
-                softly.assertThat(redis.call("EXISTS", words[1])).as(command).isEqualTo(1L);
+                assertThat(String.valueOf(redis.call(words))).as(command).contains("limits.value_bytes_max");
+                assertThat(redis.call("EXISTS", words[1])).as(command).isEqualTo(1L);
             }
             for (List<String> replacement : List.of(
                     List.of("SUNIONSTORE", "room", "set"),
                     List.of("BITOP", "NOT", "room", "copied"),
                     List.of("EVAL", "return redis.call('SET', 'room', string.rep('x', 2000))", "0"))) {
                 redis.call("XADD", "room", "*", "field", "value");
-                softly.assertThat(String.valueOf(redis.call(replacement.toArray(String[]::new))))
+                assertThat(String.valueOf(redis.call(replacement.toArray(String[]::new))))
                         .as(replacement.getFirst())
                         .contains("limits.value_bytes_max");
-                softly.assertThat(redis.call("TYPE", "room"))
+                assertThat(redis.call("TYPE", "room"))
                         .as(replacement.getFirst())
                         .isEqualTo("stream");
             }
             String both = """
                 {"command": "kv.mset", "payload": {"pairs": {"first": "small", "second": "%s"}}}\
                 """.formatted(LARGE);
-            softly.assertThat(server.post("/api/v1/command", both).text()).contains("VALUE_TOO_LARGE");
-            softly.assertThat(redis.call("EXISTS", "first", "second")).isEqualTo(0L);
+            assertThat(server.post("/api/v1/command", both).text()).contains("VALUE_TOO_LARGE");
+            assertThat(redis.call("EXISTS", "first", "second")).isEqualTo(0L);
 
-            softly.assertThat(redis.call("BITFIELD copied INCRBY u8 #0 1 INCRBY u8 #1999 1".split(" ", -1)))
+            assertThat(redis.call("BITFIELD copied INCRBY u8 #0 1 INCRBY u8 #1999 1".split(" ", -1)))
                     .isEqualTo(List.of((long) 'y', (long) 'y'));
-            softly.assertThat(String.valueOf(redis.call("BITFIELD copied SET u8 #0 0 SET u8 #2000 1".split(" ", -1))))
+            assertThat(String.valueOf(redis.call("BITFIELD copied SET u8 #0 0 SET u8 #2000 1".split(" ", -1))))
                     .contains("limits.value_bytes_max");
-            softly.assertThat(redis.call("GET", "copied")).isEqualTo("y" + "x".repeat(1998) + "y");
-            softly.assertAll();
+            assertThat(redis.call("GET", "copied")).isEqualTo("y" + "x".repeat(1998) + "y");
         }
     }
 }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestSeed;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Random commands give the same replies on rooms with and without history. In a command, @ begins the name of a room. */
 class HistoryComparisonTest {
-    private static final int COMMANDS = Integer.getInteger("synap.commands", 400);
+    private static final int COMMANDS = Integer.getInteger("synap.commands", TestEffort.of(200, 400));
     private static final int EVENTS = 1200;
 
     /** Matches times and epochs, which differ between rooms. The lookahead only speeds up the search. */
@@ -50,6 +51,11 @@ class HistoryComparisonTest {
     private static void compare(UncachedHistoryServer server, String command) throws IOException {
         String expected = reply(server, command, "memory");
         String actual = reply(server, command, "sealed");
+        if (actual.equals(expected)) {
+            return;
+        }
+        expected = VARYING.matcher(expected).replaceAll("");
+        actual = VARYING.matcher(actual).replaceAll("");
         if (!actual.equals(expected)) {
             assertThat(shortened(actual)).as(shortened(command)).isEqualTo(shortened(expected));
             assertThat(actual).as(shortened(command)).isEqualTo(expected);
@@ -76,7 +82,7 @@ class HistoryComparisonTest {
         assertThat(reply instanceof RespClient.ErrorReply)
                 .as("%s: %s", command, reply)
                 .isFalse();
-        return VARYING.matcher(String.valueOf(reply).replace(prefix, "@")).replaceAll("");
+        return String.valueOf(reply).replace(prefix, "@");
     }
 
     private String append() {

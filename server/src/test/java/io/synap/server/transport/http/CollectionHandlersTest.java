@@ -146,8 +146,10 @@ class CollectionHandlersTest {
     @ValueSource(strings = {"'KEYS','none*'", "'XRANGE','events','-','+'"})
     void longReadInAnotherDatabaseDoesNotChangeTheSelectedDatabaseOfOtherClients(String read) throws IOException {
         ask("kv.set {'key':'own','value':'zero'}");
-        ask("redis.call {'args':['EVAL','for i=1,1e5 do redis.call([[SET]], i, i) end"
-                + " for i=1,1e4 do redis.call([[XADD]], [[events]], [[*]], [[f]], i) end',0],'database':9}");
+        String fill = read.contains("KEYS")
+                ? "for i=1,1e5 do redis.call([[SET]], i, i) end"
+                : "for i=1,1e4 do redis.call([[XADD]], [[events]], [[*]], [[f]], i) end";
+        ask("redis.call {'args':['EVAL','" + fill + "',0],'database':9}");
         // The server assigns connections to its two event loops in turn.
         try (SessionTestClient first = SessionTestClient.byText(server.port(), new IdempotencySessionId(7, 1));
                 SessionTestClient second = SessionTestClient.byText(server.port(), new IdempotencySessionId(7, 2))) {

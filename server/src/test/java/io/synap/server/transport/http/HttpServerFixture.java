@@ -79,6 +79,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -97,6 +98,12 @@ final class HttpServerFixture implements AutoCloseable {
     static final SseLimits EVENTS = new SseLimits(128 * 1024, NEVER_MILLIS, NEVER_MILLIS, 32 << 20);
 
     static final SlowSubscriberLimits CHANNELS = new SlowSubscriberLimits(100, 64 * 1024, false);
+
+    private static final Pattern TIME_WITH_ALIAS = Pattern.compile(
+            "(\"(?:timestamp|(?!expire_at)\\w+_at)\":([0-9]+|null)),\"(?:time|created|oldest_event|session_expires|expire_at)_ms\":\\2\\b");
+    private static final Pattern GENERATION_AGE = Pattern.compile(",\"generation_age_ms\":(0|[0-9]+000|null)\\b");
+    private static final Pattern VERSION = Pattern.compile("\"version\":[0-9]+");
+    private static final Pattern REQUEST_ID = Pattern.compile("\"request_id\":\"[0-9a-f]{12}-[0-9a-z]+\"");
 
     final FakeAdmin admin = new FakeAdmin();
     final PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
@@ -421,13 +428,11 @@ final class HttpServerFixture implements AutoCloseable {
 
     static String shown(String body) {
         // Transcripts have the declared name of a time. The canonical one that follows it must have the same value.
-        return body.replaceAll(
-                        "(\"(?:timestamp|(?!expire_at)\\w+_at)\":([0-9]+|null)),\"(?:time|created|oldest_event|session_expires|expire_at)_ms\":\\2\\b",
-                        "$1")
-                .replaceAll(",\"generation_age_ms\":(0|[0-9]+000|null)\\b", "")
-                .replaceAll("\"version\":[0-9]+", "\"version\":#")
-                .replaceAll("\"request_id\":\"[0-9a-f]{12}-[0-9a-z]+\"", "\"request_id\":#")
-                .replace('"', '\'');
+        String text = TIME_WITH_ALIAS.matcher(body).replaceAll("$1");
+        text = GENERATION_AGE.matcher(text).replaceAll("");
+        text = VERSION.matcher(text).replaceAll("\"version\":#");
+        text = REQUEST_ID.matcher(text).replaceAll("\"request_id\":#");
+        return text.replace('"', '\'');
     }
 
     /** A bare connection, for what a proper client would not send. */

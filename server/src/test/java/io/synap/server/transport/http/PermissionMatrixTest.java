@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -11,7 +12,9 @@ import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.core.value.BoundedJsonParser;
+import io.synap.server.transport.http.openapi.OpenApiExampleClient.Response;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,18 +32,21 @@ class PermissionMatrixTest {
     private static String other = "";
     private static String expired = "";
     private static HttpServerFixture server;
+    private static RawHttpConnection connection;
 
     @BeforeAll
-    static void start() {
+    static void start() throws IOException {
         right = lab.key(AccountFixture.granted("*"), 0);
         other = lab.key(AccountFixture.granted("other*"), 0);
         expired = lab.key(AccountFixture.granted("*"), 1);
         lab.clock.advance(Duration.ofSeconds(1));
         server = new HttpServerFixture(new AccessControl(lab.accounts, List.of()));
+        connection = new RawHttpConnection("127.0.0.1:" + server.port());
     }
 
     @AfterAll
-    static void stop() {
+    static void stop() throws IOException {
+        connection.close();
         server.close();
         lab.close();
     }
@@ -55,18 +61,25 @@ class PermissionMatrixTest {
 
     private static JsonNode answer(String key, CommandSamples.Call call) {
         String body = "{\"command\":\"" + call.command() + "\",\"payload\":" + call.payload() + "}";
-        byte[] answer = key.isEmpty()
-                ? server.send("POST /api/v1/command", body, "content-type", "application/json")
-                        .body()
-                : server.send(
-                                "POST /api/v1/command",
-                                body,
-                                "content-type",
-                                "application/json",
-                                "authorization",
-                                "Bearer " + key)
-                        .body();
-        return BoundedJsonParser.read(answer);
+        return BoundedJsonParser.read(
+                send(key, "POST /api/v1/command", body).body().text().getBytes(UTF_8));
+    }
+
+    /** Sends a request on a raw connection, which costs less CPU time than the JDK's client. An empty key is omitted. */
+    private static Response send(String key, String line, String json) {
+        String address = "127.0.0.1:" + server.port();
+        try {
+            if (!connection.leadsTo(address)) {
+                connection.close();
+                connection = new RawHttpConnection(address);
+            }
+            return connection.send(
+                    line + " HTTP/1.1\r\nHost: " + address + (key.isEmpty() ? "" : "\r\nAuthorization: Bearer " + key)
+                            + (json.isEmpty() ? "" : "\r\nContent-Type: application/json") + "\r\nContent-Length: "
+                            + json.getBytes(UTF_8).length + "\r\n\r\n" + json);
+        } catch (IOException e) {
+            throw new UncheckedIOException(line, e);
+        }
     }
 
     private static boolean isRefusal(String code) {
@@ -374,15 +387,8 @@ class PermissionMatrixTest {
     }
 
     private static int status(String line, HttpRoute route, String key) {
-        String body = route.body() == CommandRoute.Body.NONE ? "" : "{}";
-        List<String> headers = new ArrayList<>();
-        if (route.body() != CommandRoute.Body.NONE) {
-            headers.addAll(List.of("content-type", "application/json"));
-        }
-        if (!key.isEmpty()) {
-            headers.addAll(List.of("authorization", "Bearer " + key));
-        }
-        return server.send(line, body, headers.toArray(String[]::new)).statusCode();
+        return send(key, line, route.body() == CommandRoute.Body.NONE ? "" : "{}")
+                .status();
     }
 
     /** The samples must cover every named command, so that none goes untested. */

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -64,7 +65,8 @@ final class RawWebSocketClient implements AutoCloseable {
         this.socket = socket;
         socket.setSoTimeout(15_000);
         socket.setTcpNoDelay(true);
-        in = new DataInputStream(socket.getInputStream());
+        // The buffer is small, so that a client that stops reading still causes backpressure.
+        in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), 512));
         socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
         head = readHead();
     }

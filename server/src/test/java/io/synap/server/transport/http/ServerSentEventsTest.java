@@ -121,7 +121,7 @@ final class ServerSentEventsTest {
 
     @Test
     void stalledClientIsDisconnected() throws IOException {
-        restartWith(2_000, HttpServerFixture.NEVER_MILLIS);
+        restartWith(500, HttpServerFixture.NEVER_MILLIS);
         String large = "x".repeat(16_000);
         try (SseTestClient events = SseTestClient.open(server, LIVE + "&policy=drop-oldest")) {
             events.next();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.testkit.TestSeed;
 import io.synap.server.transport.websocket.WebSocketSettings;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /** Random input on a WebSocket leads to a close frame or a reply, never to a crash. */
 final class WebSocketFuzzTest {
     private static final long SEED = TestSeed.get();
-    private static final int ROUNDS = 600;
+    private static final int ROUNDS = TestEffort.of(200, 600);
     private static final String[] PIECES = {
         "{",
         "}",

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeout;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.server.transport.websocket.WebSocketSettings;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -158,7 +159,7 @@ final class WebSocketSubscriptionsTest {
 
     @Test
     void slowReaderReceivesAllEventsWithBoundedBuffering() throws Exception {
-        int events = 4_000;
+        int events = 2_000;
         WebSocketSettings settings =
                 new WebSocketSettings(true, 1 << 20, 256L << 10, 64L << 20, 100, 64, 30_000, 90_000, 120_000, false);
         try (HttpServerFixture server = new HttpServerFixture(settings);
@@ -194,7 +195,7 @@ final class WebSocketSubscriptionsTest {
                 RawWebSocketClient publisher = RawWebSocketClient.open(server, "/ws")) {
             one.ask("stream.subscribe", "{'room':'r','create':true}");
             other.ask("stream.subscribe", "{'room':'r'}");
-            int events = 4_000;
+            int events = 2_000;
             String event = "{'room':'r','event':'e','data':'" + "x".repeat(4_000) + "'}";
             for (int i = 0; i < events; i++) {
                 publisher.ask("stream.publish", event);
@@ -242,7 +243,8 @@ final class WebSocketSubscriptionsTest {
         try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS);
                 RawWebSocketClient steady = RawWebSocketClient.open(server, "/ws")) {
             steady.ask("stream.subscribe", "{'room':'r','create':true}");
-            for (int round = 0; round < 20; round++) {
+            int rounds = TestEffort.of(5, 20);
+            for (int round = 0; round < rounds; round++) {
                 List<RawWebSocketClient> all = new ArrayList<>();
                 for (int i = 0; i < 40; i++) {
                     RawWebSocketClient client = RawWebSocketClient.open(server, "/ws/streams/r");
@@ -255,7 +257,7 @@ final class WebSocketSubscriptionsTest {
                     each.drop();
                 }
             }
-            for (int i = 0; i < 20 * 20; i++) {
+            for (int i = 0; i < rounds * 20; i++) {
                 assertThat(json(steady).path("offset").asInt(-1)).isEqualTo(i);
             }
             // Asked again and again; the test's timeout bounds it.

@@ -8,6 +8,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.data.presence.PresentMember;
 import io.synap.server.data.stream.subscription.RoomSubscriptionFixture.Subscriber;
+import io.synap.testoutput.TestEffort;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -133,7 +134,7 @@ final class PresenceSubscriptionTest {
 
     @Test
     void manyLeavesAreSentInBatches() {
-        int many = 5_000;
+        int many = TestEffort.of(1_250, 5_000);
         List<Subscriber> watching = IntStream.range(0, 20)
                 .mapToObj(i -> lab.subscribe("{'room':'r','presence':true}", MUCH))
                 .toList();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.data.stream.subscription.RoomSubscriptionFixture.Subscriber;
 import io.synap.server.testkit.TestSeed;
+import io.synap.testoutput.TestEffort;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.RepeatedTest;
  * exactly the missed range.
  */
 final class RoomSubscriptionModelTest {
-    private static final int STEPS = 1_500;
+    private static final int STEPS = TestEffort.of(500, 1_500);
 
     /** One subscription of a client and its start offset. */
     private record Stay(Subscriber subscriber, long from) {}

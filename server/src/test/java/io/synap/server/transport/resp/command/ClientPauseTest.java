@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.transport.resp.RawRespConnection;
 import io.synap.server.transport.resp.RespTestServer;
 import io.synap.server.transport.resp.limit.RespDynamicSettings;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -122,7 +123,7 @@ class ClientPauseTest {
                 writers.add(new RawRespConnection(server.port()));
             }
             int increments = 4_000;
-            for (int round = 1; round <= 20; round++) {
+            for (int round = 1; round <= TestEffort.of(5, 20); round++) {
                 for (RawRespConnection writer : writers) {
                     writer.send("INCR n\r\n".repeat(increments));
                 }
