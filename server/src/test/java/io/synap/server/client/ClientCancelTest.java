@@ -18,6 +18,7 @@ import io.synap.client.transport.Caller;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
 import io.synap.server.testkit.TestServer;
+import io.synap.testoutput.TestEffort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -45,7 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 final class ClientCancelTest {
     private static final Duration LONG = Duration.ofSeconds(30);
-    private static final int RACES = 300;
+    private static final int RACES = TestEffort.of(100, 300);
 
     private static TestServer server;
 
@@ -177,17 +179,18 @@ final class ClientCancelTest {
             List<String> items = IntStream.range(0, 500)
                     .mapToObj(i -> i + "x".repeat(10_000))
                     .toList();
-            items.forEach(each -> Caller.await(lists.addLast("large", List.of(each))));
+            addInBatches(lists, "large", items);
             assertThat(Caller.await(client.lists(Codec.text()).size("large"))).isEqualTo(500);
 
             var pop = client.lists(Codec.text()).removeFirst("large", 500).toCompletableFuture();
             if (!pop.cancel(false)) {
-                pop.join().forEach(each -> Caller.await(lists.addLast("large", List.of(each))));
+                addInBatches(lists, "large", pop.join());
             }
 
             // The reply of this call follows that of the pop.
             var _ = Caller.await(client.lists(Codec.text()).size("large"));
-            Eventually.until(() -> items.equals(Caller.await(lists.range("large", 0, -1))));
+            Eventually.until(() -> Caller.await(lists.size("large")) == items.size()
+                    && items.equals(Caller.await(lists.range("large", 0, -1))));
         }
     }
 
@@ -269,5 +272,9 @@ final class ClientCancelTest {
             closing.join();
             assertThat(queues.stats("draining").counts().delivered()).isEqualTo(2);
         }
+    }
+
+    private static void addInBatches(Lists<String> lists, String key, List<String> items) {
+        items.stream().gather(Gatherers.windowFixed(50)).forEach(batch -> Caller.await(lists.addLast(key, batch)));
     }
 }

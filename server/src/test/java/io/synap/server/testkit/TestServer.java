@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * program does. During a restart, the accessors return the components of the instance that stops.
  */
 public final class TestServer implements AutoCloseable {
+    private static final Pattern HTTP_ADDRESS = Pattern.compile(".*http=(\\S+).*");
+
     private volatile SynapServer server;
     private volatile @Nullable Thread restarter;
     private volatile boolean requiresCleanStop;
@@ -153,12 +156,13 @@ public final class TestServer implements AutoCloseable {
     }
 
     public int httpPort() {
-        return Integer.parseInt(httpAddress().replaceFirst(".*:", ""));
+        String address = httpAddress();
+        return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
     }
 
     /** The address of the HTTP listener, as HOST:PORT. */
     public String httpAddress() {
-        return server.describe().replaceFirst(".*http=(\\S+).*", "$1");
+        return HTTP_ADDRESS.matcher(server.describe()).replaceFirst("$1");
     }
 
     /** The address that replicas connect to, as HOST:PORT. */

@@ -15,7 +15,7 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.control.account.AccountWriter.CreatedKey;
 import io.synap.server.control.account.AccountWriter.NewKey;
-import io.synap.server.control.account.CheapPasswordHashing.FullCost;
+import io.synap.server.control.account.CheapPasswordHashing.OneRoundCost;
 import io.synap.server.core.security.CidrRange;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.PermissionGrant;
@@ -76,7 +76,7 @@ final class AccountAuthenticatorTest {
 
     /** Otherwise the time of the answer would tell which users exist. */
     @Test
-    @FullCost
+    @OneRoundCost
     void anUnknownUserTakesAsLongAsAWrongPassword() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             long wrong = Long.MAX_VALUE;
@@ -129,7 +129,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    @FullCost
+    @OneRoundCost
     void failedLoginFloodFromOneAddressDoesNotBlockOtherClients() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             List<CompletableFuture<ClientIdentity>> guesses = Stream.generate(() -> lab.accounts

@@ -4,6 +4,7 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import java.lang.reflect.Method;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -15,7 +16,13 @@ public final class CheapPasswordHashing implements BeforeAllCallback, BeforeEach
     @Retention(RetentionPolicy.RUNTIME)
     public @interface FullCost {}
 
+    /** Marks a test in which hashing must dominate the time of a login. One round over the full memory is enough for that. */
+    @Target(ElementType.METHOD)
+    @Retention(RetentionPolicy.RUNTIME)
+    public @interface OneRoundCost {}
+
     private static final PasswordHash.Cost FULL = PasswordHash.cost;
+    private static final PasswordHash.Cost ONE_ROUND = new PasswordHash.Cost(FULL.memoryKib(), 1);
     private static final PasswordHash.Cost CHEAP = new PasswordHash.Cost(256, 1);
 
     @Override
@@ -25,6 +32,8 @@ public final class CheapPasswordHashing implements BeforeAllCallback, BeforeEach
 
     @Override
     public void beforeEach(ExtensionContext context) {
-        PasswordHash.cost = context.getRequiredTestMethod().isAnnotationPresent(FullCost.class) ? FULL : CHEAP;
+        Method test = context.getRequiredTestMethod();
+        PasswordHash.Cost reduced = test.isAnnotationPresent(OneRoundCost.class) ? ONE_ROUND : CHEAP;
+        PasswordHash.cost = test.isAnnotationPresent(FullCost.class) ? FULL : reduced;
     }
 }

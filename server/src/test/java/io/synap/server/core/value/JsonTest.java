@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.SynapException;
+import io.synap.testoutput.TestEffort;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +35,7 @@ final class JsonTest {
             (byte) 0xff,
             (byte) 0xc0
         };
-        for (int i = 0; i < 50_000; i++) {
+        for (int i = TestEffort.of(15_000, 50_000); i > 0; i--) {
             byte[] bytes = new byte[random.nextInt(14)];
             for (int j = 0; j < bytes.length; j++) {
                 bytes[j] = alphabet[random.nextInt(alphabet.length)];
@@ -61,7 +62,7 @@ final class JsonTest {
     void randomStringsRoundTrip() {
         Random random = new Random(SEED);
         NativeByteString text = new NativeByteString();
-        for (int i = 0; i < 20_000; i++) {
+        for (int i = TestEffort.of(5_000, 20_000); i > 0; i--) {
             StringBuilder chars = new StringBuilder();
             for (int j = random.nextInt(40); j > 0; j--) {
                 int kind = random.nextInt(4);

@@ -13,6 +13,7 @@ import io.synap.protocol.v1.Value;
 import io.synap.protocol.v1.Values;
 import io.synap.protocol.wire.ProtobufTags;
 import io.synap.server.testkit.TestSeed;
+import io.synap.testoutput.TestEffort;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** Frames from protobuf's own library are decoded unchanged, and damaged frames are rejected as malformed. */
 final class ProtoArgumentParserTest {
-    private static final int FRAMES = 1_000;
+    private static final int FRAMES = TestEffort.of(250, 1_000);
     private static final int DAMAGES = 30;
 
     private static Request.Builder request(long id, String command, JsonNode payload) {

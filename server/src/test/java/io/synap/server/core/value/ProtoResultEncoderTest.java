@@ -13,6 +13,7 @@ import io.synap.protocol.v1.Event;
 import io.synap.protocol.v1.ServerFrame;
 import io.synap.protocol.v1.Value;
 import io.synap.server.testkit.TestSeed;
+import io.synap.testoutput.TestEffort;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** The output is the same as that of protobuf's own library, which can also read it. */
 final class ProtoResultEncoderTest {
-    private static final int VALUES = 3_000;
+    private static final int VALUES = TestEffort.of(750, 3_000);
 
     private final ProtoResultEncoder out = ProtoResultEncoder.forResponses(16);
     private final ByteBuf frame = Unpooled.buffer();

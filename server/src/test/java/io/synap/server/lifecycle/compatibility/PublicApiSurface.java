@@ -31,6 +31,8 @@ import picocli.CommandLine;
 final class PublicApiSurface {
     private static final Set<String> METHODS = Set.of("get", "put", "post", "patch", "delete", "head");
 
+    private static Set<String> compiledFacts = Set.of();
+
     private final SortedSet<String> facts = new TreeSet<>();
 
     private PublicApiSurface() {}
@@ -44,13 +46,23 @@ final class PublicApiSurface {
                 .filter(line -> !line.matches("# TYPE jvm_gc_(pause|concurrent_phase).*"))
                 .forEach(line -> names.facts.add("metric " + line.substring("# TYPE ".length())));
         names.addRedisCommands(respPort);
-        try (CliContext here = CliContext.ofProcess()) {
-            CommandLine synap = new CommandLine(new RootCliCommand());
-            CliCommandRegistry.addTo(synap, here);
-            names.addOptions("synap", synap);
-        }
-        names.addTypes();
+        names.facts.addAll(compiledFacts());
         return names.facts;
+    }
+
+    /** Returns the CLI options and the Java types. They do not depend on a server, so they are collected once. */
+    private static synchronized Set<String> compiledFacts() throws IOException, URISyntaxException {
+        if (compiledFacts.isEmpty()) {
+            PublicApiSurface names = new PublicApiSurface();
+            try (CliContext here = CliContext.ofProcess()) {
+                CommandLine synap = new CommandLine(new RootCliCommand());
+                CliCommandRegistry.addTo(synap, here);
+                names.addOptions("synap", synap);
+            }
+            names.addTypes();
+            compiledFacts = names.facts;
+        }
+        return compiledFacts;
     }
 
     private void addRoutes(JsonNode openApi) {

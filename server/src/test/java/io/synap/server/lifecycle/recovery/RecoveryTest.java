@@ -10,6 +10,7 @@ import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestSeed;
 import io.synap.server.testkit.TestServer;
+import io.synap.testoutput.TestEffort;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class RecoveryTest {
     private static final int KEYS = 400;
+    private static final int COMMANDS = TestEffort.of(6_000, 20_000);
 
     @TempDir
     Path folder;
@@ -33,12 +35,12 @@ class RecoveryTest {
 
     @Test
     void replayOfTheWholeLogEqualsTheLiveState() throws Exception {
-        assertThat(stateAfterRestart(stateAfter(20_000, false))).isTrue();
+        assertThat(stateAfterRestart(stateAfter(COMMANDS, false))).isTrue();
     }
 
     @Test
     void snapshotPlusLogReplayEqualsTheLiveState() throws Exception {
-        assertThat(stateAfterRestart(stateAfter(20_000, true))).isTrue();
+        assertThat(stateAfterRestart(stateAfter(COMMANDS, true))).isTrue();
     }
 
     private boolean stateAfterRestart(List<ShardState> before) throws Exception {

@@ -6,6 +6,7 @@ import io.synap.server.Eventually;
 import io.synap.server.process.ServerProcess;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestSeed;
+import io.synap.testoutput.TestEffort;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +29,7 @@ class CrashTest {
 
     @Test
     void everyAcknowledgedWriteSurvivesKillWithFsyncAlways() throws Exception {
-        killRepeatedly(Integer.getInteger("synap.kills", 3), "always", 250, 0);
+        killRepeatedly(Integer.getInteger("synap.kills", TestEffort.of(2, 3)), "always", 250, 0);
     }
 
     @Test
