@@ -31,7 +31,7 @@ class CommandsTest {
     }
 
     @Test
-    void kvSubcommandListsScenariosOfAllKeyValueSuitesAsValidChoices() {
+    void unknownScenarioErrorOfKvCommandListsAllKeyValueScenarios() {
         assertThat(refusal("kv", "--alone", "--rows", "p3"))
                 .contains(
                         "latency, http, bare, first-seconds, monitor, growth, restart, snapshot, stalls, collections]");

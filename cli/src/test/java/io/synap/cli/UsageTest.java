@@ -84,7 +84,7 @@ final class UsageTest {
     }
 
     @Test
-    void proxy502ExitsWithServerUnreachableCode() throws IOException {
+    void http502FromAProxyGivesTheExitCodeForAnUnreachableServer() throws IOException {
         HttpServer proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         proxy.createContext("/", request -> {
             request.sendResponseHeaders(502, -1);

@@ -165,7 +165,7 @@ final class AccountedMemoryTest {
     }
 
     @Test
-    void reportedMemoryExceedsAllocatedMemoryForManySmallConsumerGroups() {
+    void memoryUseOfManySmallConsumerGroupsIsNotUnderreported() {
         append(BATCH);
         for (int i = 0; i < 10_000; i++) {
             Bytes group = Bytes.utf8("group " + i);

@@ -114,7 +114,7 @@ class CollectionTest {
     }
 
     @Test
-    void replacingKeyWithPrebuiltHashYieldsSameStateAsReplayingTheLoggedWrite() {
+    void hashBuiltOutsideTheKeyspaceAndSwappedInEqualsTheHashRebuiltFromTheLog() {
         record Case(IntFunction<Item> item, int count, boolean isAdopted) {}
         for (Case each : List.of(
                 new Case(i -> field(i, i == 7 ? store.now + 1 : 0), 5_000, true),
@@ -195,7 +195,7 @@ class CollectionTest {
     }
 
     @Test
-    void blockedClientsAreSignaledOnListCreationButNotOnLaterPushesOrSetCreation() {
+    void onlyThePushThatCreatesAListWakesBlockedClients() {
         List<String> ready = new ArrayList<>();
         store.engine.onReady((index, kind, name) -> ready.add(kind + " " + new String(name, StandardCharsets.UTF_8)));
 
@@ -228,7 +228,7 @@ class CollectionTest {
     }
 
     @Test
-    void scanReturnsAllStableMembersWhileSetGrowsAndShrinks() {
+    void scanOfAChangingSetReturnsEveryMemberThatWasPresentThroughout() {
         put(ValueType.SET, KEY, 0, 3000, CollectionTest::member);
         Set<Long> seen = new HashSet<>();
         long cursor = 0;
@@ -246,7 +246,7 @@ class CollectionTest {
     }
 
     @Test
-    void changedItemOfLargeListChangesExactlyOneOfEightPartialChecksums() {
+    void sampledChecksumsDetectOneDifferingItemInALargeList() {
         try (EngineFixture other = new EngineFixture()) {
             put(ValueType.LIST, KEY, 0, 2000, i -> member("x".repeat(400)));
             other.apply(operation(

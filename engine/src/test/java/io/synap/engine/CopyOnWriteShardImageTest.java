@@ -30,7 +30,7 @@ final class CopyOnWriteShardImageTest {
     private static final EngineOptions OPTIONS = new EngineOptions(3, LruLfuMode.NONE, 1 << 20);
 
     @Test
-    void flushDuringSnapshotDoesNotAffectTheSnapshot() throws IOException {
+    void snapshotInProgressStillContainsKeysDeletedByFlushdb() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS);
                 EngineFixture copy = new EngineFixture(OPTIONS)) {
             Shard shard = filled(store);
@@ -52,7 +52,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void flushedDataIsRetainedUntilTheSnapshotCloses() throws IOException {
+    void flushdbFreesNoMemoryUntilTheRunningSnapshotCloses() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
             long empty = shard.databases().slabBytes();
@@ -70,7 +70,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void flushCancelsSnapshotThatWouldRetainMoreThanItsLimit() {
+    void flushdbAbortsRunningSnapshotIfKeepingTheOldDataWouldExceedTheCopyOnWriteLimit() {
         try (EngineFixture store = new EngineFixture(new StorageEngine(OPTIONS, 100_000))) {
             Shard shard = store.shardOf("{k}");
             long empty = shard.databases().slabBytes();
@@ -140,7 +140,7 @@ final class CopyOnWriteShardImageTest {
 
     /** The changes are spread over the shard, so every part of the index changes before it is read. */
     @Test
-    void snapshotCopiesOnlyModifiedEntries() throws IOException {
+    void copyOnWriteDuplicatesOnlyTheKeysModifiedDuringTheSnapshot() throws IOException {
         try (EngineFixture store = new EngineFixture(new StorageEngine(OPTIONS, 1));
                 EngineFixture copy = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
@@ -166,7 +166,7 @@ final class CopyOnWriteShardImageTest {
 
     /** Overwritten large values stay in memory next to their replacements until the image has read them. */
     @Test
-    void largeValueOverwrittenDuringSnapshotIsWrittenToTheSnapshotFirst() throws IOException {
+    void snapshotSavesAnOverwrittenLargeValueBeforeAnyOtherKey() throws IOException {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = filled(store);
             store.set("{k}large", "v".repeat(300_000));
@@ -203,7 +203,7 @@ final class CopyOnWriteShardImageTest {
 
     /** Saving a page of messages takes little memory, even if their payloads are large. */
     @Test
-    void snapshotIsCancelledWhenItRetainsTooManyPayloadsOfConsumedMessages() throws IOException {
+    void snapshotIsAbortedIfItKeepsTooManyConsumedMessagesInMemory() throws IOException {
         try (EngineFixture store = new EngineFixture(new StorageEngine(OPTIONS, 100_000))) {
             Bytes queue = Bytes.utf8("{k}queue");
             Bytes payload = Bytes.utf8("v".repeat(20_000));
@@ -251,7 +251,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void manySmallChangesStayWithinTheCopyOnWriteLimit() throws IOException {
+    void reconfiguringThousandsOfStreamsDoesNotAbortARunningSnapshot() throws IOException {
         try (EngineFixture store = new EngineFixture(new StorageEngine(OPTIONS, 4 << 20));
                 EngineFixture copy = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
@@ -337,7 +337,7 @@ final class CopyOnWriteShardImageTest {
     }
 
     @Test
-    void restoreRejectsBadVersionTruncatedAndDuplicateItems() {
+    void restoreRejectsSnapshotEntriesThatAreInvalidTruncatedOrDuplicated() {
         try (EngineFixture store = new EngineFixture(OPTIONS)) {
             Shard shard = store.shardOf("{k}");
             KvOperation.Set set = new KvOperation.Set(

@@ -64,7 +64,7 @@ class CpuCachePrefetcherTest {
 
     /** Reading unmapped memory would crash the JVM. */
     @Test
-    void prefetchSurvivesConcurrentGrowthReuseAndUnmapping() throws Exception {
+    void prefetchDoesNotCrashWhileAnotherThreadAllocatesAndUnmapsMemory() throws Exception {
         try (EngineFixture store = new EngineFixture();
                 ExecutorService readers = Executors.newFixedThreadPool(2)) {
             SplittableRandom random = RandomTestSeed.random();
@@ -110,7 +110,7 @@ class CpuCachePrefetcherTest {
 
     /** A freed segment can contain anything, for example a client's value. */
     @Test
-    void prefetchIgnoresPointersOutsideThePagePool() {
+    void prefetchDoesNotFollowAPointerIntoUnmappedMemory() {
         try (EngineFixture store = new EngineFixture(new EngineOptions(42, LruLfuMode.LRU, 1 << 20));
                 Arena arena = Arena.ofConfined()) {
             store.set("a", "1");

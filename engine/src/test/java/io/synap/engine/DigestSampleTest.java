@@ -59,13 +59,13 @@ final class DigestSampleTest {
     }
 
     @Test
-    void changedKeyChangesChecksumOfExactlyOneSampledRange() {
+    void sampledChecksumsDetectOneDifferingKeyBetweenTwoShardCopies() {
         assertThat(differences(ITEMS, 777, set("first", NAME), i -> letter -> set("key" + i, value(letter))))
                 .isEqualTo(TURNS);
     }
 
     @Test
-    void changedByteInLargeValueIsDetectedInExactlyOneChecksumSamplingRound() {
+    void sampledChecksumsDetectOneDifferingByteInALargeValue() {
         byte[] large = new byte[LARGE_BYTES];
         assertThat(differences(1, 0, set("first", NAME), i -> letter -> {
                     large[LARGE_BYTES / 3] = (byte) letter;
@@ -75,7 +75,7 @@ final class DigestSampleTest {
     }
 
     @Test
-    void changedQueueMessageChangesChecksumOfExactlyOneSampledRange() {
+    void sampledChecksumsDetectOneDifferingQueueMessageBetweenTwoShardCopies() {
         Operation create = new QueueOperation.Configure(NAME, QueueOperation.Mode.EITHER, Map.of());
         assertThat(differences(
                         ITEMS,
@@ -89,7 +89,7 @@ final class DigestSampleTest {
     }
 
     @Test
-    void changedStreamEventChangesChecksumOfExactlyOneSampledRange() {
+    void sampledChecksumsDetectOneDifferingStreamEventBetweenTwoShardCopies() {
         assertThat(differences(
                         ITEMS,
                         777,

@@ -109,7 +109,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void setWhoseConditionFailedIsNotCachedSoItsRetryExecutes() {
+    void retryOfASetNxThatChangedNothingIsExecutedAgain() {
         Operation ifAbsent = new KvOperation.Set(
                 Bytes.utf8("k"), Bytes.utf8("v"), EngineFixture.NO_EXPIRY, new Condition.IfAbsent(), false);
         store.set("k", "there");
@@ -123,7 +123,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void retriedSetReturnsCachedOldValueUnlessTooLarge() {
+    void retriedGetsetReturnsItsOriginalReplyUnlessThatWasTooLargeToCache() {
         store.set("k", "old");
         isDone(apply(ALICE, 1, set("new", true)), 0, 2);
         assertThat(store.reported).isEqualTo("old");
@@ -156,7 +156,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void acknowledgedResultsAreEvictedAndTheirSequenceNumbersRejected() {
+    void retryIsRejectedOnceTheClientHasConfirmedReceivingTheOriginalReply() {
         for (int number = 1; number <= 10; number++) {
             store.apply(shard, in(ALICE, number, 1, 0, increment(1)));
         }
@@ -213,7 +213,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void theOldestResultsAreRemovedAtTheSizeLimit() {
+    void oldestCachedRepliesAreEvictedWhenSessionReachesItsMemoryLimit() {
         store.set("k", "v".repeat(IdempotencyLimits.VALUE_BYTES_MAX));
         int requests = 2_000;
         for (int number = 1; number <= requests; number++) {
@@ -265,7 +265,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void retriedBatchPublishAndAckReturnCachedPerMessageResults() {
+    void retryOfABatchPublishOrBatchAckReturnsTheOriginalResults() {
         store.apply(shard, new QueueOperation.Configure(Bytes.utf8("k"), QueueOperation.Mode.CREATE, Map.of()));
         Items published = items(in(ALICE, 1, 1, 0, publish(5_000)));
         assertThat(published.numbers()).hasSize(5_000);

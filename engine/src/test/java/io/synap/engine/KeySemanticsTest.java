@@ -78,7 +78,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void noOpDoesNotAdvanceShardSequenceOrTime() {
+    void writeThatChangesNothingDoesNotAdvanceTheShardsSequenceNumberOrClock() {
         Shard shard = store.shardOf("k");
         store.set("k", "v");
         store.now += 1_000;
@@ -117,7 +117,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void plainSetClearsTtlButKeepTtlAppendAndSetRangePreserveIt() {
+    void ttlIsClearedByPlainSetButKeptByAppendSetrangeAndSetKeepttl() {
         store.setExpiring("k", "v", 100);
         long deadline = store.now + 100;
         store.set("k", "w", KEEP, EngineFixture.ALWAYS, false);
@@ -145,7 +145,7 @@ final class KeySemanticsTest {
         "IF_EARLIER, 50, 50, false",
         "IF_EARLIER, 60, 50, true",
     })
-    void expireAppliesOnlyWhenItsConditionHolds(ExpireRule rule, long before, long after, boolean taken) {
+    void expireHonorsItsNxXxGtAndLtOptions(ExpireRule rule, long before, long after, boolean taken) {
         if (before == 0) {
             store.set("k", "v");
         } else {
@@ -270,7 +270,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void appendAndSetRangeReturnLengthAndZeroPadGaps() {
+    void appendAndSetrangeReturnTheNewLengthAndFillGapsWithZeroBytes() {
         assertThat(store.apply(new Append(key(), Bytes.utf8("ab"))).number()).isEqualTo(2);
         assertThat(store.apply(new Append(key(), Bytes.utf8("cd"))).number()).isEqualTo(4);
         assertThat(store.apply(new SetRange(key(), 6, Bytes.utf8("x"))).number())
@@ -309,7 +309,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void maxLengthKeyWithMaxInlineValueIsStoredAndFreed() {
+    void longestAllowedKeyWithA16KibValueIsStoredAndFreedOnDelete() {
         String key = "k".repeat(65_535);
         String value = "v".repeat(16 << 10);
         store.set(key, value);

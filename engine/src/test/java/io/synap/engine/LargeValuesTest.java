@@ -30,7 +30,7 @@ final class LargeValuesTest {
     }
 
     @Test
-    void appendDoesNotRelocateFullChunks() {
+    void appendToALargeValueDoesNotCopyItsExistingChunks() {
         store.set("k", "0123456789abcdef".repeat(5_000));
         Long first = store.withEntry("k", entry -> LargeValueAllocator.address(KeyValueEntry.pieces(entry), 0));
         StringBuilder expected = new StringBuilder("0123456789abcdef".repeat(5_000));
@@ -76,7 +76,7 @@ final class LargeValuesTest {
     }
 
     @Test
-    void deletedValueIsAccountedUntilItsReaderReleasesIt() {
+    void deletedValueCountsAsUsedMemoryUntilItsReaderReleasesIt() {
         try (PagePool pool = new PagePool()) {
             LargeValueAllocator values = new LargeValueAllocator(pool);
             long read = values.create(100_000);

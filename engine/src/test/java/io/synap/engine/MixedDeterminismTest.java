@@ -58,7 +58,7 @@ final class MixedDeterminismTest {
     }
 
     @Test
-    void liveReplayedAndRestoredStateAreTheSame() throws IOException {
+    void logReplayAndSnapshotRestoreReproduceTheLiveStateOfAllDataTypes() throws IOException {
         for (int round = 0; round < ROUNDS; round++) {
             assertSameByEveryWay(OPERATIONS);
         }

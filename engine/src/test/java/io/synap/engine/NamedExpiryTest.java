@@ -40,7 +40,7 @@ final class NamedExpiryTest {
     }
 
     @Test
-    void activeExpiryReportsEachRemovedKeyNameAndStopsWhenNameBufferIsFull() {
+    void activeExpiryDeletesOnlyAsManyKeysAsItCanListInItsLogRecord() {
         try (EngineFixture store = new EngineFixture()) {
             Shard shard = store.shardOf("{t}");
             for (int i = 0; i < 10; i++) {

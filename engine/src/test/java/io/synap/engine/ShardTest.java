@@ -98,7 +98,7 @@ final class ShardTest {
     }
 
     @Test
-    void flushFreesAllMemoryOnceReadersReleaseTheirValues() {
+    void flushdbFreesAllMemoryOnceOngoingReadsHaveFinished() {
         Shard shard = store.shardOf("{k}");
         long empty = shard.databases().slabBytes();
         for (int i = 0; i < 2_000; i++) {
@@ -247,7 +247,7 @@ final class ShardTest {
     }
 
     @Test
-    void volatileEvictionFindsRareTtlKeysAndSkipsTheExcludedKey() {
+    void volatileEvictionFindsAKeyWithTtlAmongThousandsWithoutTtl() {
         Shard shard = store.shardOf("{k}");
         for (int i = 0; i < 5000; i++) {
             store.set("{k}" + i, "v");
@@ -307,7 +307,7 @@ final class ShardTest {
     }
 
     @Test
-    void replayRejectsSequenceGapsAndNoOpOperations() {
+    void logReplayFailsIfARecordIsMissingOrChangesNothing() {
         Shard shard = store.shardOf("k");
         Operation delete = new KvOperation.Delete(Bytes.utf8("k"), EngineFixture.ALWAYS, false, false);
         assertThatThrownBy(() -> replay(shard, 2, delete))

@@ -30,7 +30,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void joinAndLeaveIncrementGenerationAndRebalance() {
+    void eachJoinOrLeaveReassignsPartitionsInANewGeneration() {
         assertThat(group.state().generation()).isZero();
         assertThat(group.join("a")).isEqualTo(1);
         assertThat(group.owned("a")).containsExactly(0, 1, 2, 3);
@@ -53,7 +53,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void memberExceedingPartitionCountStaysUnassignedUntilAnotherMemberLeaves() {
+    void fifthConsumerOfFourPartitionsStaysIdleUntilAnotherConsumerLeaves() {
         for (String member : List.of("a", "b", "c", "d", "e")) {
             group.join(member);
         }
@@ -63,7 +63,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void commitsAreFencedByMemberGenerationAndPartition() {
+    void offsetCommitIsRejectedForUnknownMemberStaleGenerationOrUnassignedPartition() {
         group.join("a");
         assertThat(group.commit("a", 1, 0, 5)).isNull();
         assertThat(group.committed(0)).isEqualTo(5);
@@ -100,7 +100,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void rejoinWithoutCooperativeRebalancingReleasesRevokedPartitions() {
+    void memberThatRejoinsInEagerModeImmediatelyHandsOverItsRevokedPartitions() {
         group.join("a", 0);
         assertThat(group.join("b", 0)).isEqualTo(2);
         assertThat(group.join("a", Join.UNSPECIFIED))
@@ -213,7 +213,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void expiryCycleLimitedToOneItemRemovesOnlyTheOldestTimedOutMember() {
+    void timedOutMembersAreRemovedOldestFirst() {
         group.join("a");
         store.now++;
         group.join("b");
@@ -223,7 +223,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void sessionTimeoutsRestartAfterNodeDowntime() {
+    void serverDowntimeDoesNotCountTowardConsumerSessionTimeouts() {
         group.join("a");
         // The node was stopped for a day, so it received no heartbeats.
         store.now += 86_400_000;

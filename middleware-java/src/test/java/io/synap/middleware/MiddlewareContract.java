@@ -108,7 +108,7 @@ abstract class MiddlewareContract {
     }
 
     @Test
-    void requestRecordOmitsQueryAndKeepsOnlyAllowlistedHeaders() throws Exception {
+    void recordedRequestContainsNoQueryStringAndOnlyAllowlistedHeaders() throws Exception {
         send(request("/health"));
         HttpResponse<String> response = send(request("/users/7?token=hidden")
                 .headers("X-Request-Id", "r\"1", "X-Causation-Id", "c1", "CF-IPCountry", "DE", "X-Region", "north")
@@ -149,7 +149,7 @@ abstract class MiddlewareContract {
     }
 
     @Test
-    void unknownPathIsRecordedAsUnmatchedAndHandlerErrorKeepsItsRoute() throws Exception {
+    void requestEndingIn500IsRecordedUnderItsRouteButUnknownPathAsUnmatched() throws Exception {
         assertThat(recorded("/wp-admin/1")).isEqualTo("404 (unmatched)");
         assertThat(recorded("/fail")).isEqualTo("500 /fail");
     }

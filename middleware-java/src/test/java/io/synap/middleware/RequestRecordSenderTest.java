@@ -97,7 +97,7 @@ final class RequestRecordSenderTest {
     }
 
     @Test
-    void throwingCapturePredicateLosesNoRecordAndErrorsDoNotLeakToken() {
+    void requestIsStillRecordedIfAUserCallbackThrowsAndErrorsNeverRevealTheApiToken() {
         options.captureWhen(_ -> {
             throw new IllegalStateException("predicate");
         });

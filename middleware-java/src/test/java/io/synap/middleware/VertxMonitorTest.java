@@ -70,7 +70,7 @@ final class VertxMonitorTest extends MiddlewareContract {
     }
 
     @Test
-    void endpointsAreTheTemplatesOfRoutesAndSubRouters() throws Exception {
+    void requestIsRecordedUnderItsFullRouteTemplateIncludingSubRouters() throws Exception {
         assertThat(recorded("/users/7/")).isEqualTo("200 /users/:id");
         assertThat(recorded("/orgs/acme/members/7")).isEqualTo("200 /orgs/:org/members/:member");
         assertThat(recorded("/orgs/acme/members/7?stranger")).isEqualTo("401 /orgs/:org/members/:member");
@@ -81,7 +81,7 @@ final class VertxMonitorTest extends MiddlewareContract {
     }
 
     @Test
-    void clientDisconnectMidStreamKeepsStatusAndRunsEndHandler() throws Exception {
+    void requestIsRecordedWithStatus200IfClientDisconnectsDuringTheResponse() throws Exception {
         ends.drainPermits();
         try (Socket socket = open("GET /stream HTTP/1.1\r\nHost: shop\r\n\r\n")) {
             assertThat(socket.getInputStream().read()).isPositive();

@@ -34,7 +34,7 @@ class TopicPartitionerTest {
     }
 
     @Test
-    void partitionsOfOneTopicMapToStreamsSpreadOverManyShards() {
+    void partitionsOfATopicAreSpreadOverManyShards() {
         byte[] topic = "orders".getBytes(StandardCharsets.UTF_8);
         assertThat(new String(TopicPartitioner.roomOf(topic, 0), StandardCharsets.UTF_8))
                 .isEqualTo("orders/0");

@@ -64,7 +64,7 @@ final class BackupTest {
 
     /** The command line copies the backup that a running server has made. */
     @Test
-    void backupOfLeaderlessNodeIsRestorableButFlaggedAsExcludingUnappliedRaftEntries() throws IOException {
+    void backupTakenWithoutALeaderWarnsThatItContainsOnlyAppliedWrites() throws IOException {
         Path online = Path.of("/online");
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "key", new byte[5]);

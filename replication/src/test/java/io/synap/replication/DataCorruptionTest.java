@@ -178,7 +178,7 @@ final class DataCorruptionTest {
     }
 
     @Test
-    void repairKeepsOperationsAfterShardSequenceOverflow() throws IOException {
+    void repairLosesNoWritesWhenSequenceNumbersExceed32Bits() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         try (TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1)) {
             node.execute(0, new ShardControlOperation.Load(EpochSequenceNumbers.SKIPPED - 2));
@@ -235,7 +235,7 @@ final class DataCorruptionTest {
     }
 
     @Test
-    void corruptLastAcknowledgedWriteFailsStartupAfterKill() throws IOException {
+    void startupAfterACrashFailsIfTheLastAcknowledgedWriteIsCorrupt() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1);
         node.awaitSynced(node.set(0, "key", new byte[100]));
@@ -252,7 +252,7 @@ final class DataCorruptionTest {
 
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
-    void truncatedOrZeroedSyncedWalTailFailsStartup(boolean closed, boolean zeroed) throws IOException {
+    void startupFailsIfFsyncedRecordsAreMissingFromTheEndOfTheWal(boolean closed, boolean zeroed) throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         TestNode node = new TestNode(files, FsyncPolicy.ALWAYS, 1);
         node.awaitSynced(node.set(0, "kept", new byte[100]));

@@ -69,7 +69,7 @@ final class DataDirectoryTest {
 
     @Test
     @EnabledOnOs({OS.LINUX, OS.MAC})
-    void secondServerIsRejectedEvenViaSymlinkAfterLockFileWasDeleted() throws IOException {
+    void secondServerCannotOpenTheSameDirectoryEvenIfTheLockFileWasDeleted() throws IOException {
         Path data = folder.resolve("data");
         Path link = folder.resolve("link");
         try (TestNode node = start(data)) {
@@ -113,7 +113,7 @@ final class DataDirectoryTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void renamingParentDirectoryFailsWal() throws IOException {
+    void walEntersFailedStateWhenAParentOfTheDataDirectoryIsRenamed() throws IOException {
         TestNode node = start(folder.resolve("above/data"));
         Files.move(folder.resolve("above"), folder.resolve("renamed"));
         AwaitConditions.awaitTrue(node.log()::failed);
@@ -121,7 +121,7 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void doctorErrorNamesMissingDirectory() {
+    void checkingAMissingDataDirectoryFailsWithItsPathInTheError() {
         Path absent = folder.resolve("absent");
         DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
         assertThatThrownBy(() -> doctor.examine(absent)).hasMessageStartingWith("there is no " + absent + ".\n");

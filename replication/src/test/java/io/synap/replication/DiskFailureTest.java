@@ -42,7 +42,7 @@ final class DiskFailureTest {
     /** After a failed fsync, startup reads the data from the page cache although it never reached the disk. */
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
-    void startupRewritesDataOfFailedFsyncSoItSurvivesPowerLoss(FsyncPolicy policy) throws IOException {
+    void writeWhoseFsyncFailedIsMadeDurableByTheNextStartup(FsyncPolicy policy) throws IOException {
         TestNode node = new TestNode(files, policy, 1);
         assertThat(node.awaitSynced(node.set(0, "a", new byte[600]))).isTrue();
         files.failSyncs(path -> path.toString().contains("log-"));
@@ -159,7 +159,7 @@ final class DiskFailureTest {
 
     /** A snapshot requests a segment after history was trimmed, which is the remedy for a full disk. */
     @Test
-    void segmentRolloverRequestOnFullDiskDoesNotBlockWal() throws IOException {
+    void walKeepsWritingToItsCurrentSegmentIfTheDiskIsTooFullForANewOne() throws IOException {
         PersistenceOptions usual = TestNode.options(FsyncPolicy.ALWAYS);
         PersistenceOptions options =
                 new PersistenceOptions(usual.log().withSegmentBytes(64 << 10), usual.snapshots(), usual.loadThreads());
@@ -223,7 +223,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void cancelledShardSnapshotIsRetriedTwiceThenFails() throws IOException {
+    void snapshotAbortedByTooManyConcurrentWritesIsRetriedTwiceBeforeFailing() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
                 node.set(shard, "a", new byte[5]);

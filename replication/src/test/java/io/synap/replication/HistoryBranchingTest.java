@@ -70,7 +70,7 @@ final class HistoryBranchingTest {
     }
 
     @Test
-    void manifestOfAnotherDirectoryFailsStartupAndIsRepairedByDoctor() throws IOException {
+    void startupFailsUntilRepairIfTheManifestWasCopiedFromAnotherServer() throws IOException {
         Path other = Path.of("/other");
         for (Path each : List.of(DIRECTORY, other)) {
             try (TestNode node = new TestNode(each, files, TestNode.options(FsyncPolicy.OS), each.hashCode())) {

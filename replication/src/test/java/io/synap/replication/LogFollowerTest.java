@@ -204,7 +204,7 @@ final class LogFollowerTest {
     }
 
     @Test
-    void tailerFinishesOpenSegmentAfterItIsDeleted() throws IOException {
+    void readerCanFinishItsCurrentWalSegmentAfterTheFileIsDeleted() throws IOException {
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
             node.set(1, "first", new byte[200]);
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
@@ -246,7 +246,7 @@ final class LogFollowerTest {
     }
 
     @Test
-    void corruptSegmentFailsTailerWhileWalStaysWritable() throws IOException {
+    void readingACorruptWalSegmentFailsButAppendsStillSucceed() throws IOException {
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
             for (int i = 0; i < 100; i++) {
                 node.set(1, "key" + i, new byte[200]);

@@ -23,7 +23,7 @@ final class UnsyncedSegmentTest {
     private final Random random = new Random(1);
 
     @Test
-    void startupRecoversWhenPowerLossTearsLastFsyncMarkerOfPreviousWalSegment() throws IOException {
+    void serverRecoversFromPowerLossRightAfterStartingANewWalSegment() throws IOException {
         for (int cut = 0; cut < POWER_CUTS; cut++) {
             SimulatedFileStore files = new SimulatedFileStore();
             TestNode node = stepped(files);
@@ -39,7 +39,7 @@ final class UnsyncedSegmentTest {
     }
 
     @Test
-    void previousSegmentIsNotTrimmedWhileNextIsUnsynced() throws IOException {
+    void oldWalSegmentIsNotDeletedUntilItsSuccessorIsFsynced() throws IOException {
         for (int cut = 0; cut < POWER_CUTS; cut++) {
             SimulatedFileStore files = new SimulatedFileStore();
             TestNode node = stepped(files);

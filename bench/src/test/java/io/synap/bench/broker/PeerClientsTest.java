@@ -65,7 +65,7 @@ class PeerClientsTest {
 
     @Test
     @Tag("nightly")
-    void kafkaConsumerFetchesWholeBatchesAndRewindsAtLogEnd(@TempDir Path folder) throws Exception {
+    void kafkaConsumerReadsEveryBatchThenStartsAgainFromTheBeginning(@TempDir Path folder) throws Exception {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             int port = start(children, "kafka", 1).port();
             BrokerBenchClient client = new KafkaBenchClient();

@@ -44,7 +44,8 @@ class RespClientsTest {
     }
 
     @Test
-    void consumerReturnsZeroOnEmptyQueueAndFailsOnRedelivery() throws IOException, InterruptedException {
+    void benchmarkConsumerToleratesAnEmptyQueueButFailsOnARedeliveredMessage()
+            throws IOException, InterruptedException {
         try (ScriptedServer empty = new ScriptedServer(_ -> "*-1\r\n");
                 BenchConsumer benchConsumer = new SynapQueueBenchClient().consumer(empty.port(), "jobs", 32)) {
             assertThat(benchConsumer.take()).isZero();
@@ -95,7 +96,7 @@ class RespClientsTest {
     }
 
     @Test
-    void streamConsumerReadsAfterLastEventIdAndRewindsAtEndOfStream() throws IOException, InterruptedException {
+    void streamConsumerReadsEveryEventThenStartsAgainFromTheBeginning() throws IOException, InterruptedException {
         try (ScriptedServer server = new ScriptedServer(words ->
                         words.get(2).equals("-") ? "*2\r\n" + event("1-1") + event("1-2") : "*1\r\n" + event("2-1"));
                 BenchConsumer reader = new RespStreamBenchClient().consumer(server.port(), "room", 2)) {

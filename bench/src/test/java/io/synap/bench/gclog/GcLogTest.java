@@ -33,7 +33,7 @@ class GcLogTest {
     }
 
     @Test
-    void logWithoutCollectionsUsesHeapSizeAtExit() {
+    void heapSizeIsReadFromTheJvmExitSummaryIfNoGcRan() {
         GcLog log =
                 parse("[1.176s][info][gc,exit     ]  garbage-first heap   total reserved 65536K, committed 48128K, used"
                         + " 18089K [0x0)");
@@ -52,7 +52,7 @@ class GcLogTest {
     }
 
     @Test
-    void serialGcLogWithoutCollectionsSumsGenerationSizes() {
+    void serialHeapSizeIsTheSumOfYoungAndOldGenerationsIfNoGcRan() {
         GcLog log = parse("""
             [0.981s][info][gc,exit        ]  DefNew     total 19648K, used 5288K [0x00000000fc000000, 0x0)
             [0.981s][info][gc,exit        ]   eden space 17472K,  17% used [0x00000000fc000000, 0x0)

@@ -32,7 +32,7 @@ class BenchBaselineComparerTest {
     }
 
     @Test
-    void increaseOfLowerIsBetterMetricIsARegression() {
+    void risingMetricIsARegressionWhenLowerValuesAreBetter() {
         BenchSuiteResults before = results(figure("x", MetricDirection.LOWER, 1.0, BenchSamples.NONE));
 
         assertThat(BenchBaselineComparer.compare(

@@ -38,7 +38,7 @@ class PairedRunTest {
     }
 
     @Test
-    void blockingServerRegressesInWallTimeButNotInCpuTime() throws Exception {
+    void serverThatWaitsIdlyIsRatedSlowerInWallTimeButNotInCpuTime() throws Exception {
         PairedRun.Result result = compare(server(1, SLICE_NANOS * 4, 0));
 
         assertThat(result.cpu().severity()).as("seed %d", SEED).isEqualTo(RegressionSeverity.FINE);
@@ -46,7 +46,7 @@ class PairedRunTest {
     }
 
     @Test
-    void warmUpWaitsForLateJitCompilation() throws Exception {
+    void lateJitCompilationIsNotMistakenForARegression() throws Exception {
         long compiledAt = MeasurementDurations.SHORT
                 .warmUpMax()
                 .minus(MeasurementDurations.SHORT.window())
@@ -58,7 +58,7 @@ class PairedRunTest {
     }
 
     @Test
-    void confidenceBoundsMatchTheSignTest() {
+    void confidenceIntervalOfTheMedianUsesTheRanksOfTheStatisticalSignTest() {
         double[] ranks = DoubleStream.iterate(100, rank -> rank - 1).limit(100).toArray();
 
         assertThat(CostRatioEstimate.of(ranks)).isEqualTo(new CostRatioEstimate(50.5, 40, 61, 100));

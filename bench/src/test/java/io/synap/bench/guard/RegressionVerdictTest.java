@@ -29,7 +29,7 @@ class RegressionVerdictTest {
     }
 
     @Test
-    void httpWebSocketAndLogSlowdownVersusRedisWarnsInFullSuiteAndIsIgnoredInShortSuite() {
+    void slowdownRelativeToRedisIsAtMostAWarningForHttpWebSocketAndLogWorkloads() {
         RegressionVerdict.Rules brief =
                 new RegressionVerdict.Rules(3, RegressionSeverity.CRITICAL, RegressionSeverity.WARNING);
         RegressionVerdict.Rules full =
@@ -61,7 +61,7 @@ class RegressionVerdictTest {
     }
 
     @Test
-    void slowdownsInDifferentMetricsDoNotConfirmARegression() {
+    void cpuSlowdownInOneRunAndWallTimeSlowdownInAnotherAreNotARegression() {
         assertThat(verdict(RegressionSeverity.FINE, run(1.4, 1, 1), run(1, 1.4, 1), run(1, 1, 1))
                         .severity())
                 .isEqualTo(RegressionSeverity.FINE);
@@ -85,7 +85,7 @@ class RegressionVerdictTest {
     }
 
     @Test
-    void twoFailedRunsOfNewBuildFailTheCheckButFailedBaselineRunsExitAsNotCompared() {
+    void exitCodeDistinguishesABrokenNewBuildFromABrokenBaselineBuild() {
         RegressionTrialResult other = new RegressionTrialResult.Failed(false, "unknown command");
         RegressionTrialResult fine = run(1, 1, 1);
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class BenchSampleCollectorTest {
     @Test
-    void eachCompetitorGetsAMetricWithItsOwnIdAndTarget() {
+    void resultsContainASeparateComparisonWithEachCompetingServer() {
         BenchSampleCollector samples = new BenchSampleCollector(
                 "queue.durable.throughput", "through", "msg/s", BenchSampleCollector.Comparison.PEERS);
         samples.add(SynapLauncher.NAME, 500);

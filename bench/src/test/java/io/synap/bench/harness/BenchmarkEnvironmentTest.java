@@ -36,7 +36,7 @@ class BenchmarkEnvironmentTest {
     }
 
     @Test
-    void valkeyMetricsHaveOwnIdsAndShareRedisTargets() {
+    void comparisonWithValkeyUsesTheSamePerformanceTargetAsComparisonWithRedis() {
         BenchSampleCollector samples =
                 new BenchSampleCollector("p64.set.p64.cpu", "", "", BenchSampleCollector.Comparison.REDIS);
         for (String server : List.of("synap", "redis", "valkey", "other")) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchmarkSnapshotTriggerTest {
     @Test
     @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void waitsForCompletionOfTwoConsecutiveRedisSnapshotsRightAfterStartup(@TempDir Path folder) throws Exception {
+    void triggeringARedisSnapshotBlocksUntilItHasFinished(@TempDir Path folder) throws Exception {
         assumeTrue(ExecutableFinder.isInstalled(RedisLauncher.PROGRAM));
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder);
                 BenchServer server =

@@ -63,7 +63,7 @@ class ByteStreamVerifierTest {
     }
 
     @Test
-    void pingSharingAPrefixWithAMessageIsRecognized() {
+    void pingIsRecognizedEvenIfItStartsWithTheSameByteAsTheExpectedMessage() {
         ByteStreamVerifier expected = new ByteStreamVerifier(ascii("PONG\n"), 5, PING);
         expected.receive(bytes("PONG\nPI"));
         expected.receive(bytes("NG\nP"));

@@ -13,7 +13,7 @@ class BenchSamplesTest {
     }
 
     @Test
-    void quantilesAreNearestRanks() {
+    void quantilesAreComputedByTheNearestRankMethod() {
         BenchSamples benchSamples = BenchSamples.of(4, 3, 2, 1);
         assertThat(benchSamples.quantile(0.5)).hasValue(2);
         assertThat(benchSamples.quantile(0.51)).hasValue(3);
@@ -22,7 +22,7 @@ class BenchSamplesTest {
     }
 
     @Test
-    void ratioOfMediansIsComparedWithTargetByMetricDirection() {
+    void performanceTargetIsAMinimumForThroughputAndAMaximumForCost() {
         BenchmarkMetric fast = ExampleResults.figure(
                 "a.throughput",
                 MetricDirection.HIGHER,

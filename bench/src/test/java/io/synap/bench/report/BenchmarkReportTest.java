@@ -38,7 +38,7 @@ class BenchmarkReportTest {
     Path folder;
 
     @Test
-    void jsonFileRoundTripsSeveralSuitesWithChartsAndFootprints() throws IOException {
+    void resultsOfSeveralSuitesRoundTripThroughOneJsonFile() throws IOException {
         Path file = folder.resolve("all.json");
         BenchmarkReport report = report(BenchmarkSuite.KV, results(LATENCY));
         report.add(BenchmarkSuite.QUEUE, ExampleResults.amongSeveral());
@@ -78,7 +78,7 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void rerunScenarioReplacesItsFailedAndSkippedResults() throws IOException {
+    void rerunningAScenarioReplacesItsEarlierFailedOrSkippedResults() throws IOException {
         BenchScenarioResult other = new BenchScenarioResult.Skipped("http", "no wrk");
         BenchSuiteResults first = results(
                 new BenchScenarioResult.Skipped("latency", "x"),
@@ -118,7 +118,7 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void resultsAreRoundedAccordingToSampleSpread() {
+    void noisierResultsArePrintedWithFewerSignificantDigits() {
         assertThat(NumberFormatter.format(BenchSamples.of(150_000, 171_435, 198_000)))
                 .isEqualTo("170,000");
         assertThat(NumberFormatter.format(BenchSamples.of(170_000, 171_435, 172_000)))
@@ -128,7 +128,7 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void serverTextIsEscapedInHtmlMarkdownAndSvg() throws IOException {
+    void markupInErrorMessagesAndChartTitlesIsEscaped() throws IOException {
         BenchmarkReport report =
                 report(BenchmarkSuite.KV, results(LATENCY, new BenchScenarioResult.Failed("p1", "<script>\n# [a](b)")));
         report.writeManual(folder);
@@ -149,7 +149,7 @@ class BenchmarkReportTest {
     }
 
     @Test
-    void lineChartSpansItsAxesAndOmitsUnplottablePoints() {
+    void lineChartOmitsNanValuesAndZerosOnALogarithmicAxis() {
         assertThat(SvgLineChart.render(CURVE))
                 .contains("points='72.0,308.0 572.0,48.0 '", "points=''", ">60 k<", ">0.1<")
                 .doesNotContain("NaN");

@@ -24,7 +24,7 @@ class ServerLaunchersTest {
     private Path folder;
 
     @Test
-    void synapCommandUsesLauncherScriptAndScenarioSettings() {
+    void synapIsStartedByItsLauncherScriptWithTheRequestedSettings() {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             SynapLauncher synapLauncher = new SynapLauncher(children, Path.of("/opt/synap"), List.of("memory.max=2g"));
 
@@ -70,7 +70,7 @@ class ServerLaunchersTest {
     }
 
     @Test
-    void redisCommandDisablesAutomaticSnapshots() {
+    void redisIsStartedWithAutomaticSnapshotsDisabled() {
         assertThat(RedisLauncher.command(
                         Path.of("redis-server"),
                         ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, Path.of("/data")),
@@ -98,7 +98,7 @@ class ServerLaunchersTest {
     }
 
     @Test
-    void natsEnablesJetStreamInDataDirectoryOnlyWithPersistence() {
+    void natsIsStartedWithJetStreamOnlyIfPersistenceIsRequested() {
         assertThat(NatsLauncher.command(
                         Path.of("nats-server"),
                         ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, Path.of("/data")),

@@ -39,7 +39,7 @@ class AckedWriteVerifierTest {
     }
 
     @Test
-    void missingWritesAreToleratedOnlyInsideAReportedGap() throws Exception {
+    void missingWriteCountsAsLostUnlessTheServerReportedAGapThatCoversIt() throws Exception {
         for (int i = 0; i < 6; i++) {
             writeVerifier.write((_, _) -> {});
         }
@@ -65,7 +65,7 @@ class AckedWriteVerifierTest {
     }
 
     @Test
-    void deliveryBeforePublishAckAndRedeliveryAreAccepted() throws Exception {
+    void messageDeliveredTwiceOrBeforeItsPublishAckIsNotAnError() throws Exception {
         writeVerifier.write((_, value) -> writeVerifier.onDelivery(value));
         writeVerifier.onDelivery(writeVerifier.generateValue(0));
         writeVerifier.write((_, _) -> {});
@@ -106,7 +106,7 @@ class AckedWriteVerifierTest {
     }
 
     @Test
-    void failuresAreToleratedOnlyForOperationsOverlappingAServerKillOutage() {
+    void operationsMayFailOnlyDuringTheOutageAfterAServerKill() {
         SoakOutageWindows outages = new SoakOutageWindows();
         outages.begin(100 * SECOND);
         assertThat(outages.overlapsOutage(500 * SECOND, 501 * SECOND)).isTrue();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the verdict for a one-hour soak run on three nodes with a kill every three minutes. */
 class BusyMachineSoakTest {
     @Test
-    void steadilyGrowingMetricFailsTheRunExceptLatencyOnABusyMachine() {
+    void growthOfAnyMetricFailsTheRunButLatencyMayGrowOnABusyMachine() {
         for (LeakGauge gauge : LeakGauge.values()) {
             assertThat(faultsWithGrowing(gauge, false))
                     .singleElement()
@@ -48,7 +48,7 @@ class BusyMachineSoakTest {
     }
 
     @Test
-    void onlyRareFailuresOnABusyMachineAreTolerated() {
+    void failedOperationsAreToleratedOnlyIfTheyAreRareAndTheMachineIsBusy() {
         assertThat(faultsWithFailures(4, true)).isEmpty();
         assertThat(faultsWithFailures(5, true)).containsExactly("keys: 5 steps failed without a kill");
         assertThat(faultsWithFailures(1, false)).hasSize(1);

@@ -42,7 +42,7 @@ class GaugeDriftTest {
     }
 
     @Test
-    void trendHiddenByLargeOscillationIsNotALeak() {
+    void slightHeapGrowthAmidLargeOscillationsIsNotReportedAsALeak() {
         assertThat(grows(LeakGauge.HEAP, i -> 30 + 0.2 * i + 9 * Math.sin(2.0 * i)))
                 .isFalse();
     }

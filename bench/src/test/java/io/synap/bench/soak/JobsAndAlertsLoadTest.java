@@ -21,7 +21,7 @@ class JobsAndAlertsLoadTest {
     private int bursts;
 
     @Test
-    void scheduledJobMessageMayBeRedeliveredButNotPublishedTwiceOrSkipped() {
+    void soakRunFailsIfAScheduledJobRunsTwiceOrIsSkipped() {
         ScheduleTickVerifier ticks = new ScheduleTickVerifier(now, () -> now, findings);
         ticks.received("tick@1970-01-01T00:01:00Z", 1);
         ticks.received("tick@1970-01-01T00:01:00Z", 1);
@@ -39,7 +39,7 @@ class JobsAndAlertsLoadTest {
 
     @ParameterizedTest
     @CsvSource({"39, 1, 0", "40, 0, 0", "80, 0, 0", "81, 0, 1"})
-    void perMinuteCountMustIncludeAckedAndMayIncludeUnackedRequests(long counted, long lost, long errors)
+    void soakRunFailsIfServerCountsFewerRequestsThanItAckedOrMoreThanWereSent(long counted, long lost, long errors)
             throws Exception {
         ApiMonitoringLoad monitoringLoad = new ApiMonitoringLoad(_ -> answer(), (_, _) -> counted, () -> now, findings);
         monitoringLoad.step();
@@ -55,7 +55,7 @@ class JobsAndAlertsLoadTest {
     }
 
     @Test
-    void errorBurstIsRetriedUntilAckedAndNotInjectedNearEndOfRun() throws Exception {
+    void injectingAnIncidentIsRetriedUntilTheServerAcknowledgesIt() throws Exception {
         IncidentInjectionLoad incidents = incidents(Duration.ofMinutes(5));
         incidents.step();
         failures.add(new IOException("no answer"));

@@ -18,7 +18,7 @@ class SoakVerdictTest {
             plan, List.of(), new SoakOutageWindows(), new SoakFindings(_ -> {}), new SoakLatencyRecorder());
 
     @Test
-    void workloadFarBehindScheduleIsAFaultEvenWithoutLatencyGrowth() {
+    void soakRunFailsIfTwoPercentOfAWorkloadsOperationsAreOverASecondLate() {
         samples(GaugeDrift.SAMPLES_MIN);
         steps("keys", 98, 20, false);
         steps("keys", 2, 1_100, false);

@@ -23,13 +23,13 @@ class BenchSuiteRegistryTest {
     }
 
     @Test
-    void sharedScenarioRunsInKvSuiteIfNamedWithKvPrefixOrOnlyKvSuiteIsSelected() {
+    void scenarioThatBelongsToTwoSuitesRunsInTheSuiteThatTheUserNames() {
         assertThat(chosen(BenchSuiteRegistry.ALL, false, "kv.snapshot")).containsExactly("kv.snapshot");
         assertThat(chosen(KV, false, "snapshot")).containsExactly("kv.snapshot");
     }
 
     @Test
-    void onlyKvSubcommandIncludesScenariosOfOtherSuites() {
+    void kvSubcommandRunsRestartSnapshotAndHttpScenariosInAdditionToTheKvSuite() {
         assertThat(chosen(KV, true)).contains("kv.p16", "kv.restart", "kv.snapshot", "kv.http");
         assertThat(chosen(KV, false)).contains("kv.p16").doesNotContain("kv.restart", "kv.snapshot", "kv.http");
     }

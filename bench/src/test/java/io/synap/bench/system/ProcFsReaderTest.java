@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class ProcFsReaderTest {
     @Test
-    void parsesChildUserPlusSystemCpuTicksEvenIfProcessNameHasParentheses() {
+    void cpuTimeOfChildProcessesIsParsedEvenIfProcessNameContainsParentheses() {
         assertThat(ProcFsReader.parseChildrenTicks("7 (a) b (c) S 1 2 3 4 5 6 7 8 9 10 99 99 120 34 20 0"))
                 .isEqualTo(154);
     }

@@ -14,7 +14,7 @@ class ThreadCpuSamplerTest {
     private Path process;
 
     @Test
-    void jitCpuTimeIsSeparateAndTimeOfExitedThreadsIsRetained() throws IOException {
+    void applicationCpuTimeExcludesJitThreadsAndIncludesExitedThreads() throws IOException {
         ThreadCpuSampler cpu = new ThreadCpuSampler(List.of(process));
         thread(1, "loop-0", 100);
         thread(2, "C2 CompilerThre", 5_000);

@@ -18,12 +18,12 @@ class CheckedSubscriberTest {
     }
 
     @Test
-    void anUnacknowledgedEventMustReachAllSubscribersOrNone() {
+    void unacknowledgedEventCountsAsLostIfOnlySomeSubscribersReceivedIt() {
         assertThat(check(received(0, 1, 2, 3), received(0, 1, 2)).lost()).isOne();
     }
 
     @Test
-    void aDisconnectStillCountsAfterTheSubscriptionIsResumed() {
+    void resumingASubscriptionDoesNotResetItsDisconnectCount() {
         CheckedSubscriber subscriber = received(0, 1, 2);
         subscriber.onFailure(new MeasurementException("closed"));
 

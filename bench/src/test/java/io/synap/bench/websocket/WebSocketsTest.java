@@ -31,7 +31,7 @@ class WebSocketsTest {
     }
 
     @Test
-    void roomFanOutRecordsLatencyOfEveryDelivery() throws IOException, InterruptedException {
+    void fanOutBenchmarkRecordsTheLatencyOfEveryDelivery() throws IOException, InterruptedException {
         try (TinyWebSocketServer server = new TinyWebSocketServer(WebSocketsTest::connected, WebSocketsTest::nothing);
                 RoomFanoutLoad fanoutLoad = new RoomFanoutLoad(server.port())) {
             fanoutLoad.connect(20, "/ws/streams/r");

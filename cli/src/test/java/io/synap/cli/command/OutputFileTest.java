@@ -68,7 +68,7 @@ final class OutputFileTest {
     }
 
     @Test
-    void danglingSymlinkTargetIsCreatedWithOwnerOnlyPermissions() throws IOException {
+    void writingThroughADanglingSymlinkCreatesAFileThatOnlyItsOwnerCanRead() throws IOException {
         Path link = Files.createSymbolicLink(folder.resolve("link"), Path.of("target"));
 
         write(link, "secret");

@@ -77,7 +77,7 @@ class StdinBatchPublisherTest {
     }
 
     @Test
-    void fieldsOfALineOverrideTheDefaults() {
+    void fieldInAJsonInputLineOverridesTheDefaultValue() {
         CliRequestBuilder line =
                 JsonToRequestConverter.toRequest("{\"priority\":9}".getBytes(StandardCharsets.UTF_8), "line 1");
         int before = line.build().size();

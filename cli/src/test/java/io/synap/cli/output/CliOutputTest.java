@@ -46,7 +46,7 @@ final class CliOutputTest {
     }
 
     @Test
-    void tablesAreCutToTheWidthOfATerminalOnly() {
+    void tableRowsAreTruncatedToTheTerminalWidth() {
         Value row = new CliResultBuilder()
                 .text("key", "k")
                 .text("value", "x".repeat(50))
@@ -80,7 +80,7 @@ final class CliOutputTest {
     }
 
     @Test
-    void terminalEventLineIsColoredButAnsiCodesInPayloadAreEscaped() {
+    void coloredOutputStillEscapesAnsiCodesInEventPayloads() {
         CliEventLineBuilder line = new CliEventLineBuilder(AnsiStyle.COLORED)
                 .name(new Value.Text("key"))
                 .content(new Value.Text("\u001b[31m"));

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class PlainTextFormatterTest {
     @Test
-    void cellTextStartingWithBase64PrefixIsBase64Encoded() {
+    void tableCellThatStartsWithTheBase64MarkerIsItselfEncodedToAvoidAmbiguity() {
         assertThat(PlainTextFormatter.cell(new Value.Text("base64:/w=="))).isEqualTo("base64:YmFzZTY0Oi93PT0=");
         assertThat(PlainTextFormatter.cell(new Value.Text("/w=="))).isEqualTo("/w==");
         assertThat(PlainTextFormatter.of(new Value.Text("base64:/w=="))).isEqualTo("base64:/w==");

@@ -24,7 +24,7 @@ final class ConfigAndSlowlogCliCommandsTest {
     }
 
     @Test
-    void plaintextRespIsAllowedForAnonymousPlainHttpOrLoopbackAccess() {
+    void respWithoutTlsIsAllowedIfUserIsAnonymousOrHttpIsUnencryptedOrHostIsLocal() {
         assertThat(derive(REMOTE, PLAIN, false).secure()).isFalse();
         assertThat(derive(ServerAddress.parse("192.0.2.1:8443"), PLAIN, true).secure())
                 .isFalse();

@@ -31,7 +31,7 @@ final class JsonCodecTest {
     }
 
     @Test
-    void longDecimalDecodesAsDoubleUnlessBigDecimalIsRequested() {
+    void highPrecisionNumberDecodesAsDoubleUnlessBigDecimalIsRequested() {
         byte[] json = utf8("20.000000000000000001");
         assertThat(JsonCodec.of(Object.class).decode(json)).isEqualTo(20.0);
         assertThat(JsonCodec.of(BigDecimal.class).decode(json)).isEqualTo("20.000000000000000001");
@@ -58,7 +58,7 @@ final class JsonCodecTest {
     }
 
     @Test
-    void jsonOfAnotherTypeIsRefused() {
+    void decodingFailsIfJsonDoesNotMatchTheTargetClass() {
         for (String wrong : List.of("", "{", "null", "[]", "{\"name\":\"Ann\",\"age\":44} {}", "{\"age\":\"old\"}")) {
             assertThatThrownBy(() -> PERSON.decode(utf8(wrong)))
                     .as(wrong)

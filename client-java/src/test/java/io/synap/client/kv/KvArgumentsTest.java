@@ -113,7 +113,7 @@ final class KvArgumentsTest {
     }
 
     @Test
-    void exceptionsOfEncodingAreThrownToTheCaller() {
+    void codecExceptionWhileEncodingAValueIsThrownToTheCaller() {
         Codec<String> shy = new Codec<>() {
             @Override
             public byte[] encode(String value) {

@@ -153,7 +153,7 @@ final class LiveTest {
     }
 
     @Test
-    void pullPublisherHandsBackItemsFetchedAfterCancelAndFailsOnNonRetryableError() {
+    void itemsFetchedAfterSubscriptionWasCancelledAreReturnedToTheirSource() {
         CompletableFuture<List<Integer>> late = new CompletableFuture<>();
         List<Integer> back = Collections.synchronizedList(new ArrayList<>());
         AtomicInteger asked = new AtomicInteger();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class LiveWarningTest {
     @Test
-    void subscriptionEndedByShardMigrationLogsWarningOnlyIfCallerDoesNotObserveItsEnd() {
+    void noWarningIsLoggedIfCallerHandlesTheEndOfASubscriptionWhoseShardMigrated() {
         assertThat(warnings("SHARD_MOVING", true)).isEmpty();
         assertThat(warnings("SHARD_MOVING", false)).hasSize(1);
         assertThat(warnings("NO_LEADER", true)).hasSize(1);

@@ -123,7 +123,7 @@ final class PagePublisherTest {
     }
 
     @Test
-    void throwingPageReaderSignalsOnError() {
+    void exceptionWhileFetchingAPageIsPassedToOnError() {
         Notes notes = subscribed(from -> {
             throw new IllegalStateException("broken");
         });

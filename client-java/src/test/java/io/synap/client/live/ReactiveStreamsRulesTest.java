@@ -80,7 +80,7 @@ final class ReactiveStreamsRulesTest {
 
     /** 1.4, 1.7: a failure is reported once, after earlier items, and nothing follows. */
     @Test
-    void aFailureIsReportedAfterEarlierItems() {
+    void bufferedItemsAreDeliveredBeforeOnError() {
         subscribe();
         server.send(2);
         server.end(Optional.of(SynapClientException.of(ClientFault.CLIENT_CLOSED)));
@@ -229,7 +229,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void shutDownExecutorEndsTheSubscriptionWithOnError() {
+    void subscriberGetsOnErrorIfTheExecutorHasBeenShutDown() {
         subscribe();
         steps.run();
         steps.refuse();
@@ -254,7 +254,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void anItemThatCannotBeDecodedFailsAfterEarlierItems() {
+    void decodingErrorIsSignaledOnlyAfterEarlierItemsAreDelivered() {
         subscribe(event -> {
             if (event.get("n").integer() == 2) {
                 throw new NumberFormatException("not today");
@@ -317,7 +317,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void flowControlCreditFreedWhileDisconnectedIsGrantedOnReconnect() {
+    void itemsConsumedWhileDisconnectedLetTheServerSendMoreAfterReconnect() {
         subscribe();
         server.send(100);
         server.interrupt();
@@ -329,7 +329,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void bufferedItemsAreDroppedOnDisconnectIfTheReaderOptsIn() {
+    void subscriptionCanBeConfiguredToDropBufferedItemsOnDisconnect() {
         subscribe(new ItemReader<>() {
             @Override
             public Optional<Integer> item(WireEvent event) {
@@ -351,7 +351,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void batchEventIsDeliveredAsSeparateItemsThatEachReturnFlowControlCredit() {
+    void eachConsumedItemOfABatchReturnsOneFlowControlCreditToTheServer() {
         subscribe(new ItemReader<>() {
             @Override
             public Optional<Integer> item(WireEvent event) {
@@ -379,7 +379,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void gapNotificationsDoNotCountAgainstFlowControlCredit() {
+    void notificationsAboutMissedEventsConsumeNoFlowControlCredit() {
         subscribe(event -> Optional.of(-1));
         for (int i = 0; i < 100; i++) {
             server.send(FakeFeed.event("gap", i));

@@ -35,7 +35,7 @@ final class MicrometerObserverTest {
     }
 
     @Test
-    void commandsBeyondTheTagCardinalityLimitAreTimedUnderTagOther() {
+    void commandNamesBeyondTheCardinalityLimitShareOneTimer() {
         for (int i = 0; i < MicrometerObserver.COMMANDS_MAX + 100; i++) {
             var _ = client.command("made.up" + i, Arguments.none());
         }
@@ -44,7 +44,7 @@ final class MicrometerObserverTest {
     }
 
     @Test
-    void subscriptionsAreCounted() {
+    void metricsCountActiveAndEndedSubscriptions() {
         client.kv().watch("*").subscribe(new Flow.Subscriber<KeyEvent<String>>() {
             @Override
             public void onSubscribe(Flow.Subscription subscription) {

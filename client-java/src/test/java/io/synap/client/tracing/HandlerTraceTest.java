@@ -57,7 +57,7 @@ final class HandlerTraceTest {
     }
 
     @Test
-    void theSpanIsAChildOfThePublishersSpanAndIsCurrentInTheHandler() throws Exception {
+    void handlerRunsInAChildSpanOfThePublishersSpan() throws Exception {
         AtomicReference<Span> current = new AtomicReference<>();
         var _ = traced(Handler.ofOne(item -> current.set(Span.current()))).handle(List.of(PUBLISHED));
 
@@ -77,7 +77,7 @@ final class HandlerTraceTest {
     }
 
     @Test
-    void theSpanOfAnAsynchronousHandlerEndsWithItsStage() throws Exception {
+    void spanOfAsyncHandlerEndsWhenItsFutureCompletes() throws Exception {
         CompletableFuture<String> work = new CompletableFuture<>();
         var _ = traced(Handler.begun(item -> work)).handle(List.of(PUBLISHED));
         assertThat(Span.current().getSpanContext().isValid()).isFalse();

@@ -13,7 +13,7 @@ final class ClientIdempotencySessionTest {
     private static final System.Logger LOG = System.getLogger(ClientIdempotencySessionTest.class.getName());
 
     @Test
-    void fullWindowAssignsNoSequenceNumberUntilOldestRequestCompletes() {
+    void atTheInFlightLimitNoSequenceNumberIsIssuedUntilTheOldestRequestCompletes() {
         ClientIdempotencySession session = new ClientIdempotencySession();
         for (long i = 1; i <= ClientIdempotencySession.WINDOW; i++) {
             assertThat(session.nextSequence()).isEqualTo(i);

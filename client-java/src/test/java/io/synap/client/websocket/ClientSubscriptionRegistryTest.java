@@ -261,7 +261,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void lostSubscribeRequestFailsAtDeadlineIfServerStaysUnreachable() throws Exception {
+    void unansweredSubscribeTimesOutIfServerStaysUnreachable() throws Exception {
         Script loses = wire -> {
             wire.performHandshake();
             wire.next();
@@ -280,7 +280,7 @@ final class ClientSubscriptionRegistryTest {
 
     /** Otherwise the server could lease the caller's next published message to the closed subscription. */
     @Test
-    void closeIsSentWithoutWaitingForTheSubscribeResponse() throws Exception {
+    void unsubscribeIsSentWithoutWaitingForTheSubscribeResponse() throws Exception {
         BlockingQueue<CapturedRequest> requests = new LinkedBlockingQueue<>(10);
         Script script = wire -> {
             wire.performHandshake();
@@ -333,7 +333,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void throttledCreditAndCloseRequestsAreRetried() throws Exception {
+    void flowControlAndUnsubscribeRequestsAreRetriedWhenRateLimited() throws Exception {
         BlockingQueue<String> accepted = new LinkedBlockingQueue<>(10);
         Script throttling = wire -> {
             subscribed(wire.performHandshake());
@@ -380,7 +380,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void changeEventsOfOneOperationAreNotDuplicatedAcrossReconnects() throws Exception {
+    void reconnectMidwayThroughTheChangeEventsOfOneWriteDeliversNoDuplicates() throws Exception {
         AtomicInteger connections = new AtomicInteger();
         CountDownLatch creditReturned = new CountDownLatch(1);
         // The operation has four changes, and only its last one has a cursor.
@@ -445,7 +445,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void grantingCreditOrClosingWhileHoldingALockTheListenerNeedsDoesNotDeadlock() throws Exception {
+    void callingASubscriptionWhileHoldingItsListenersLockDoesNotDeadlock() throws Exception {
         int events = 2_000;
         Object lock = new Object();
         AtomicInteger told = new AtomicInteger();

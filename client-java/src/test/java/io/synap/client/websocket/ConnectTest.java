@@ -102,7 +102,7 @@ final class ConnectTest {
     }
 
     @Test
-    void dialerReportsRefusedLoginWhenHostHasSeveralAddresses() throws Exception {
+    void connectFailsWithLoginErrorWhenEveryAddressOfTheHostReturns401() throws Exception {
         Script unauthorized = wire -> {
             wire.handshakeRequest();
             wire.raw("HTTP/1.1 401 Unauthorized\r\ncontent-length: 0\r\n\r\n");
@@ -206,7 +206,7 @@ final class ConnectTest {
     }
 
     @Test
-    void handshakeStatus403SuggestsServerNamesSetting() throws Exception {
+    void errorForHttp403DuringHandshakePointsToTheServerNamesSetting() throws Exception {
         assertThat(afterTrying(wire -> {
                     wire.handshakeRequest();
                     wire.raw("HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n");
@@ -215,7 +215,7 @@ final class ConnectTest {
     }
 
     @Test
-    void interimResponsesBeforeTheHandshakeAreSkipped() throws Exception {
+    void http1xxResponsesBeforeTheWebSocketUpgradeAreIgnored() throws Exception {
         Script hinting = wire -> {
             wire.raw("HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n");
             wire.performHandshake().answerAll();
@@ -265,7 +265,7 @@ final class ConnectTest {
     }
 
     @Test
-    void reconnectBackoffDoublesPerRoundWithJitter() {
+    void reconnectBackoffDoublesEachTimeAllEndpointsHaveFailed() {
         ReconnectBackoff backoff = new ReconnectBackoff(2, 50, 1000, new SplittableRandom(1));
         long[] bounds = {50, 100, 200, 400, 800, 1000, 1000};
         for (long bound : bounds) {

@@ -74,7 +74,7 @@ final class LostConnectionTest {
     }
 
     @Test
-    void writeRetryCarriesAttemptNumberAndIsIndeterminateIfRejected() throws Exception {
+    void writeFailsWithUnknownOutcomeIfItsReplyIsLostAndItsRetryIsRejected() throws Exception {
         for (Command write : List.of(TransportFixtures.WRITE, Command.idempotent("queue.pause"))) {
             BlockingQueue<CapturedRequest> seen = new LinkedBlockingQueue<>(2);
             Script lost = wire -> {
@@ -145,7 +145,7 @@ final class LostConnectionTest {
     }
 
     @Test
-    void leaderLostErrorFailsWritesAndRetriesReads() throws Exception {
+    void afterLeaderLostErrorClientRetriesReadsButNotWrites() throws Exception {
         Script member = wire -> {
             wire.fail(wire.performHandshake().next().id(), "LEADER_LOST");
             wire.fail(wire.next().id(), "LEADER_LOST");
@@ -318,7 +318,7 @@ final class LostConnectionTest {
     }
 
     @Test
-    void retriedCallsKeepOrderAndSequenceNumbersAndPrecedeNewCalls() throws Exception {
+    void afterReconnectPendingCallsAreResentInOrderBeforeNewCalls() throws Exception {
         int calls = 500;
         BlockingQueue<Long> numbers = new LinkedBlockingQueue<>(10_000);
         CountDownLatch some = new CountDownLatch(1);

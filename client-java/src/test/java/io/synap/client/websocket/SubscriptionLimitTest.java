@@ -21,7 +21,7 @@ final class SubscriptionLimitTest {
             Command.repeatable("stream.subscribe"), Arguments.none().text("room", "r"), 10);
 
     @Test
-    void serverLimitFailsNewSubscriptionButExistingSubscriptionRetriesAndLogsOneWarning() throws Exception {
+    void limitReachedErrorFailsANewSubscriptionButIsRetriedWhenResubscribing() throws Exception {
         Script full = wire -> {
             wire.performHandshake();
             wire.fail(nextOpening(wire).id(), "LIMIT_REACHED");

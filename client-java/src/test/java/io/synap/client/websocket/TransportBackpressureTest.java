@@ -44,7 +44,7 @@ final class TransportBackpressureTest {
     };
 
     @Test
-    void readsAreStillSentWhileWritesWaitForSpaceInTheDeduplicationWindow() throws Exception {
+    void readsAreStillSentWhenTheLimitOnUnacknowledgedWritesIsReached() throws Exception {
         try (ScriptedServer server = new ScriptedServer(FIRST_LAST);
                 WebSocketTransport client = TransportFixtures.of(server)) {
             List<Call<Value>> writes = new ArrayList<>();
@@ -171,7 +171,7 @@ final class TransportBackpressureTest {
     }
 
     @Test
-    void fullSendQueueFailsFastWhileDisconnected() throws Exception {
+    void callFailsImmediatelyIfClientIsDisconnectedAndItsSendQueueIsFull() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServerConnection::reset);
                 WebSocketTransport client = TransportFixtures.of(server, 4)) {
             server.awaitAccepted(2);
@@ -186,7 +186,7 @@ final class TransportBackpressureTest {
     }
 
     @Test
-    void blockingCallOnReaderThreadFailsWithWouldBlock() throws Exception {
+    void waitingForAResultOnTheNetworkThreadThrowsInsteadOfDeadlocking() throws Exception {
         // The first answer arrives while the client's thread is still busy with later work.
         Script script = wire -> {
             wire.performHandshake();

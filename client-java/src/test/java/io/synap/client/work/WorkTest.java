@@ -117,7 +117,7 @@ final class WorkTest {
     }
 
     @Test
-    void workerSurvivesThrowingListenerAndSaturatedExecutor() {
+    void workerKeepsRunningWhenItsListenerThrowsAndItsThreadPoolIsFull() {
         WorkerListener broken = new WorkerListener() {
             @Override
             public void handlerFailed(List<?> items, Throwable reason) {
@@ -205,7 +205,7 @@ final class WorkTest {
     }
 
     @Test
-    void handlerExceedingGracePeriodIsInterruptedAndItsItemReleasedOnce() throws InterruptedException {
+    void closeInterruptsHandlerAfterTheGracePeriodAndRequeuesItsMessageOnce() throws InterruptedException {
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch left = new CountDownLatch(1);
         Worker worker = start(WorkOptions.of(1).withGrace(Duration.ofMillis(10)), Handler.ofOne(item -> {
@@ -251,7 +251,7 @@ final class WorkTest {
     }
 
     @Test
-    void workerResubscribesAfterSourceFailureUnlessClientIsClosed() {
+    void workerResubscribesWhenItsSubscriptionFailsUnlessClientIsClosed() {
         AtomicInteger subscriptions = new AtomicInteger();
         List<Throwable> told = Collections.synchronizedList(new ArrayList<>());
         Flow.Publisher<Integer> failing = subscriber -> {

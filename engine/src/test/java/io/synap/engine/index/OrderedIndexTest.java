@@ -73,7 +73,7 @@ final class OrderedIndexTest {
     }
 
     @Test
-    void duplicateDeadlineAndSequenceIsRejected() {
+    void insertingTheSameKeyTwiceThrows() {
         index.insert(5, 1, 0);
         index.insert(5, 2, 0);
         assertThatThrownBy(() -> index.insert(5, 1, 9)).isInstanceOf(IllegalStateException.class);

@@ -23,7 +23,7 @@ final class SlabAllocatorTest {
     }
 
     @Test
-    void midRangeSizeClassesWasteLessThan25Percent() {
+    void allocationsOf65To7000BytesAreRoundedUpByLessThan25Percent() {
         assertThat(SizeClasses.blockBytes(96)).isEqualTo(96);
         assertThat(SizeClasses.blockBytes(97)).isEqualTo(112);
         for (int bytes = 1; bytes <= SizeClasses.BLOCK_BYTES_MAX; bytes++) {

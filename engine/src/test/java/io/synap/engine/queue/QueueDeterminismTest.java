@@ -47,7 +47,7 @@ final class QueueDeterminismTest {
     }
 
     @Test
-    void shuffledSnapshotItemsPlusLogReplayReproduceLiveState() throws IOException {
+    void recoveryReproducesLiveStateRegardlessOfTheOrderOfSnapshotEntries() throws IOException {
         SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < TestEffort.of(5, 20); round++) {
             RandomQueueOperations history = new RandomQueueOperations(random, true);
@@ -78,7 +78,7 @@ final class QueueDeterminismTest {
     }
 
     @Test
-    void snapshotContainsQueueThatIsPurgedOrDeletedWhileItIsRead() throws IOException {
+    void snapshotStillContainsAQueueThatWasPurgedOrDeletedAfterTheSnapshotBegan() throws IOException {
         SplittableRandom random = RandomTestSeed.random();
         for (Scope scope : Scope.values()) {
             try (QueueEngineFixture store = new QueueEngineFixture();

@@ -18,7 +18,7 @@ final class QueueEdgeCasesTest {
     }
 
     @Test
-    void messageExpiresOnTimeBehindAMessageWithLongerTtlOrSameOrderingKey() {
+    void messageExpiresOnTimeEvenIfAnUnexpiredMessageIsAheadOfIt() {
         store.configure(QueueSetting.MESSAGE_TTL_MILLIS, 1_000);
         store.publish(new MessageBuilder("long").key("k").ttl(9_000).build());
         store.publish(new MessageBuilder("held").key("k").build());
@@ -29,7 +29,7 @@ final class QueueEdgeCasesTest {
     }
 
     @Test
-    void aFullQueueKeepsANackedMessageAndAcceptsMoreWhenItsLimitIsRemoved() {
+    void nackedMessageIsRequeuedEvenIfTheQueueIsFull() {
         store.configure(QueueSetting.MAX_DEPTH, 1);
         store.publish("a");
         store.nack(store.receiveOne("c").receipt(), 0, "");
@@ -39,7 +39,7 @@ final class QueueEdgeCasesTest {
     }
 
     @Test
-    void delayedNackOfLastAllowedDeliveryDeadLettersImmediately() {
+    void nackDelayIsIgnoredAndMessageIsDeadLetteredIfNoDeliveryAttemptsRemain() {
         store.configure(Map.of());
         store.publish(new MessageBuilder("m").maxDeliveries(1).build());
         store.nack(store.receiveOne("c").receipt(), 60_000, "");
@@ -47,7 +47,7 @@ final class QueueEdgeCasesTest {
     }
 
     @Test
-    void nackDelayLongerThanTheLeaseIsStillHonoredAfterQueueReconfiguration() {
+    void reconfiguringAQueueDoesNotShortenTheRedeliveryDelayOfANackedMessage() {
         store.configure(QueueSetting.LEASE_MILLIS, 1_000);
         store.publish("m");
         store.nack(store.receiveOne("c").receipt(), 4_000, "");
@@ -59,7 +59,7 @@ final class QueueEdgeCasesTest {
     }
 
     @Test
-    void aRaisedPrefetchWakesTheConsumer() {
+    void raisingThePrefetchLimitLetsAWaitingConsumerReceiveMore() {
         store.configure(QueueSetting.PREFETCH, 1);
         store.publish("a");
         store.publish("b");

@@ -52,7 +52,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void idleConsumersPerQueueAreBoundedWhenThereAreManyQueues() {
+    void eachQueueTracksOnlyAFewIdleConsumersWhenThereAreManyQueues() {
         QueueConsumerTable consumers = new QueueConsumerTable(1);
         NativeBuffer name = new NativeBuffer(Long.BYTES);
         for (long i = 0; i < 200; i++) {
@@ -178,7 +178,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void inFlightConsumerCountReturnsToZeroAfterAckOrLeaseExpiry() {
+    void consumerStopsCountingAsBusyWhenItAcksOrItsLeaseExpires() {
         store.configure(QueueSetting.LEASE_MILLIS, 1_000);
         for (int i = 0; i < 3_000; i++) {
             store.publish("m");

@@ -44,7 +44,7 @@ final class QueueOrderingTest {
     }
 
     @Test
-    void nackCanRequeueMessageAtTheTailOfItsPriority() {
+    void nackCanRequeueAMessageBehindAllOthersOfTheSamePriority() {
         store.configure(QueueSetting.FAIRNESS_EVERY, 0);
         for (int i = 0; i < 3; i++) {
             store.publish("m");
@@ -63,7 +63,7 @@ final class QueueOrderingTest {
     }
 
     @Test
-    void requeueAtTailPreservesOrderWithinOrderingKey() {
+    void messageRequeuedAtTheTailStillPrecedesLaterMessagesWithItsOrderingKey() {
         store.publish(new MessageBuilder("first").key("k").build());
         store.publish(new MessageBuilder("second").key("k").build());
         store.publish("other");

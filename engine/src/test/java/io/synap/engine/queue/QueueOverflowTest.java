@@ -30,7 +30,7 @@ final class QueueOverflowTest {
     }
 
     @Test
-    void dropOldestPolicyDeadLettersOldestUnleasedMessages() {
+    void overflowMovesTheOldestMessageThatIsNotInFlightToTheDeadLetterQueue() {
         dropBeyond(QueueSetting.MAX_DEPTH, 3);
         store.publish("leased");
         store.receiveOne("c");
@@ -48,7 +48,7 @@ final class QueueOverflowTest {
     }
 
     @Test
-    void dropOldestAppliesToDelayedBlockedAndReadyMessages() {
+    void overflowDropsTheOldestMessageEvenIfItIsNotYetDeliverable() {
         dropBeyond(QueueSetting.MAX_DEPTH, 4);
         store.publish(new MessageBuilder("held").key("k").build());
         store.receiveOne("c");
@@ -92,7 +92,7 @@ final class QueueOverflowTest {
     }
 
     @Test
-    void oldFormatPublishToFullQueueDropsReadyMessageBeforeOlderDelayedMessage() {
+    void replayOfALegacyPublishRecordKeepsTheOldRuleOfDroppingReadyMessagesFirst() {
         dropBeyond(QueueSetting.MAX_DEPTH, 2);
         publishAsBefore(new MessageBuilder("delayed").delay(60_000).build());
         publishAsBefore(QueueEngineFixture.message("ready"));

@@ -92,7 +92,7 @@ final class QueuePrefetchAndAdminTest {
     }
 
     @Test
-    void purgeScopeSelectsUnleasedMessagesAllMessagesOrDeadLetters() {
+    void purgeCanBeLimitedToWaitingMessagesOrToDeadLetters() {
         for (int i = 0; i < 6; i++) {
             store.publish(new MessageBuilder("m").key(i < 2 ? "k" : "").build());
         }
@@ -142,7 +142,7 @@ final class QueuePrefetchAndAdminTest {
     }
 
     @Test
-    void recreatedQueueIsEmptyAndContinuesMessageIds() {
+    void recreatedQueueIsEmptyAndDoesNotReuseMessageIds() {
         store.publish("m");
         QueueEngineFixture.Received former = store.receiveOne("c");
         assertThat(store.apply(new QueueOperation.Delete(QueueEngineFixture.name()))
@@ -172,7 +172,7 @@ final class QueuePrefetchAndAdminTest {
     }
 
     @Test
-    void removeRestrictedToDeadLettersSkipsLiveMessages() {
+    void deletingDeadLettersByIdDoesNotDeleteMessagesThatAreStillQueued() {
         for (int i = 0; i < 3; i++) {
             store.publish("m");
         }
@@ -190,7 +190,7 @@ final class QueuePrefetchAndAdminTest {
     }
 
     @Test
-    void queueReportsReadyCountsOldestMessageTimeAndLeaseOwner() {
+    void queueReportsDepthPerPriorityAgeOfOldestMessageAndHolderOfEachLease() {
         store.publish(new MessageBuilder("m").priority(7).build());
         store.now += 5;
         store.publish("m");

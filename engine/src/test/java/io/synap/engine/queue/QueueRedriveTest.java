@@ -79,7 +79,7 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void redrivenMessagesNoLongerExpire() {
+    void redriveClearsTheTtlOfAMessage() {
         rejectWithTtl(5);
         store.apply(new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L)));
         begin(0, "", 0, 0, 0, 0);
@@ -89,7 +89,7 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void replayingOldFormatRedriveLogRecordKeepsMessageTtl() {
+    void redriveLoggedByAnOlderReleaseDoesNotClearMessageTtlsOnReplay() {
         rejectWithTtl(5);
         store.applyWithout(
                 QueueOperationCodec.WITHOUT_TTL, new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L)));
@@ -129,7 +129,7 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void redriveBurstAfterStallIsCappedAtOneSecondOfItsRate() {
+    void rateLimitedRedriveCatchesUpByAtMostOneSecondAfterAPause() {
         createDeadLetters(100, "");
         begin(0, "", 0, 0, 0, 10);
         store.now += 60_000;
@@ -192,7 +192,7 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void concurrentRedrivesAreLimitedAndStopCancelsAll() {
+    void redriveBeyondTheConcurrencyLimitIsRejectedUntilRunningRedrivesAreCancelled() {
         createDeadLetters(100, "");
         for (int i = 0; i < QueueRedriveRegistry.ACTIVE_MAX; i++) {
             assertThat(begin(0, "", 0, 0, 0, 1)).isEqualTo(1);

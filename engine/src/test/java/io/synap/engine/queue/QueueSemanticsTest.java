@@ -50,7 +50,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void rejectedAndNoOpOperationsDoNotAdvanceShardSequence() {
+    void operationThatChangesNothingDoesNotConsumeALogSequenceNumber() {
         long sequence = store.shard.sequence();
         Bytes other = Bytes.utf8("{q}other");
         assertThat(store.apply(new QueueOperation.Publish(other, List.of(QueueEngineFixture.message("x"))))
@@ -236,7 +236,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void lateAckIsAcceptedUntilLeaseExpiryIsProcessed() {
+    void ackAfterTheLeaseDeadlineSucceedsIfTheMessageHasNotYetBeenRequeued() {
         store.publish("m");
         QueueEngineFixture.Received received = store.receiveOne("c");
         store.now += 40_000;
@@ -259,7 +259,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void maxDeliveriesDeadLettersMessageWithFailureHistory() {
+    void messageIsDeadLetteredWithItsFailureHistoryAfterItsLastAllowedDelivery() {
         store.configure(QueueSetting.MAX_DELIVERIES, 3);
         store.publish("poison");
         store.nack(store.receiveOne("c").receipt(), 0, "first");
@@ -391,7 +391,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void recreatedQueueContinuesIdsAndRejectsOldReceipts() {
+    void ackOfAMessageFromADeletedQueueIsRejectedByTheRecreatedQueue() {
         store.publish("former");
         Receipt former = store.receiveOne("a").receipt();
         store.apply(new QueueOperation.Delete(QueueEngineFixture.name()));

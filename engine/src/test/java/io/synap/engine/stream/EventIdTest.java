@@ -49,7 +49,7 @@ final class EventIdTest {
     }
 
     @Test
-    void autoIdFromCallerSuppliedTimeStaysMonotonic() {
+    void generatedIdsKeepIncreasingWhenTheSuppliedTimestampGoesBackwards() {
         store.now = 5_000;
         assertThat(addByClock(7_000)).isEqualTo("7000-0");
         assertThat(addByClock(6_000)).isEqualTo("7000-1");
@@ -101,7 +101,7 @@ final class EventIdTest {
     }
 
     @Test
-    void idsCompareUnsignedAndAppendFailsAfterMaxId() {
+    void appendFailsOnceTheLargestUnsigned64BitIdHasBeenUsed() {
         assertThat(add("9223372036854775808-3")).isEqualTo("9223372036854775808-3");
         assertThat(add("9223372036854775807-3")).isEqualTo("EVENT_ID_TOO_SMALL");
         assertThat(add("*")).isEqualTo("9223372036854775808-4");
@@ -172,7 +172,7 @@ final class EventIdTest {
     }
 
     @Test
-    void replayingOldFormatXsetidLogRecordMayLowerLastIdOfTrimmedStream() {
+    void xsetidLoggedByAnOlderReleaseCanStillLowerTheLastIdOnReplay() {
         add("100-0");
         store.apply(new TrimRoom(RoomEngineFixture.name("r"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
         OperationWriter writer = new OperationWriter();

@@ -110,7 +110,7 @@ final class GroupClaimTest {
     }
 
     @Test
-    void forcedXclaimRejectedAtConsumerLimitLeavesEventDeadLettered() {
+    void rejectedXclaimForceDoesNotRemoveTheEventFromTheDeadLetters() {
         store.appendMany(1);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);
@@ -137,7 +137,7 @@ final class GroupClaimTest {
     }
 
     @Test
-    void xclaimAtConsumerLimitIsRejectedUnlessItDroppedPendingEntryOfADeletedEvent() {
+    void xclaimRemovesPendingEntriesOfDeletedEventsEvenAtTheConsumerLimit() {
         store.appendMany(2);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 2);
@@ -206,7 +206,7 @@ final class GroupClaimTest {
     }
 
     @Test
-    void autoClaimScansAtMostTenTimesCountEntries() {
+    void xautoclaimScansAtMostTenPendingEntriesPerRequestedEntry() {
         store.appendMany(50);
         store.create(SharedGroupFixture.PLAIN);
         store.read("a", 50);

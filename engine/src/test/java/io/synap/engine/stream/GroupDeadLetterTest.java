@@ -56,7 +56,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void retentionTrimsStreamPastDeadLettersWhileGroupKeepsTheirPayloads() {
+    void deadLettersKeepTheirPayloadsAfterRetentionTrimsThemFromTheStream() {
         store.appendMany(10);
         store.create(new Config(1_000, 3, 0, 0, true, 100, 1_000));
         store.read("a", 10);
@@ -92,7 +92,7 @@ final class GroupDeadLetterTest {
      */
     @Test
     @Timeout(20)
-    void redrivenEventsAlreadyTrimmedFromTheStreamAreAckedInLinearTime() {
+    void acking30000RedrivenEventsStaysFastAfterTheStreamWasTrimmed() {
         int count = 30_000;
         store.appendMany(count);
         store.create(new Config(0, 3, 0, 0, true, count, count));
@@ -111,7 +111,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void maxDeliveriesDeadLettersEventWithFailureHistory() {
+    void eventIsDeadLetteredWithItsFailureHistoryAfterItsLastAllowedDelivery() {
         store.appendMany(1);
         store.create(SharedGroupFixture.LEASED);
         long first = store.now;
@@ -140,7 +140,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void excessOverLoweredDeadLetterLimitIsEvictedGraduallyAsNewDeadLettersArrive() {
+    void loweringTheDeadLetterLimitEvictsExistingDeadLettersGraduallyNotAtOnce() {
         store.appendMany(6);
         store.create(new Config(1_000, 3, 0, 0, false, 100, 1_000));
         reject(5, "no");
@@ -219,7 +219,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void redriveResetsDeliveryCountAndOldReceiptsStayInvalid() {
+    void redriveResetsTheDeliveryCountButAcksOfEarlierDeliveriesStillFail() {
         store.appendMany(2);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);
@@ -236,7 +236,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void filteredRedriveMovesMatchingDeadLettersInTheBackground() {
+    void redriveRequeuesOnlyTheDeadLettersThatMatchItsFilter() {
         store.appendMany(200);
         store.create(new Config(1_000, 3, 0, 0, false, 1_000, 1_000));
         reject(100, "disk full");

@@ -87,7 +87,7 @@ final class GroupDeterminismTest {
     }
 
     @Test
-    void defragmentationHandlesGroupThatReusesIdOfDeletedGroup() throws IOException {
+    void defragmentationKeepsPendingEntriesOfADeletedAndRecreatedConsumerGroup() throws IOException {
         try (SharedGroupFixture store = new SharedGroupFixture()) {
             store.appendMany(5_000);
             for (int round = 0; round < 2; round++) {

@@ -51,7 +51,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void ackByIdAcknowledgesLeasedAndUnleasedPendingEvents() {
+    void ackByEventIdSucceedsEvenAfterTheLeaseHasExpired() {
         store.appendMany(2);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 2);
@@ -82,7 +82,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void nackWithoutDelayRedeliversImmediatelyAndInvalidatesReceipt() {
+    void nackedEventIsRedeliveredImmediatelyAndARepeatedNackFails() {
         store.appendMany(3);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 3);
@@ -169,7 +169,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void oneExpiryCycleRequeuesOldestExpiredLeasesUpToItsBatchLimit() {
+    void expiredLeasesAreRequeuedOldestFirstInBoundedBatches() {
         store.appendMany(25);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 25);

@@ -77,7 +77,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void aGroupCanStartAfterAFutureId() {
+    void groupCreatedAtAFutureIdSkipsAllEventsUpToThatId() {
         store.append(10);
         store.create(SharedGroupFixture.PLAIN, new Start.AfterId(30, 0));
         store.append(20, 30, 40);
@@ -85,7 +85,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void pendingEventReadAgainAfterGroupRewindMovesToTheNewConsumer() {
+    void afterGroupIsRewoundAPendingEventBelongsToTheConsumerThatReadsItAgain() {
         store.appendMany(2);
         store.create(SharedGroupFixture.PLAIN);
         store.read("a", 2);
@@ -129,7 +129,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void readCreatesConsumersUpToTheLimit() {
+    void readByANewConsumerIsRejectedOnceTheGroupReachesItsConsumerLimit() {
         store.append(1);
         store.create(SharedGroupFixture.PLAIN);
         for (int i = 0; i < 10; i++) {

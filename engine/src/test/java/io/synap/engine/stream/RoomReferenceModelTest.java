@@ -214,7 +214,7 @@ final class RoomReferenceModelTest {
     }
 
     @Test
-    void shuffledSnapshotItemsPlusLogReplayReproduceLiveState() throws IOException {
+    void recoveryReproducesLiveStateRegardlessOfTheOrderOfSnapshotEntries() throws IOException {
         SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < TestEffort.of(2, 6); round++) {
             RandomRoomOperations history = new RandomRoomOperations(random, 4, 75);

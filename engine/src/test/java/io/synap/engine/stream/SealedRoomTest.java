@@ -97,7 +97,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void diskOffloadOperationsNeedClusterFeatureLevel7ButPlainStreamConfigDoesNot() {
+    void onlyStreamOperationsThatUseTieredStorageRequireAnUpgradedCluster() {
         HistoryFileId fileId = new HistoryFileId(-1, 2);
         Operation plain = new StreamOperation.Configure(ROOM, Mode.EITHER, new Settings(1L, 2L, 3L, true));
         assertThat(RoomEngineFixture.withEncoded(plain, EncodedOperation::featureLevel))
@@ -116,7 +116,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void streamOverItsMemoryLimitTriggersDiskOffloadOnceAndOffloadFreesMemory() {
+    void streamOverItsMemoryLimitFreesMemoryByMovingEventsToDisk() {
         AtomicInteger wakes = new AtomicInteger();
         history.onSealDue(wakes::incrementAndGet);
         rooms.configure("r", Mode.CREATE, memoryBytes(1 << 20));
@@ -141,7 +141,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void newestEventChunkAndCompactedStreamsAreNeverOffloadedToDisk() {
+    void neitherCompactedStreamsNorTheNewestEventsOfAStreamAreOffloadedToDisk() {
         fill(31);
         assertThat(sealed.seal("r", Long.MAX_VALUE)).isFalse();
         fill(1_000);
@@ -185,7 +185,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void rangeReadStopsAtFirstUncachedOnDiskEventAndForcedCacheMissThrows() {
+    void rangeReadStopsAtTheFirstEventThatMustBeLoadedFromDisk() {
         fillAndSeal(100);
         assertThat(room().readBack(99, 0, 100, Long.MAX_VALUE, OperationResultSink.NONE))
                 .isEqualTo(92);
@@ -197,7 +197,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void groupReadOfUncachedDiskEventsChangesNothingAndPreloadedEventsSurviveCacheEviction() {
+    void consumerGroupReadChangesNoStateUntilItsEventsAreLoadedFromDisk() {
         fillAndSeal(100);
         createGroup();
         long digest = rooms.shard.digest();
@@ -218,7 +218,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void largeConsumerGroupReadIsCappedAtTheEventsFetchedByOneDiskLoad() {
+    void consumerGroupReadReturnsNoMoreEventsThanOneDiskLoadFetches() {
         fillAndSeal(6_000);
         rooms.apply(new SharedGroupOperation.Create(
                 ROOM,
@@ -257,7 +257,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void segmentFileRewriteErasesEventsDeletedBeforeTheCutoffTime() {
+    void rewritingASegmentFileErasesDeletedEventsFromDisk() {
         fillAndSeal(100);
         assertThat(history.hasResealable()).isFalse();
         rooms.trim("r", Trim.By.OFFSET, 2);
@@ -271,7 +271,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void segmentFileRetainedForADeadLetterKeepsOnlyThatEvent() {
+    void segmentFileOfTrimmedEventsShrinksToJustTheDeadLetteredEvent() {
         fillAndSeal(100);
         createGroup();
         rooms.apply(groupRead(5, true), OperationResultSink.NONE);
@@ -354,7 +354,7 @@ final class SealedRoomTest {
     }
 
     @Test
-    void memoryEstimateOfAppendDoesNotCountTrimmedOnDiskEventsAsFreedMemory() {
+    void trimmingEventsOnDiskIsNotCountedAsFreeingMemoryForAnAppend() {
         fillAndSeal(100);
         rooms.configure("r", Mode.UPDATE, new Settings(100L, null, null, null));
         NewEvent event = new NewEvent(RoomEngineFixture.id("*"), RoomEngineFixture.fields("data", "x".repeat(500)));

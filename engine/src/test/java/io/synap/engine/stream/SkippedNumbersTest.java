@@ -97,7 +97,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void offsetsSkippedByCrashRecoveryAreReportedAsNeverUsedAndNotCountedAsEvents() {
+    void offsetGapLeftByCrashRecoveryIsNotCountedAsEvents() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             store.fill("room", 3);
             store.apply(new ShardControlOperation.Skip());
@@ -127,7 +127,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void deletedOffsetAt32BitBoundaryIsNotMistakenForACrashRecoveryGap() {
+    void deletedEventAtTheHighest32BitOffsetIsStillKnownToHaveExisted() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             StreamRoom room = beforeCarry(store);
             List.of("2-0", "3-0", "4-0").forEach(id -> store.add("room", id, "data", "a"));
@@ -138,7 +138,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void offsetSkippedByCrashRecoveryAcross32BitBoundaryIsReportedAsNeverUsed() {
+    void offsetGapLeftByCrashRecoveryIsRecognizedWhenOffsetsExceed32Bits() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             StreamRoom room = beforeCarry(store);
             store.fill("room", 1);
@@ -150,7 +150,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void consecutiveExplicitEventIdIsAcceptedAfterCrashRecoverySkipsOffsets() {
+    void clientCanContinueItsOwnEventIdSequenceAfterCrashRecovery() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             assertThat(store.add("room", "5-1", "data", "a")).isEqualTo("5-1");
             store.apply(new ShardControlOperation.Skip());
@@ -159,7 +159,7 @@ class SkippedNumbersTest {
     }
 
     @Test
-    void logReplayAndSnapshotRestoreReproduceStateAfterCrashRecoverySkipsSequenceNumbers() throws IOException {
+    void sequenceGapsLeftByCrashRecoverySurviveLogReplayAndSnapshotRestore() throws IOException {
         try (RoomEngineFixture store = new RoomEngineFixture(1);
                 RoomEngineFixture replayed = new RoomEngineFixture(2);
                 RoomEngineFixture restored = new RoomEngineFixture(3)) {

@@ -177,7 +177,7 @@ class CronExpressionTest {
     }
 
     @Test
-    void randomDayOfMonthAndWeekdayExpressionsFireOnDatesComputedByJavaTime() {
+    void randomDayExpressionsMatchTheDatesCalculatedWithJavaTime() {
         long seed = Long.getLong("synap.seed", 1);
         Random random = new Random(seed);
         for (int round = 0; round < Integer.getInteger("synap.rounds", TestEffort.of(100, 300)); round++) {
@@ -213,7 +213,7 @@ class CronExpressionTest {
     }
 
     @Test
-    void findsLastFireTimesOfACenturyWithoutEnumeratingAll() {
+    void mostRecentFireTimesAreFoundQuicklyInAHundredYearRange() {
         long end = millis("2127-06-01T00:00Z");
         CronExpression cron = CronExpression.of("* * * * 1 *", "UTC");
         assertThat(cron.ticks(cron.startOfLastTicks(2, millis("2027-01-01T00:00Z"), end), end)

@@ -11,7 +11,7 @@ class CommandGroupTest {
     private final CommandGroup all = new CommandGroup(CommandFamily.QUEUE);
 
     @Test
-    void withDefaultsAddsDefaultArgumentsOnlyToCommandsDeclaredThroughIt() {
+    void argumentsSharedByASubgroupOfCommandsAreNotAddedToOtherCommands() {
         CommandSpec push = all.withDefaults(command -> command.takes(QUEUE))
                 .write("queue.push", "")
                 .takes(CommonCommandFields.LIMIT);

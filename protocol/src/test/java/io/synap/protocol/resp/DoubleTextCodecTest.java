@@ -49,7 +49,7 @@ final class DoubleTextCodecTest {
     }
 
     @Test
-    void scoreRangeBoundsAreParsedLeniently() {
+    void sortedSetRangeBoundMayBeEmptyStartWithSpacesOrOverflowToInfinity() {
         assertThat(parseLeniently("")).isZero();
         assertThat(parseLeniently(" \t2\0x")).isEqualTo(2);
         assertThat(parseLeniently("-1e999")).isEqualTo(Double.NEGATIVE_INFINITY);

@@ -48,7 +48,7 @@ final class GlobTest {
 
     @Test
     @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void hugeCharacterClassOrStarRunDoesNotSlowMatching() {
+    void matchingStaysFastWithAMillionAsterisksAndAHugeCharacterClass() {
         Glob glob = glob("*".repeat(1 << 20) + "[" + "x".repeat(1 << 20) + "0-9]");
         for (int i = 0; i < 20_000; i++) {
             assertThat(glob.matches("customer:" + i)).isTrue();

@@ -117,7 +117,7 @@ class RespParserTest {
     }
 
     @Test
-    void postponedRequestParsesToSameArgumentsAfterInputBufferIsMoved() {
+    void requestCanBeParsedAgainAfterItsBytesAreMovedToAnotherBuffer() {
         byte[] bytes = "set k \"a b\"\r\n".getBytes(StandardCharsets.US_ASCII);
         RespParser parser = new RespParser(LIMITS);
         try (Arena arena = Arena.ofConfined()) {

@@ -22,7 +22,7 @@ final class ShardSequenceVectorTest {
     }
 
     @Test
-    void operationCountBetweenPositionsHandles32BitOverflowAndIgnoresCrashRecoveryGaps() {
+    void distanceBetweenLogPositionsExcludesSequenceNumbersSkippedByCrashRecovery() {
         assertThat(at(SKIPPED - 2, 10).countUntil(at(SKIPPED + 3, SKIPPED + 12)))
                 .isEqualTo(7);
         assertThat(at(5, 10).countUntil(at(4, 11))).isOne();

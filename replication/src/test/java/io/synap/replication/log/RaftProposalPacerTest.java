@@ -58,7 +58,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void proposalIsDelayedToBatchNextWritesOfClientsWhoseEntryJustCommitted() {
+    void afterACommitLeaderWaitsBrieflyForTheSameClientsToWriteAgain() {
         commitBesideOtherClients(MILLI);
 
         write(2);
@@ -71,7 +71,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void clientsBatchedInOneEntryAreBatchedAgainInNextEntry() {
+    void leaderWaitsForAsManyWritesAsThePreviousBatchContained() {
         commitBesideOtherClients(MILLI);
         write(3);
         pace.onProposed(MILLI);
@@ -84,7 +84,7 @@ class RaftProposalPacerTest {
     }
 
     @Test
-    void batchingStopsWaitingForIdleClientsAfterOneDelayedProposal() {
+    void clientsThatStopWritingDelayOnlyOneBatch() {
         commitBesideOtherClients(MILLI);
         pace.onProposed(2 * MILLI);
         pace.onCommitted(3 * MILLI);

@@ -172,7 +172,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void writeIsNeitherSyncedNorInLocalWalBeforeCommit() throws InterruptedException {
+    void writeEntersTheLocalWalOnlyAfterRaftCommitsIt() throws InterruptedException {
         long position = leader.write(1, "a", 10);
         byte[] entry = next();
         assertThat(leader.log.synced()).isLessThan(position);
@@ -243,7 +243,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void followerFailsIfItMissedEntryThatLeaderApplied() throws InterruptedException {
+    void followerThrowsWhenItDetectsThatItSkippedACommittedEntry() throws InterruptedException {
         leader.write(1, "a", 10);
         leader.agree(TERM, next());
 
@@ -267,7 +267,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void leaderCannotLeadANewTermWithoutFirstReloadingItsState() {
+    void becomingLeaderOfANewTermThrowsWhileStillLeadingTheOldTerm() {
         assertThatThrownBy(() -> leader.log.becomeLeader(TERM + 1, proposed::add))
                 .isInstanceOf(IllegalStateException.class);
     }
@@ -284,7 +284,7 @@ final class ReplicatedLogTest {
     }
 
     @Test
-    void linearizableReadWithoutLeaseWaitsForCommitOfAnEntryProposedAfterItArrived() throws InterruptedException {
+    void readWithoutLeaderLeaseWaitsUntilANewRaftEntryCommits() throws InterruptedException {
         long asked = leader.log.readBarrier();
         assertThat(asked).isPositive();
         byte[] proof = next();

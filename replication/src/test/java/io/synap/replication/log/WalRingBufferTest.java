@@ -27,7 +27,7 @@ final class WalRingBufferTest {
     }
 
     @Test
-    void backpressureStartsWhenBufferOrDiskHasOnlyOneRecordPerWriterLeft() {
+    void backpressureStartsWhileThereIsStillSpaceForOneRecordFromEachWriter() {
         SplittableRandom random = new SplittableRandom(SEED);
         for (int round = 0; round < 200; round++) {
             long disk = random.nextBoolean() ? Long.MAX_VALUE : random.nextInt(2048, CAPACITY);
@@ -46,7 +46,7 @@ final class WalRingBufferTest {
     }
 
     @Test
-    void concurrentWritersThatCheckCapacityFirstNeverBlockAndKeepPerThreadOrder() throws Exception {
+    void concurrentWritersNeverOverrunTheBufferAndEachKeepsItsOrder() throws Exception {
         try (ExecutorService threads = Executors.newFixedThreadPool(APPENDERS)) {
             List<Future<?>> appenders = new ArrayList<>();
             for (int i = 0; i < APPENDERS; i++) {

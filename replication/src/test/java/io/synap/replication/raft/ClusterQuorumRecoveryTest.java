@@ -118,7 +118,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void backupIncludesCompleteWritesFromUnappliedRaftLogTail() throws IOException {
+    void backupIncludesWritesThatAreInTheRaftLogButNotYetApplied() throws IOException {
         Path survivor = survivor("a");
 
         BackupReport report = BackupCreator.create(survivor, files, folder.resolve("backup"));
@@ -163,7 +163,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void backupUsesRaftLogUpToCorruptEntryAndWarns() throws IOException {
+    void backupStopsAtACorruptRaftEntryAndIsMarkedIncomplete() throws IOException {
         Path survivor = survivor("a");
         Path file = RaftLogSegment.segmentsAfter(survivor.resolve(AppliedIndex.RAFT_DIRECTORY), -1)
                 .getFirst();
@@ -249,7 +249,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void clusterIdIsSupersededOnlyByIdFromALaterRecoveryOfTheSameCluster() {
+    void forcedRecoveryYieldsAClusterIdThatFencesOnlyEarlierIdsOfTheSameCluster() {
         Random random = new Random(1);
         RaftGroupId first = RaftGroupId.randomId();
         RaftGroupId second = FormerMemberFence.nextClusterId(first, random);

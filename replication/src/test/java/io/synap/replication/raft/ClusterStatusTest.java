@@ -63,7 +63,7 @@ final class ClusterStatusTest {
     }
 
     @Test
-    void statusReportsLeaderKnownToHigherTermFollowerInsteadOfStaleLeader() {
+    void statusShowsTheLeaderOfTheHighestTermWhenMembersDisagree() {
         GroupInfoReply follower = follower("n2", "n3", LogInfoProto.newBuilder().setLastEntry(entry(5)));
 
         ClusterStatus status = ClusterStatus.of(List.of(leader("n1", 4), follower));

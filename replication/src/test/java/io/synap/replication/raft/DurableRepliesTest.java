@@ -71,8 +71,7 @@ final class DurableRepliesTest {
 
     @ParameterizedTest
     @CsvSource({"1001, 21", "1000, 2001"})
-    void raftDirectoryFsyncIsSkippedOnlyOnceItsMtimeIsStableBeyondTimestampResolution(long time, long tick)
-            throws IOException {
+    void raftDirectoryIsNotFsyncedAgainOnceItIsKnownToBeUnchanged(long time, long tick) throws IOException {
         RaftDirectorySyncer folder = open();
         for (int change = 1; change <= 2; change++) {
             Files.setLastModifiedTime(current(), FileTime.fromMillis(time * change));

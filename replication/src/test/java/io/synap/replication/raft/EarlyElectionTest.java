@@ -86,7 +86,7 @@ final class EarlyElectionTest {
 
     /** Behind a firewall that rejects the members, the leader still serves reads. */
     @Test
-    void leaderRefusingConnectionsTriggersElectionAndNewLeaderWaitsForOldLeaseToExpire() throws Exception {
+    void followersElectANewLeaderWithoutTimeoutWhenTheLeadersPortRefusesConnections() throws Exception {
         AtomicInteger checks = new AtomicInteger();
         first.election.enableWhen(() -> checks.incrementAndGet() < 0);
         breakStream(last);
@@ -104,7 +104,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void memberWithBadDiskYieldsElectionToEquallyCurrentPeer() throws Exception {
+    void followerWithAFaultyDiskLetsAHealthyFollowerWinTheElection() throws Exception {
         first.election.declineCandidacyWhen(() -> true);
 
         breakStream(last);
@@ -114,7 +114,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void missedHeartbeatsElectFollowerWithNewestLog() throws Exception {
+    void followerWithTheNewestLogIsElectedWhenHeartbeatsStop() throws Exception {
         last.guarded.appendEntriesAsync(last.append(LEADER, 1, FIRST, ENTRY)).get();
 
         awaitTrue(() -> {
@@ -127,7 +127,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void noElectionStartsWhenOneFollowerLosesLeaderConnectionAndTheOtherWasPaused() throws Exception {
+    void oneFollowerLosingItsConnectionToTheLeaderDoesNotStartAnElection() throws Exception {
         last.nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
         breakStream(first);
         awaitTrue(() -> first.election.suspicion().getSuspects());
@@ -144,7 +144,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void followerStopsSuspectingLeaderWhenOwnSlowFsyncCompletes() throws Exception {
+    void followerReportsLeaderAsAliveAgainAfterItsOwnDiskStallEnds() throws Exception {
         first.disk = new CompletableFuture<>();
         var reply = first.guarded.appendEntriesAsync(first.append(LEADER, 1, FIRST, ENTRY));
         awaitTrue(() -> {
@@ -170,7 +170,7 @@ final class EarlyElectionTest {
     }
 
     @Test
-    void newLeaderSkipsWaitingForOldLeaderLeaseOnlyInTermWonByLeadershipTransfer() throws Exception {
+    void leaderElectedByLeadershipTransferNeedNotWaitForTheOldLeadersLeaseToExpire() throws Exception {
         last.guarded.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(last.header(LEADER))
                 .setLeaderLastEntry(FIRST.toProto())

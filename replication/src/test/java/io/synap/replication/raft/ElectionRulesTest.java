@@ -27,7 +27,7 @@ final class ElectionRulesTest {
     }
 
     @Test
-    void leaderIsSuspectedAfter1200MillisWithoutAppend() {
+    void followerConsidersLeaderDeadAfter1200MillisWithoutHeartbeat() {
         run(1_199);
         assertThat(detector.suspectsLeader()).isFalse();
         run(1);
@@ -48,7 +48,7 @@ final class ElectionRulesTest {
     }
 
     @Test
-    void leaderIsNotSuspectedForClosedGrpcStreamOrConnectFailureOlderThanLastHeartbeat() {
+    void connectionErrorsFromBeforeTheLastHeartbeatDoNotMarkTheLeaderAsDead() {
         detector.onStreamClosed();
         assertThat(detector.suspectsLeader()).isFalse();
         long before = detector.appendCount();
@@ -58,7 +58,7 @@ final class ElectionRulesTest {
     }
 
     @Test
-    void candidacyRequiresMajorityToSuspectLeaderInSameTerm() {
+    void followerStartsAnElectionOnlyIfAMajorityConsidersTheCurrentLeaderDead() {
         assertThat(EarlyElection.isCandidate("a", SUSPECTS, Map.of(), 2)).isFalse();
         assertThat(EarlyElection.isCandidate("a", SUSPECTS, Map.of("b", SUSPECTS), 5))
                 .isFalse();
@@ -70,7 +70,7 @@ final class ElectionRulesTest {
     }
 
     @Test
-    void restartedMemberWaitsOutFullLeaderLease() {
+    void restartedMemberAssumesThatThePreviousLeaderStillHoldsAFullLease() {
         nanos = TimeUnit.DAYS.toNanos(1);
         assertThat(new FormerLeaderLease(() -> nanos).remainingNanos(7)).isGreaterThan(ReplicatedLog.LEASE_NANOS_MAX);
     }

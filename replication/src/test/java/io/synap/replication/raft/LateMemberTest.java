@@ -99,7 +99,7 @@ final class LateMemberTest extends NoOpRoleListener {
     }
 
     @Test
-    void concurrentAppendEntriesRetriesQueryLeaderOnlyOnceToCheckForLostLogEntries() throws Exception {
+    void restartedFollowerAsksLeaderOnlyOnceAtATimeWhetherItLostLogEntries() throws Exception {
         List<Thread> retries = new ArrayList<>();
         Queue<Throwable> refusals = new ConcurrentLinkedQueue<>();
         try (ServerSocket silent = new ServerSocket(group.member("b").port(), 10, InetAddress.getLoopbackAddress())) {

@@ -85,7 +85,7 @@ final class LeaderTermTest {
     }
 
     @Test
-    void rejectedProposalMakesLeaderStepDown() throws Exception {
+    void leaderStepsDownWhenRaftRejectsItsProposal() throws Exception {
         InProcessRaftMember leader = awaitLeader(0);
         // It has not noticed that another member leads.
         InProcessRaftMember former = next(leader);
@@ -99,7 +99,7 @@ final class LeaderTermTest {
     }
 
     @Test
-    void staleTermProposalIsNotAppliedDespiteSuccessfulRaftReply() throws Exception {
+    void writeFromAnEarlierTermIsNotAppliedEvenIfRaftCommitsIt() throws Exception {
         InProcessRaftMember leader = awaitLeader(0);
         // It was elected again after it had executed the operation, so the entry is taken, and ignored by all.
         leader.log.becomeLeader(leader.term - 1, leader.consensus);
@@ -123,7 +123,7 @@ final class LeaderTermTest {
 
     /** Members cache their replies to a client, and would return them for other entries with the same call ids. */
     @Test
-    void proposalsOfNewLeaderAreNotDeduplicatedAgainstPreviousLeader() throws Exception {
+    void writesOfANewLeaderAreNotMistakenForRetriesOfThePreviousLeadersWrites() throws Exception {
         InProcessRaftMember first = awaitLeader(0);
         long term = first.term;
         first.log.becomeLeader(term, first.consensus);
@@ -174,7 +174,7 @@ final class LeaderTermTest {
     }
 
     @Test
-    void noVoteCountsBeforeRaftDirectoryIsSynced() throws Exception {
+    void candidateCannotWinUntilVotersHaveFsyncedTheirVotes() throws Exception {
         InProcessRaftMember first = awaitLeader(0);
         long term = first.term;
         first.log.becomeLeader(term, first.consensus);

@@ -14,7 +14,7 @@ final class MatchIndexesTest {
     private final MatchIndexes matchIndexes = new MatchIndexes();
 
     @Test
-    void mergingPeerReportKeepsHigherMatchIndexPerMemberAndIgnoresUnknownLines() {
+    void mergingMatchIndexesFromAPeerKeepsTheHigherIndexOfEachMember() {
         matchIndexes.acknowledge("a", 5);
         matchIndexes.acknowledge("b", 5);
         matchIndexes.merge("roll\nconfirmed a 7\nconfirmed b 3\nsomething of a later version\n");
@@ -24,7 +24,7 @@ final class MatchIndexesTest {
     }
 
     @Test
-    void memberStopsCountingAsReplacedOnceItAcknowledgesAnEntryNewerThanItsReplacement() {
+    void voterReplacedByAStandbyCountsAsActiveAgainOnceItAcksANewEntry() {
         matchIndexes.acknowledge("leader", 9);
         matchIndexes.acknowledge("lost", 5);
         assertThat(matchIndexes.isReplaced("lost")).isFalse();
@@ -37,7 +37,7 @@ final class MatchIndexesTest {
     }
 
     @Test
-    void oldestMembersAreEvictedBeyondSizeLimit() {
+    void matchIndexesOfTheOldestMembersAreForgottenWhenTooManyAreTracked() {
         for (int i = 0; i < 1_000; i++) {
             matchIndexes.acknowledge("n" + i, i);
         }
@@ -60,7 +60,7 @@ final class MatchIndexesTest {
     }
 
     @Test
-    void memberRemovedFromClusterNoLongerCountsAsReplaced() {
+    void removingAMemberClearsTheRecordThatAStandbyTookOverItsVote() {
         matchIndexes.acknowledge("leader", 9);
         matchIndexes.markReplaced("lost");
         MatchIndexes other = new MatchIndexes();

@@ -81,7 +81,7 @@ final class MemberDiskLatenciesTest {
     }
 
     @Test
-    void newLeaderDoesNotTreatUnmeasuredFollowersAsFast() {
+    void leadershipIsNotTransferredToFollowersWhoseDiskLatencyIsStillUnknown() {
         while (++now < 100) {
             latencies.tick(now, own.tick(now, SLOW), Map.of());
         }
@@ -102,7 +102,7 @@ final class MemberDiskLatenciesTest {
 
     /** A leader that is short of CPU finds an unflushed entry at each of its rare ticks, however long they are apart. */
     @Test
-    void cpuStarvedLeaderDoesNotTransferLeadership() {
+    void cpuStarvationOfTheLeaderIsNotMistakenForASlowDisk() {
         for (long last = 1; last < 200; last++) {
             latencies.tick(last, last - 2, Map.of("b", last, "c", last));
             assertThat(latencies.fasterQuorum()).isEmpty();

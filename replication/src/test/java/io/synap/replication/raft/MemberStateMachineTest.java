@@ -53,7 +53,7 @@ final class MemberStateMachineTest {
     }
 
     @Test
-    void joiningMemberReusesCompletedFullSyncOnlyForSameClusterAndUntilPromotedToVoter() throws IOException {
+    void joiningMemberSkipsFullSyncIfItJustCompletedOneFromTheSameCluster() throws IOException {
         MemberStateMachine member = in(State.SYNCED);
         assertThat(member.needsFullSync("own")).isTrue();
         MemberStateMachine.markSynced(new DiskFileStore(), folder, "own");
@@ -66,7 +66,7 @@ final class MemberStateMachineTest {
     }
 
     @Test
-    void corruptFullSyncCompletionFileForcesAnotherFullSync() throws IOException {
+    void fullSyncIsRepeatedIfTheFileRecordingItsCompletionIsCorrupt() throws IOException {
         Files.createFile(folder.resolve("SYNCED"));
 
         assertThat(in(State.SYNCED).needsFullSync("own")).isTrue();

@@ -42,13 +42,13 @@ final class MemberStatusTest {
     }
 
     @Test
-    void oldFormatAppliedIndexWithoutShardSequenceNumbersIsParsed() {
+    void appliedIndexWrittenByAnOlderReleaseCanBeParsed() {
         assertThat(AppliedIndex.parse("term 7\nindex 8\nexecuted 9\nnumber 10\n"))
                 .isEqualTo(new AppliedIndex(7, 8, 9, 10, null));
     }
 
     @Test
-    void differencesListsLimitsThatDeviateFromLeader() {
+    void memberReportsWhichOfItsConfiguredLimitsDifferFromTheLeaders() {
         MemberCapabilities leader = new MemberCapabilities(
                 "1.2.3", 4, 3, Map.of("limits.a", "2kb", "memory.max", "1050mb", "limits.c", "1"));
         assertThat(capabilities.differences(leader)).containsExactly("limits.a: 1kb instead of 2kb");

@@ -105,7 +105,7 @@ final class MembershipRpcCodecTest {
 
     @ParameterizedTest
     @MethodSource("rpcs")
-    void callToLegacyMemberFallsBackToSingleTextRequest(Rpc rpc) throws IOException {
+    void rpcIsResentAsTextIfThePeerIsTooOldForProtobuf(Rpc rpc) throws IOException {
         List<String> received = new ArrayList<>();
         MembershipRpcCodec.RpcChannel member = request -> {
             received.add(request.toStringUtf8());

@@ -26,7 +26,7 @@ class RaftGroupClientTest {
     }
 
     @Test
-    void statusWaitsIfAllResponsesAreLate() {
+    void statusQueryWaitsPastItsTimeoutIfNoMemberHasAnsweredYet() {
         assertThat(RaftGroupClient.collectResponses(
                         List.of(CompletableFuture.completedFuture(Optional.<String>empty()), new LateResponse()), 0))
                 .containsExactly("late");

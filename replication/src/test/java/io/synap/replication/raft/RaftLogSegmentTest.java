@@ -121,7 +121,7 @@ final class RaftLogSegmentTest {
     }
 
     @Test
-    void repairTruncatesLastEntryWithUnwrittenStart() throws IOException {
+    void repairDropsTheLastEntryIfItsFirstBytesNeverReachedDisk() throws IOException {
         int last = ends.get(ENTRIES - 2);
         damage(last, last + 8_192, 0);
         RaftLogSegment.repair(folder, -1);
@@ -149,7 +149,7 @@ final class RaftLogSegmentTest {
     }
 
     @Test
-    void segmentIsPurgeableWhenEnoughBytesOrEntriesFollow() throws IOException {
+    void oldSegmentMayBeDeletedOnceNewerSegmentsHoldEnoughBytesOrEntries() throws IOException {
         for (String name : List.of("log_0-9", "log_10-19", "log_20-29", "log_30-99")) {
             Files.write(file.resolveSibling(name), new byte[100]);
         }
@@ -178,7 +178,7 @@ final class RaftLogSegmentTest {
 
     /** After a failed sync the file looks complete, but another sync alone would store nothing. */
     @Test
-    void repairRewritesPossiblyUnsyncedEntries() throws IOException {
+    void repairWritesIntactEntriesAgainInCaseTheirEarlierFsyncFailed() throws IOException {
         byte[] before = Files.readAllBytes(file);
         Files.setLastModifiedTime(file, FileTime.fromMillis(0));
         assertThat(RaftLogSegment.repair(folder, -1)).isEqualTo(ENTRIES - 1);
@@ -241,7 +241,7 @@ final class RaftLogSegmentTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1, false", "1, 2, true", "3, 4, true", "4, 4, false"})
-    void logCountsAsContiguousWithAppliedIndexOnlyWithoutGapOrTermConflict(long term, long index, boolean continues)
+    void gapOrTermConflictBetweenAppliedIndexAndRaftLogIsDetected(long term, long index, boolean continues)
             throws IOException {
         writeTerms(1, 3, 5);
         Files.delete(file.resolveSibling("log_0-2"));

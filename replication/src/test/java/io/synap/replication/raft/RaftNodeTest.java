@@ -58,7 +58,7 @@ final class RaftNodeTest {
 
     /** Otherwise the close deadlocks if the eviction thread waits for that lock. */
     @Test
-    void closeStopsRatisCacheEvictionThreadBeforeLockingRaftLogToAvoidDeadlock(@TempDir Path folder) throws Exception {
+    void closeDoesNotDeadlockWithTheThreadThatEvictsTheRaftLogCache(@TempDir Path folder) throws Exception {
         List<ClusterMember> alone = InProcessRaftMember.threeOnFreePorts().subList(0, 1);
         try (InProcessRaftMember member = new InProcessRaftMember(alone, "a", folder)) {
             awaitTrue(() -> member.term > 0);

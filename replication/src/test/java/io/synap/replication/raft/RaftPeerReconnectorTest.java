@@ -59,7 +59,7 @@ final class RaftPeerReconnectorTest {
     }
 
     @Test
-    void leaderReconnectsAfterAPartitionButNotToASlowFollower() throws IOException {
+    void leaderReopensItsConnectionToAPartitionedFollowerButNotToAMerelySlowOne() throws IOException {
         start(1, false);
         RaftServer.Division leader = start(0, true);
         // Entries and heartbeats have a connection each.

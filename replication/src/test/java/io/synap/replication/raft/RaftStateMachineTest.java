@@ -116,7 +116,7 @@ final class RaftStateMachineTest {
     }
 
     @Test
-    void checkpointDoesNotAdvanceIntoAPartlyAppliedWriteSpanningSeveralRaftEntries() throws Exception {
+    void checkpointNeverEndsInTheMiddleOfAWriteThatSpansSeveralRaftEntries() throws Exception {
         assertThat(state.checkpoint()).isNegative();
         write(1, 10);
         apply();
@@ -133,7 +133,7 @@ final class RaftStateMachineTest {
     }
 
     @Test
-    void runningCheckpointBlocksCloseButNotApply() throws Exception {
+    void entriesAreStillAppliedDuringACheckpointButCloseWaitsForIt() throws Exception {
         mayCheckpoint = new CompletableFuture<>();
         while (index < 2_048) {
             applyEmpty();
@@ -194,14 +194,14 @@ final class RaftStateMachineTest {
     }
 
     @Test
-    void applyFailureIsReportedToRoleListener() {
+    void serverIsNotifiedWhenACommittedEntryCannotBeApplied() {
         write(2, 10);
         assertThatThrownBy(this::apply).hasMessage("it does not fit");
         assertThat(told).containsExactly("failed: it does not fit");
     }
 
     @Test
-    void installSnapshotNotificationRequestsFullSyncFromLeader() {
+    void followerRequestsAFullSyncWhenLeaderTellsItToInstallASnapshot() {
         ServerRpcProto leaderInfo = ServerRpcProto.newBuilder()
                 .setId(RaftPeerProto.newBuilder()
                         .setId(new ClusterMember("b", "localhost:1").id().toByteString()))

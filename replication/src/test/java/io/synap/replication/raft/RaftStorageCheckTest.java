@@ -125,7 +125,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void tornTailIsTruncatedAndRestrictsVotingAcrossRestarts() throws IOException {
+    void memberRemembersAcrossRestartsThatItDroppedAPartlyWrittenLogEntry() throws IOException {
         Files.write(file(OPEN), TORN_ENTRY, StandardOpenOption.APPEND);
         for (int start = 0; start < 2; start++) {
             assertThat(check()).isEqualTo(LAST);
@@ -134,7 +134,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void startupCheckToleratesStaleCorruptOrMissingFileOfLastAcknowledgedIndex() throws IOException {
+    void startupSucceedsIfTheStoredLastAckedIndexIsStaleCorruptOrMissing() throws IOException {
         RaftWatermark.store(folder, new RaftWatermark.State(1, 2, 0, 1));
         assertThat(check()).isEqualTo(LAST);
         Files.write(folder.resolve(RaftWatermark.NAME), TORN_ENTRY);
@@ -162,7 +162,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void aTruncationThatWasInterruptedBeforeItsRenameIsCompleted() throws IOException {
+    void startupFinishesALogTruncationThatWasInterruptedByACrash() throws IOException {
         Files.move(file(OPEN), file("log_3-9"));
 
         assertThat(check()).isEqualTo(LAST);
@@ -171,7 +171,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void tornTailRestrictsVotingEvenAfterFullSync() throws IOException {
+    void partlyWrittenLogEntryIsRecordedAsPossibleDataLossEvenAfterAFullSync() throws IOException {
         Files.write(file(OPEN), TORN_ENTRY, StandardOpenOption.APPEND);
 
         assertThat(RaftStorageCheck.verifyAndRepair(new DiskFileStore(), folder, new AppliedIndex(2, 2, 0, 0, null)))
@@ -189,7 +189,7 @@ final class RaftStorageCheckTest {
     }
 
     @Test
-    void lateAckToFormerLeaderDoesNotMakeStartupReportTruncatedEntriesAsLost() throws IOException {
+    void entriesTruncatedByANewLeaderAreNotReportedAsLostDespiteALateAck() throws IOException {
         try (RaftWatermark watermark = new RaftWatermark(folder)) {
             watermark.truncate(3, 3);
             watermark.advance(2, LAST);

@@ -61,7 +61,7 @@ final class RaftTermGuardTest {
     }
 
     @Test
-    void leftoverElectionThreadCannotMakeMemberLeaderOfATermLearnedFromAnotherLeader() throws Exception {
+    void electionFromAnEarlierTermCannotMakeTheMemberLeaderOfTheCurrentTerm() throws Exception {
         var _ = receive(() -> guarded.appendEntriesAsync(member.append(RIVAL, 2, UNKNOWN_ENTRY))
                 .get());
 
@@ -87,7 +87,7 @@ final class RaftTermGuardTest {
     }
 
     @Test
-    void voteRequestFailsAndMemberRestartsIfOldElectionThreadOverwritesPersistedTerm() throws Exception {
+    void memberRestartsIfAStaleElectionOverwritesItsPersistedTerm() throws Exception {
         Future<?> vote = receive(() -> guarded.requestVote(member.vote(2, UNKNOWN_ENTRY)));
 
         member.log().persistMetadata(RaftStorageMetadata.valueOf(1, member.ratis.getId()));

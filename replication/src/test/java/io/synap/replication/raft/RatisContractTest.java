@@ -78,7 +78,7 @@ final class RatisContractTest {
     }
 
     @Test
-    void plainRatisUnsafelyAcksAnEntryAfterConcurrentlyVotingForACandidateThatLacksIt() throws Exception {
+    void unmodifiedRatisCanAckAnEntryWhileVotingForACandidateThatLacksIt() throws Exception {
         Future<AppendEntriesReplyProto> append;
         try (var _ = member.log().readLock()) {
             append = heldAppend(member.ratis);
@@ -127,7 +127,7 @@ final class RatisContractTest {
     }
 
     @Test
-    void appendedEntryAffectsVotesImmediatelyButIsAckedOnlyAfterFlush() throws Exception {
+    void unflushedEntryIsNotAckedYetButAlreadyDeniesVotesToCandidatesLackingIt() throws Exception {
         member.disk = new CompletableFuture<>();
 
         var reply = member.ratis.appendEntriesAsync(member.append(LEADER, 1, FIRST, ENTRY));
@@ -154,7 +154,7 @@ final class RatisContractTest {
     }
 
     @Test
-    void retriedEntryIsNotAckedWhileConflictingEntryIsStillOnDisk() throws Exception {
+    void resentEntryIsAckedOnlyAfterItHasReplacedTheConflictingEntryOnDisk() throws Exception {
         member.ratis.appendEntries(member.append(LEADER, 1, FIRST, ENTRY));
         member.ratis.appendEntries(member.append(RIVAL, 2, FIRST));
         member.disk = new CompletableFuture<>();
@@ -194,7 +194,7 @@ final class RatisContractTest {
     }
 
     @Test
-    void leadershipTransferRpcIncrementsTermImmediatelyAndItsDuplicateIsRejected() throws Exception {
+    void duplicateLeadershipTransferRequestDoesNotStartASecondElection() throws Exception {
         StartLeaderElectionRequestProto request = StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(member.header(LEADER))
                 .setLeaderLastEntry(FIRST.toProto())
@@ -214,7 +214,7 @@ final class RatisContractTest {
 
     /** The transport never calls the blocking form of the append, and a read index changes nothing. */
     @Test
-    void ratisServerProtocolHasOnlyKnownRpcs() {
+    void ratisLibraryDeclaresExactlyTheSixExpectedRaftRpcs() {
         assertThat(Stream.of(RaftServerProtocol.class, RaftServerAsynchronousProtocol.class)
                         .flatMap(each -> Stream.of(each.getMethods()))
                         .map(Method::getName))

@@ -31,7 +31,7 @@ final class TornTailGuardTest {
     Path folder;
 
     @Test
-    void memberWithTornTailVotesOnlyForMostUpToDateLogUntilCaughtUp() throws IOException {
+    void memberThatLostItsLastLogEntryVotesOnlyForTheMostUpToDateCandidate() throws IOException {
         List<ClusterMember> listed = InProcessRaftMember.threeOnFreePorts();
         ScriptedFollower member = new ScriptedFollower(folder.resolve("a"), false, RaftGroupId.randomId(), listed);
         ScriptedFollower rival = new ScriptedFollower(folder.resolve("c"), false, member.id, listed.reversed());
@@ -94,7 +94,7 @@ final class TornTailGuardTest {
     }
 
     @Test
-    void aClusterRecoversByItselfWhenAllMembersHaveATornTail() throws IOException {
+    void clusterRecoversWhenEveryMemberHasAPartlyWrittenLastLogEntry() throws IOException {
         List<ClusterMember> listed = InProcessRaftMember.threeOnFreePorts();
         for (Path current : runAndWrite(listed, 1)) {
             assertThat(RaftWatermark.read(current.resolve("..")).index()).isPositive();

@@ -46,7 +46,7 @@ final class VoterPromotionTest {
     }
 
     @Test
-    void standbyNodeIsPromotedWithoutReplacingAVoterOnlyIfItWasAVoterBefore() throws IOException {
+    void standbyJoinsAsAnAdditionalVoterOnlyIfItWasAVoterBefore() throws IOException {
         VoterPromotion promotion = promotion(true, TEN_MINUTES);
         assertThat(lost(promotion, voters(0, 0))).isEmpty();
         MemberStateMachine membership = new MemberStateMachine(promotion.files(), folder, false, null);
@@ -57,13 +57,13 @@ final class VoterPromotionTest {
     }
 
     @Test
-    void replacedVoterIsNotPromotedIfVoterCountWouldBeEven() throws IOException {
+    void formerVoterIsNotPromotedAgainIfThatWouldMakeTheVoterCountEven() throws IOException {
         assertThat(promotion(false, 0).vacancy(voters(0, 0, 0), () -> true)).isEmpty();
         assertThat(promotion(false, 0).vacancy(voters(0, 0), () -> true)).isPresent();
     }
 
     @Test
-    void longestUnreachableVoterIsReplacedAfterTimeout() throws IOException {
+    void voterThatHasBeenUnreachableLongestIsReplacedAfterTheTimeout() throws IOException {
         assertThat(lost(promotion(true, TEN_MINUTES), voters(0, 0, 599))).isEmpty();
         assertThat(lost(promotion(true, 1), voters(0, 0, 3))).isEmpty();
         assertThat(lost(promotion(true, 0), voters(0, 0, 9_999))).isEmpty();

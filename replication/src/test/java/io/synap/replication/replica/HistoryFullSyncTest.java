@@ -112,7 +112,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void streamSegmentThatPrimaryCannotWriteToDiskReachesReplicaInsideTheSnapshot() {
+    void replicaReceivesAStreamSegmentEvenIfThePrimaryCouldNotWriteItToDisk() {
         HistoryFileId fileId = HistoryFileId.random(pair.random);
         pair.primaryFiles.fillUpFor(file -> file.toString().contains(fileId.toString()));
         source().add(fileId, RUN_BYTES, address -> RawMemory.fill(address, RUN_BYTES, (byte) 7));
@@ -272,7 +272,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void replicaPausesReplicationWhileTooManyStreamSegmentBytesAwaitDiskWrite() {
+    void replicaPausesReplicationUntilItsBacklogOfSegmentFilesIsWrittenToDisk() {
         awaitCopyWith(List.of());
         int bytes = (int) DiskHistoryFileStore.UNWRITTEN_BYTES_MAX;
         target().add(HistoryFileId.random(pair.random), bytes, address -> RawMemory.fill(address, bytes, (byte) 0));
@@ -288,7 +288,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void replicaTooOldForTieredStorageIsDeniedFullSyncOncePrimaryEnablesThatFeature() throws IOException {
+    void primaryUsingTieredStorageRefusesFullSyncToAReplicaTooOldToSupportIt() throws IOException {
         pair.replicaLevelMax = 6;
         pair.level = 7;
         pair.reopenReplica();
@@ -301,7 +301,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void fetchingHistoryFilesRequiresReplicationSecret() throws IOException {
+    void downloadingStreamSegmentFilesRequiresTheReplicationSecret() throws IOException {
         List<HistoryFileId> runs = seal(1);
         HistoryFileId unknown = HistoryFileId.random(pair.random);
 

@@ -96,7 +96,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void acknowledgedCountIncludesReplicaOnlyAfterItConfirmsPosition() throws IOException {
+    void writeCountsAsReplicatedOnlyAfterTheReplicaAcknowledgesIt() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(6)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(
@@ -264,7 +264,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void afterPrimaryRestartReplicaCountsAsAckedOnlyWhenCaughtUp() throws IOException {
+    void restartedPrimaryDoesNotCountAReplicaAsInSyncUntilItHasCaughtUp() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(14)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -281,7 +281,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void replicaRejectsPrimaryRolledBackToOlderFiles() throws IOException {
+    void replicaRefusesToFollowAPrimaryWhoseDataWasReplacedByAnOlderCopy() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(15)) {
             pair.primary.set(1, "first", text(1));
             pair.primary.close();
@@ -466,7 +466,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void unrelatedReplicaDataIsReplacedOnlyWithExplicitOption() throws IOException {
+    void fullSyncOverwritesAReplicasOwnDataOnlyIfExplicitlyAllowed() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(5)) {
             pair.replica.set(1, "own", text(1));
             pair.runUntil(() -> pair.follower.status().problem().contains("1 operation of its own"));

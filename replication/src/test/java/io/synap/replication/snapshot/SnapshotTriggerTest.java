@@ -52,7 +52,7 @@ final class SnapshotTriggerTest {
     }
 
     @Test
-    void snapshotEntersManifestOnlyAfterItsDataIsCommitted() throws IOException {
+    void snapshotIsNotUsedForRecoveryUntilAllItsWritesAreCommitted() throws IOException {
         AtomicBoolean agreed = new AtomicBoolean();
         try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
@@ -143,7 +143,7 @@ final class SnapshotTriggerTest {
     }
 
     @Test
-    void repeatedFailuresSetFailingFlagUntilSnapshotSucceeds() throws IOException {
+    void snapshotsAreReportedAsFailingFromTheSecondFailureUntilOneSucceeds() throws IOException {
         try (TestNode node = node(Long.MAX_VALUE, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             files.fillUpFor(path -> path.toString().endsWith(".writing"));
@@ -182,7 +182,7 @@ final class SnapshotTriggerTest {
 
     /** A server that is restarted more often than the interval still takes snapshots. */
     @Test
-    void snapshotIntervalSpansRestarts() throws IOException {
+    void restartDoesNotResetTheTimerForPeriodicSnapshots() throws IOException {
         Duration interval = Duration.ofDays(1);
         try (TestNode node = node(Long.MAX_VALUE, interval)) {
             write(node, 300);

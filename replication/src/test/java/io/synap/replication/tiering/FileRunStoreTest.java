@@ -35,7 +35,7 @@ class FileRunStoreTest {
     private static final byte[] CONTENT = content(20 * BLOCK_BYTES + 17);
 
     @Test
-    void threadsReadRangesThatAreLargerThanTheCache(@TempDir Path directory) throws IOException {
+    void concurrentReadsLargerThanTheCacheReturnCorrectData(@TempDir Path directory) throws IOException {
         try (DiskHistoryFileStore store = open(new DiskFileStore(), directory, BLOCK_BYTES, false)) {
             add(store, RUN);
             awaitTrue(() -> store.isStored(RUN));
@@ -100,14 +100,14 @@ class FileRunStoreTest {
     }
 
     @Test
-    void readTooLargeToPinInCacheFailsWithErrorNamingCacheBytesSetting() throws IOException {
+    void oversizedReadFailsWithAnErrorThatNamesTheCacheSizeSetting() throws IOException {
         try (DiskHistoryFileStore store = stepped(new SimulatedFileStore(), 0)) {
             assertThatThrownBy(() -> pin(store, RUN, 0, 300 << 20)).hasMessageContaining("cache_bytes");
         }
     }
 
     @Test
-    void walReplayStopsWaitingForSegmentFileWritesWhenDiskIsFull() throws IOException {
+    void walReplayDoesNotHangWhenTheDiskIsTooFullForSegmentFiles() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         try (DiskHistoryFileStore store = stepped(files, 0)) {
             int length = (int) DiskHistoryFileStore.UNWRITTEN_BYTES_MAX;
@@ -149,7 +149,7 @@ class FileRunStoreTest {
     }
 
     @Test
-    void concurrentReadsOfUnavailableFileTriggerOneRefetchAndCorruptCopyIsRejected() throws IOException {
+    void concurrentReadsOfAnUnreadableFileDownloadItsReplacementOnlyOnce() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         try (DiskHistoryFileStore sender = stepped(new SimulatedFileStore(), 0);
                 DiskHistoryFileStore store = stepped(files, 0)) {
@@ -187,7 +187,7 @@ class FileRunStoreTest {
     }
 
     @Test
-    void aFileThatAKilledProcessRenamedIsDurableAfterTheNextStart() throws IOException {
+    void startupFsyncsAFileRenameThatTheCrashedProcessLeftUnsynced() throws IOException {
         for (int seed = 0; seed < 8; seed++) {
             SimulatedFileStore files = new SimulatedFileStore().syncingDirectoriesSeparately();
             try (DiskHistoryFileStore killed = stepped(files, 0)) {

@@ -51,7 +51,7 @@ class HistoryDamageTest {
 
     @ParameterizedTest
     @EnumSource
-    void corruptFileIsReportedByNameUntilRestored(Damage damage) throws IOException {
+    void errorsNameTheCorruptSegmentFileUntilAnIntactCopyIsRestored(Damage damage) throws IOException {
         List<HistoryFileId> runs = storeTwoRuns();
         HistoryFileId fileId = runs.getFirst();
         Path file = folder.path(fileId);
@@ -103,7 +103,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void rewriteOfCorruptFileKeepsOnlyIntactBlocksReadable() throws IOException {
+    void compactingACorruptSegmentFilePreservesItsIntactEvents() throws IOException {
         HistoryFileId source = storeTwoRuns().getFirst();
         inflict(Damage.BLOCK, folder.path(source), folder.path(source));
         try (HistoryNode node = new HistoryNode(files, 2)) {
@@ -120,7 +120,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void rewritingAMissingSegmentFileMarksResultUnavailableAndSnapshotsStillSucceed() throws IOException {
+    void snapshotsStillSucceedAfterAnAttemptToCompactAMissingSegmentFile() throws IOException {
         files.delete(folder.path(storeTwoRuns().getFirst()));
         try (HistoryNode node = new HistoryNode(files, 2)) {
             node.remove(20);
@@ -133,7 +133,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void segmentRewriteThatHitsAReadErrorIsRepairedWithCopyFromAnotherServer() throws IOException {
+    void segmentWhoseCompactionHitAReadErrorCanBeFetchedFromAnotherServer() throws IOException {
         Path source = folder.path(storeTwoRuns().getFirst());
         FileStore badSector = (FileStore) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {FileStore.class}, (_, method, arguments) -> {
@@ -183,7 +183,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void backupAndRestoreCopyOnlyReferencedHistoryFiles() throws IOException {
+    void backupCopiesOnlyTheSegmentFilesThatStreamsStillUse() throws IOException {
         List<HistoryFileId> runs = storeTwoRuns();
         Path restored = Path.of("/restored");
         try (HistoryNode node = new HistoryNode(files, 2)) {

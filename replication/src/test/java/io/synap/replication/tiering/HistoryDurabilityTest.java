@@ -46,7 +46,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void snapshotEntersManifestOnlyAfterHistoryFilesAreDurable() throws IOException {
+    void powerLossRightAfterASnapshotLosesNoEventsOffloadedToDisk() throws IOException {
         for (int seed = 0; seed < 4; seed++) {
             SimulatedFileStore disk = new SimulatedFileStore().syncingDirectoriesSeparately();
             HistoryNode node = new HistoryNode(disk, 1);
@@ -66,7 +66,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void walReplayRecreatesOnlyMissingHistoryFiles() throws IOException {
+    void walReplayWritesOnlyTheSegmentFilesThatAreMissing() throws IOException {
         HistoryFileId written;
         HistoryFileId unwritten;
         try (HistoryNode node = new HistoryNode(files, 1)) {
@@ -84,7 +84,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void offloadedEventsStayReadableWhenTheirTrimIsLostInACrash() throws IOException {
+    void eventsOnDiskAreStillReadableIfACrashUndoesTheirTrimming() throws IOException {
         HistoryNode node = new HistoryNode(files, 1);
         node.appendRun();
         node.snapshot();
@@ -101,7 +101,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void segmentFilesOfOlderSnapshotAreKeptForRecoveryFromCorruptNewestSnapshot() throws IOException {
+    void fallbackToThePreviousSnapshotStillFindsAllItsSegmentFiles() throws IOException {
         Path newest;
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.appendRun();
@@ -160,7 +160,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void erasedEventIsPurgedFromDiskOfIdleServerAfterRestart() throws IOException {
+    void deletedEventIsEventuallyErasedFromDiskEvenIfServerRestartsAndStaysIdle() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.appendRun();
             node.snapshot();
@@ -181,7 +181,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void erasedEventIsPurgedFromActiveWalSegment() throws IOException {
+    void deletedEventIsEventuallyErasedFromTheWalToo() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.appendRun();
             node.remove(2);
@@ -194,7 +194,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void walIsTrimmedWhenFreeSpaceFallsToDiskReserve() throws IOException {
+    void lowDiskSpaceTriggersSnapshotsThatTrimTheWal() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             for (int i = 0; i < 8; i++) {
                 node.appendRun();
@@ -296,7 +296,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void segmentsEmbeddedInSnapshotBecauseOfFullDiskOmitDeletedEvents() throws IOException {
+    void snapshotTakenWhileTieredStorageIsFullOmitsDeletedEvents() throws IOException {
         HistoryNode node = new HistoryNode(files, 1);
         node.appendRun();
         node.settle();
@@ -329,7 +329,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void snapshotFailsWhenPendingSegmentRewriteHasCorruptSourceAndDiskIsFull() throws IOException {
+    void snapshotFailsIfACorruptSegmentFileAwaitsCompactionOnAFullDisk() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
             HistoryFileId source = node.appendRun();
             node.settle();
@@ -369,7 +369,7 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void snapshotsSucceedAfterTrimmingAStreamSegmentThatCouldNotBeWrittenToFullDisk() throws IOException {
+    void trimmingEventsThatDidNotFitOnDiskClearsTheDiskFullState() throws IOException {
         files.fillUpFor(file -> file.startsWith(folder.path()));
         try (HistoryNode node = new HistoryNode(files, 1)) {
             node.appendRun();

@@ -62,7 +62,7 @@ class LogQlAlertConditionTest {
     }
 
     @Test
-    void burstBetweenTwoEvaluationsIsFound() {
+    void alertDetectsAShortLogBurstThatFallsBetweenTwoEvaluations() {
         send("a", "a", "b");
         String query = "sum by (host) (count_over_time(" + ALL + " | logfmt [2s]))";
 
@@ -71,7 +71,7 @@ class LogQlAlertConditionTest {
     }
 
     @Test
-    void serverPauseNeitherFiresNorResolvesAbsenceAlert() {
+    void serverDowntimeNeitherFiresNorResolvesAnAlertOnMissingLogs() {
         send("a");
         for (String query : List.of(
                 "absent_over_time(" + ALL + "[30s])", "(sum(rate(" + ALL + "[30s])) or vector(0)) < bool 0.01")) {

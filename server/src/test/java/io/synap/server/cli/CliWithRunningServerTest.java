@@ -143,7 +143,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void commandSubcommandRunsServerCommandByNameWithKeyValueOrJsonArguments() {
+    void cliCanRunAnyServerCommandByName() {
         CommandLineDriver synap = new CommandLineDriver(Integer.parseInt(ports.get(0)));
 
         assertThat(synap.printed("command info section=keyspace", "")).isEqualTo(synap.printed("info keyspace", ""));
@@ -192,7 +192,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void unauthenticatedBackupErrorMentionsSynapKeyVariable() throws IOException {
+    void backupWithoutCredentialsSuggestsSettingTheApiKeyEnvironmentVariable() throws IOException {
         Path key = Files.writeString(folder.resolve("admin.key"), "the key of the administrator");
         TestServer closed =
                 TestServer.start(config("closed", "http.port=0", "resp.port=0", "auth.admin_key_file=" + key));

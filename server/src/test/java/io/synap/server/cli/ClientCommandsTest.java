@@ -271,7 +271,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void changesTailExitsAfterGivenDuration() {
+    void followingTheChangeFeedStopsAfterTheRequestedDuration() {
         assertThat(synap.printed("changes tail --for 100ms -q", "")).isEmpty();
     }
 
@@ -310,7 +310,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void aShellRunsLinesOverOneConnectionAndReportsTheLastFailure() {
+    void shellContinuesAfterErrorsAndExitsWithTheCodeOfTheLastFailure() {
         String lines = """
             # a comment
             kv set a 'two

@@ -22,7 +22,7 @@ import picocli.CommandLine.Model.OptionSpec;
 /** Tests that the fast path parses server options as picocli does. */
 final class FastServerLauncherTest {
     @Test
-    void fastPathParsesEveryOptionLikePicocli() {
+    void lightweightOptionParserGivesTheSameResultAsPicocli() {
         List<String> words = new ArrayList<>();
         for (OptionSpec option :
                 new CommandLine(new ConfigCliOptions()).getCommandSpec().options()) {

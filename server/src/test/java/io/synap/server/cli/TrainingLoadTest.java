@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 final class TrainingLoadTest {
     @Test
-    void serverAcceptsEveryRequestOfTheJvmTrainingRun() throws Exception {
+    void serverAcceptsEveryRequestOfTheJvmWarmUpWorkload() throws Exception {
         TestServer server = TestServer.start("persistence.enabled=false");
         try {
             assertThat(TrainingLoadMain.run(server.httpPort(), server.respPort(), 10))
@@ -19,7 +19,7 @@ final class TrainingLoadTest {
     }
 
     @Test
-    void http503ResponseAbortsTheJvmTrainingRun() throws Exception {
+    void jvmWarmUpWorkloadFailsOnHttp503() throws Exception {
         TestServer server = TestServer.start("persistence.enabled=false", "http.connections_max=1");
         try {
             assertThatIOException()

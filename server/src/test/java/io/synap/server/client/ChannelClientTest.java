@@ -108,7 +108,7 @@ final class ChannelClientTest {
     }
 
     @Test
-    void slowSubscriberReceivesGapCountUnderDropOldestPolicy() {
+    void slowSubscriberIsNotifiedHowManyMessagesWereDropped() {
         SubscribeOptions few =
                 SubscribeOptions.usual().buffer(1).serverBuffer(2).policy(SubscribeOptions.Policy.DROP_OLDEST);
         try (LiveItems<PubSubItem<String>> items =

@@ -172,7 +172,7 @@ final class ClientCancelTest {
     }
 
     @Test
-    void cancelledPopLargerThanRequestLimitRestoresItemsInOrder() {
+    void cancelledPopRestoresItemsInOrderEvenIfTheyExceedTheRequestSizeLimit() {
         try (SynapClient other = client("embedded");
                 SynapClient client = client("websocket")) {
             Lists<String> lists = other.lists(Codec.text());
@@ -199,7 +199,7 @@ final class ClientCancelTest {
     /** The codec drops the unknown member of the first item, and cannot decode the second. */
     @ParameterizedTest
     @ValueSource(strings = {"{\"name\":\"paint\",\"color\":\"red\"}", "no JSON"})
-    void popCancelledAfterExecutionPushesBackOriginalBytesWithoutReencoding(String item) {
+    void cancellingAnAlreadyExecutedPopPutsTheItemBackByteForByte(String item) {
         try (SynapClient client = client("websocket")) {
             String list = "list " + item;
             Lists<String> lists = client.lists(Codec.text());

@@ -153,7 +153,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void workerRetriesTransientAndDeadLettersPermanentFailures() {
+    void workerRetriesAnEventAfterATransientErrorButDeadLettersItAfterAPermanentOne() {
         BlockingSharedGroup<String> group = group("failing", 3);
         AtomicInteger tries = new AtomicInteger();
         try (Worker worker = client.rooms()
@@ -399,7 +399,7 @@ final class GroupClientTest {
 
     /** Covers the overload that takes the optional lease argument. */
     @Test
-    void eventIsRedeliveredAfterPerReceiveLeaseExpires() {
+    void eventIsRedeliveredWhenTheLeaseRequestedByItsConsumerExpires() {
         BlockingSharedGroup<String> group = group("leased", 1);
         GroupDelivery<String> mine = only(group.receive("c1", 1, Duration.ZERO, Optional.of(Duration.ofMillis(1))));
         GroupDelivery<String> again = only(group.receive("c2", 1, SOON));

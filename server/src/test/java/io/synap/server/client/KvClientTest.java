@@ -297,7 +297,7 @@ final class KvClientTest {
     }
 
     @Test
-    void decodeErrorNamesKeyAndTargetType() {
+    void decodingFailureMessageContainsTheKeyAndTheTargetClass() {
         BlockingKv<Person> people = client.kv(JsonCodec.of(Person.class)).blocking();
         kv.set("p1", "no person");
         assertThatThrownBy(() -> people.get("p1")).isInstanceOfSatisfying(InvalidRequestException.class, failed -> {
@@ -311,7 +311,7 @@ final class KvClientTest {
     }
 
     @Test
-    void decodeErrorCarriesRawPoppedItems() {
+    void poppedItemsThatCannotBeDecodedAreAvailableAsBytesFromTheException() {
         Codec<String> failing = new Codec<>() {
             @Override
             public byte[] encode(String value) {

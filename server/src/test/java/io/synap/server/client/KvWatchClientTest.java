@@ -129,7 +129,7 @@ final class KvWatchClientTest {
     }
 
     @Test
-    void patternWatchReportsMatchingKeysAndFlushes() throws Exception {
+    void watchOnAKeyPatternReceivesChangesOfMatchingKeysAndFlushdbEvents() throws Exception {
         try (Taker<KeyEvent<String>> events = taking(client.kv().watch("user:*", "team:?"))) {
             awaitWatched(events, "user:0");
             kv.set("other", "no");

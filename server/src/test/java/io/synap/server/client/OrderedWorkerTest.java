@@ -228,7 +228,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void closingWorkerStartsNoFurtherEvents() throws Exception {
+    void workerHandlesNoFurtherEventsOnceCloseIsCalled() throws Exception {
         topic("closed", 1, 50);
         Queue<String> handled = new ConcurrentLinkedQueue<>();
         CompletableFuture<Worker> started = new CompletableFuture<>();
@@ -243,7 +243,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void secondWorkerWithSameMemberIdFencesFirst() throws Exception {
+    void workerIsFencedWhenAnotherWorkerJoinsWithTheSameMemberId() throws Exception {
         topic("named", 2, 0);
         Map<String, List<String>> handled = new ConcurrentHashMap<>();
         Worker first = client.rooms().orderedWorker("named").member("m").handle(event -> note(handled, event, "1"));
@@ -295,7 +295,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void rebalanceDuringStartupCommitsStartOffsetForNextOwner() {
+    void startOffsetIsCommittedEvenForAPartitionReassignedDuringWorkerStartup() {
         topic("started", 2, 3);
         CountDownLatch rebalanced = new CountDownLatch(1);
         // The worker has joined, and its first commit has a stale generation.
@@ -396,7 +396,7 @@ final class OrderedWorkerTest {
     }
 
     @Test
-    void undecodableEventIsDeadLetteredInSharedGroup() {
+    void workerOfARedisStyleConsumerGroupDeadLettersAnUndecodableEvent() {
         client.rooms().blocking().create("shared");
         SharedGroup<String> group = client.rooms().group("shared", "g");
         group.blocking().create(From.first(), SharedGroupSettings.unchanged().maxDeliveries(3));

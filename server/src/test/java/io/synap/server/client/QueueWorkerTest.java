@@ -193,7 +193,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void leaseExtensionStopsAtLeaseMaxAndListenerIsNotified() {
+    void stuckHandlerLosesItsLeaseAfterTheConfiguredMaximumTime() {
         queues.create("stuck", IMPATIENT.maxDeliveries(1));
         queues.publish("stuck", "x");
         CountDownLatch lost = new CountDownLatch(1);
@@ -306,7 +306,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void batchFailureExceptionNamingMessageOfAnotherBatchRetriesTheWholeBatch() {
+    void wholeBatchIsRetriedIfHandlerReportsAFailedMessageThatIsNotInTheBatch() {
         queues.create("foreign", IMPATIENT);
         queues.publishAll("foreign", List.of("a", "b"));
         Queue<Delivery<String>> seen = new ConcurrentLinkedQueue<>();
@@ -459,7 +459,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void handlerStartedBeforeReconnectDoesNotAckAnotherMessageWithTheSameId() throws Exception {
+    void afterReconnectAnOldHandlerCannotAckANewMessageThatReusesTheId() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
         Queue<String> seen = new ConcurrentLinkedQueue<>();
         try (TestServer empty = TestServer.inMemory();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** The Java client sends a command again only where the catalogue allows it. */
 class RetryRulesTest {
     @Test
-    void clientRetryPolicyMatchesCommandCatalogue() throws Exception {
+    void javaClientRetriesOnlyCommandsThatTheServerDeclaresSafeToRetry() throws Exception {
         List<Command> commands = new ArrayList<>();
         URI place = SynapClient.class
                 .getProtectionDomain()

@@ -249,7 +249,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void slowSubscriberReceivesGapForEventsLostToRetention() {
+    void slowSubscriberIsNotifiedOfOffsetsThatRetentionDeletedBeforeDelivery() {
         rooms.create("short", RoomSettings.unchanged().keepEvents(10));
         FollowOptions few = FollowOptions.from(From.next()).buffer(2);
         try (LiveItems<RoomItem<String>> items = Live.items(client.rooms().follow("short", few))) {
@@ -290,7 +290,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void subscriberWithMemberIdJoinsRoomPresence() {
+    void subscribingWithAMemberIdSendsAJoinEventToOtherSubscribers() {
         FollowOptions ann = FollowOptions.from(From.next()).createRoom().as("ann", "{\"name\":\"Ann\"}");
         FollowOptions bob = FollowOptions.from(From.next()).as("bob");
         try (LiveItems<RoomItem<String>> hers = Live.items(client.rooms().follow("chat", ann))) {
@@ -379,7 +379,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void untypedSubscriptionStartedAtCursorResumesAfterReconnectWithoutDuplicates() throws Exception {
+    void subscriptionOpenedByRawCommandResumesAfterReconnectWithoutDuplicates() throws Exception {
         BlockingRooms<String> direct = client.rooms().blocking();
         direct.create("generic");
         direct.publish("generic", "a");

@@ -66,7 +66,7 @@ final class TracedClientTest {
     }
 
     @Test
-    void queuePublishAndProcessSpansShareTrace() {
+    void publishingAndConsumingAQueueMessageBelongToOneTrace() {
         client.queues().blocking().create("mail");
         client.queues().blocking().publish("mail", "hello");
         try (Worker worker = client.queues().worker("mail").handle(delivery -> {})) {
@@ -76,7 +76,7 @@ final class TracedClientTest {
     }
 
     @Test
-    void batchProcessSpanLinksToEachPublishSpan() {
+    void spanOfABatchHandlerLinksToThePublishSpanOfEachMessage() {
         client.queues().blocking().create("mail");
         client.queues().blocking().publish("mail", "one");
         client.queues().blocking().publish("mail", "two");
@@ -95,7 +95,7 @@ final class TracedClientTest {
     }
 
     @Test
-    void sharedGroupPublishAndProcessSpansShareTrace() {
+    void publishingAndConsumingAStreamEventBelongToOneTrace() {
         client.rooms().blocking().create("orders");
         client.rooms().group("orders", "billing").blocking().configure(SharedGroupSettings.unchanged());
         client.rooms().blocking().publish("orders", "7");
@@ -106,7 +106,7 @@ final class TracedClientTest {
     }
 
     @Test
-    void exclusiveGroupPublishAndProcessSpansShareTrace() {
+    void publishingAndConsumingATopicEventBelongToOneTrace() {
         client.topics().blocking().create("orders", 2);
         client.groups().blocking().create("audit", GroupSettings.ofTopic("orders"));
         client.topics().blocking().publish("orders", NewEvent.of("7"));

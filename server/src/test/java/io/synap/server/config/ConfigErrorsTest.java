@@ -220,7 +220,7 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void isLoopbackOnlyRequiresAllListenersOnLoopback() {
+    void serverCountsAsLocalOnlyIfEveryListenerBindsALoopbackAddress() {
         SynapConfig local = SynapConfig.load(null, Map.of(), List.of("http.host=127.0.0.2", "resp.host=::1"));
         assertThat(local.isLoopbackOnly()).isTrue();
         for (String host : List.of("127.example.org", "0.0.0.0", "::", "10.0.0.1")) {
@@ -251,7 +251,7 @@ class ConfigErrorsTest {
     }
 
     @Test
-    void unparsableSettingCausesNoFollowUpConflictError() {
+    void unparsableSettingIsNotAlsoReportedAsConflictingWithOtherSettings() {
         assertThat(setProblems("resp.query_buffer_bytes_max=1mb", "limits.value_bytes_max=1kilo"))
                 .singleElement()
                 .asString()

@@ -39,7 +39,7 @@ class ConfigReloadTest {
     }
 
     @Test
-    void reloadAppliesLiveSettingsAndReportsRestartOnlySettings() throws IOException {
+    void reloadAppliesRuntimeSettingsAndListsThoseThatNeedARestart() throws IOException {
         LiveSettings liveSettings = start();
         List<LogLevel> heard = new ArrayList<>();
         liveSettings.onChange(changed -> heard.add(changed.logging().level()));
@@ -83,7 +83,7 @@ class ConfigReloadTest {
     }
 
     @Test
-    void reloadUpdatesSourceLineOfUnchangedSetting() throws IOException {
+    void reloadUpdatesTheReportedLineNumberOfASettingThatMovedInTheFile() throws IOException {
         LiveSettings liveSettings = start();
         liveSettings.change(Map.of("logging.level", "warn"));
         Files.writeString(file, "\n\nhttp: {port: 1}\nlogging: {level: warn}\n");
@@ -113,7 +113,7 @@ class ConfigReloadTest {
     }
 
     @Test
-    void reloadFailsForProgrammaticConfig() {
+    void reloadFailsIfTheConfigWasNotLoadedFromAFile() {
         LiveSettings liveSettings = new LiveSettings(SynapConfig.defaults());
         assertThat(ConfigErrorsTest.problems(liveSettings::reload))
                 .singleElement()

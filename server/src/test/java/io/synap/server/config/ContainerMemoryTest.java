@@ -39,7 +39,7 @@ class ContainerMemoryTest {
     }
 
     @Test
-    void clusterMemberGetsSmallerDataBudget() {
+    void clusterNodeHasLessMemoryForDataThanAStandaloneServer() {
         assertThat(ContainerMemory.budget(512 << 20, 128 << 20, 64 << 20, true) >> 20)
                 .isEqualTo(76);
         assertThatThrownBy(() -> ContainerMemory.budget(256 << 20, 64 << 20, 32 << 20, true))
@@ -48,7 +48,8 @@ class ContainerMemoryTest {
 
     @ParameterizedTest
     @CsvSource({"63mb, auto, 16", "64mb, auto, 32", "30mb, 32mb, 32"})
-    void autoMaxValueSizeShrinksWithLowMemoryLimit(String memory, String setting, int megabytes, @TempDir Path folder) {
+    void automaticValueSizeLimitIsReducedWhenMaxmemoryIsSmall(
+            String memory, String setting, int megabytes, @TempDir Path folder) {
         List<String> sets = List.of("memory.max=" + memory, "limits.value_bytes_max=" + setting);
 
         assertThat(SynapConfig.load(null, folder, Map.of(), sets).valueLimitBytes())

@@ -86,7 +86,7 @@ class RedisConfigTest {
     }
 
     @Test
-    void maxmemoryZeroUsesContainerMemoryBudget() {
+    void settingMaxmemoryToZeroDerivesTheLimitFromContainerMemory() {
         assertThat(names.set("maxmemory", "32mb")).isEmpty();
         assertThat(liveSettings.config().memoryLimitBytes()).isEqualTo(32 << 20);
         assertThat(names.set("maxmemory", "0")).isEmpty();

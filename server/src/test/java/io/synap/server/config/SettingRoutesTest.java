@@ -28,7 +28,7 @@ class SettingRoutesTest {
     }
 
     @Test
-    void theSlowLogShowsCommandsAboveAChangedThreshold() throws Exception {
+    void slowLogThresholdCanBeChangedOverHttpAtRuntime() throws Exception {
         assertThat(set("resp.slowlog_slower_than_micros", "0")).startsWith("200");
         assertThat(send("GET", "/config", ""))
                 .contains("'value':'0','source':'CONFIG SET','live':true,'default':'10000'");

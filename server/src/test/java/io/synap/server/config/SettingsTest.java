@@ -247,7 +247,7 @@ class SettingsTest {
     }
 
     @Test
-    void everySettingHasNonDefaultTestValue() {
+    void testDataCoversEveryDeclaredSetting() {
         assertThat(settings().map(SettingDefinition::path)).containsExactlyElementsOf(OTHERS.keySet());
     }
 
@@ -272,7 +272,7 @@ class SettingsTest {
 
     @ParameterizedTest
     @MethodSource("settings")
-    void onlyLiveSettingsCanChangeAtRuntime(SettingDefinition setting) {
+    void runtimeChangeIsRejectedForSettingsThatNeedARestart(SettingDefinition setting) {
         LiveSettings liveSettings = new LiveSettings(DEFAULTS);
         Map<String, String> change = Map.of(setting.path(), other(setting));
         if (setting.live()) {
@@ -341,7 +341,7 @@ class SettingsTest {
     }
 
     @Test
-    void memoryShareIsSixtyPercentOfContainerAndAtLeast16Mb() {
+    void defaultDataMemoryIs60PercentOfContainerMemoryButAtLeast16Mb() {
         assertThat(ContainerMemory.share(1000L << 20)).isEqualTo(600L << 20);
         assertThat(ContainerMemory.share(1 << 20)).isEqualTo(16 << 20);
         assertThat(SynapConfig.defaults().memory().limitBytes()).isGreaterThan(16 << 20);

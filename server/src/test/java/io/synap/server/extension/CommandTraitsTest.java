@@ -143,7 +143,7 @@ class CommandTraitsTest {
     }
 
     @Test
-    void publicRouteAcceptsCrossSiteRequestsButAllowsNoCorsReads() {
+    void unauthenticatedRouteAcceptsCrossSiteRequestsButSendsNoCorsAllowOriginHeader() {
         PUBLIC.answers(
                 server,
                 request -> ExtensionReply.of(
@@ -213,7 +213,7 @@ class CommandTraitsTest {
     }
 
     @Test
-    void fullLogsGrantDoesNotAllowAdminCommands() {
+    void userWithAllPermissionsOnLogsIsStillDeniedAdminCommands() {
         String path =
                 StubLogCommand.of("GET", AiProviderDescriptors.LIST_BREAKERS).path();
         String grant = "{\"permissions\":[{\"resource\":\"logs\",\"actions\":[\"*\"]}],\"username\":\"ann\"}";

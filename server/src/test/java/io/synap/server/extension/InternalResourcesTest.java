@@ -165,7 +165,7 @@ final class InternalResourcesTest {
     }
 
     @Test
-    void wildcardGrantAllowsReadingLogRoomsAndUsingWorkerJobQueues() throws IOException {
+    void wildcardPermissionAllowsReadingLogStreamsAndUsingJobQueuesOfExternalWorkers() throws IOException {
         assertThat(redis(operator, "MULTI", "QPUBLISH {logs}:jobs:mail letter", "EXEC", "QRECEIVE {logs}:jobs:mail w"))
                 .contains("letter");
         ask(operator, "GET", "streams/" + server.store().rooms("shop").input().name() + "/events", "")
@@ -208,7 +208,7 @@ final class InternalResourcesTest {
     }
 
     @Test
-    void listingsFlagInternalQueuesAndRooms() throws IOException {
+    void internalQueuesAndStreamsAreMarkedAsInternalInListResponses() throws IOException {
         for (String list : List.of("queues", "streams")) {
             assertThat(ask(ADMIN, "GET", list, "").ok().path("data"))
                     .isNotEmpty()
@@ -259,7 +259,7 @@ final class InternalResourcesTest {
     }
 
     @Test
-    void alertChannelDeliversAfterItsQueueWasDeleted() throws IOException {
+    void alertsAreStillDeliveredAfterTheInternalDeliveryQueueWasDeleted() throws IOException {
         server.client().queues().blocking().forceDelete(CHANNEL);
 
         ask(ADMIN, "GET", "projects/shop/alerts/channels", "").ok();
@@ -272,7 +272,7 @@ final class InternalResourcesTest {
     }
 
     @Test
-    void dangerousCommandsAreDeniedOnEveryPath() throws IOException {
+    void aclThatDeniesDangerousCommandsIsEnforcedOverBothRespAndHttp() throws IOException {
         assertThat(redis(ADMIN, "ACL SETUSER app on +@all -@dangerous >app-password ~*", "ACL LIST"))
                 .contains("user app on ~* resetchannels -@all +@read +@write -@dangerous");
         assertThat(redis(ADMIN, "ACL CAT dangerous")).contains("flushall", "config");

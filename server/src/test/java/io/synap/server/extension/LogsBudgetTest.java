@@ -107,7 +107,7 @@ public class LogsBudgetTest {
     }
 
     @Test
-    void fullBacklogDoesNotStarveOtherProjectsAndProjectCountIsBounded() {
+    void projectCanStillIngestLogsWhileAnotherProjectsIngestBacklogIsFull() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb", "logs.worker_threads=0")) {
             String busy = PROJECTS + server.newProject() + "/logs";
 
@@ -122,7 +122,7 @@ public class LogsBudgetTest {
     }
 
     @Test
-    void jobStorageLimitAlsoAppliesToQueueCommands() {
+    void publishingDirectlyToAJobQueueCannotBypassTheJobStorageLimit() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
             for (String type : List.of("busy", "quiet")) {
                 server.post(JOBS, "{\"type\":\"" + type + "\",\"handler\":\"worker\"}")
@@ -160,7 +160,7 @@ public class LogsBudgetTest {
     }
 
     @Test
-    void storedResultsOfJobsEnqueuedViaQueueApiStayWithinStorageBudget() {
+    void jobResultsStayWithinStorageBudgetEvenIfJobsArePublishedDirectlyToTheQueue() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
             JobQueueFixture jobs = new JobQueueFixture(server, "'handler':'worker'");
             for (int job = 1; job <= 300; job++) {
@@ -190,7 +190,7 @@ public class LogsBudgetTest {
     }
 
     @Test
-    void jobsForAHangingWebhookWaitInTheirQueueAndOtherTypesRun() throws IOException {
+    void hangingWebhookOfOneJobTypeDoesNotBlockJobsOfOtherTypes() throws IOException {
         try (ServerSocket hanging = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
                 LogServerFixture server =
                         LogServerFixture.start("logs.heap_bytes_max=8mb", "jobs.webhook_hosts=[127.0.0.1]")) {
@@ -243,7 +243,7 @@ public class LogsBudgetTest {
 
     @Test
     @Tag("ci")
-    void evictionsAndTheProjectSizeLimitSurviveAFailover(@TempDir Path data) throws IOException {
+    void afterFailoverEvictedLogsStayDeletedAndProjectSizeLimitIsStillEnforced(@TempDir Path data) throws IOException {
         List<LogServerFixture> members = new ArrayList<>(
                 LogServerFixture.cluster(data, 3, "logs.project_bytes_max=1mb", "logs.history_memory_bytes=0"));
         try {
@@ -273,7 +273,7 @@ public class LogsBudgetTest {
     }
 
     @Test
-    void patternStateOfTwoLargeLogProjectsStaysInMemoryWithinSharedHeapBudget() {
+    void minedLogPatternsOfTwoLargeProjectsTogetherStayWithinTheHeapBudget() {
         try (LogServerFixture server = LogServerFixture.start("logs.memory_bytes_max=1mb")) {
             Random fixed = new Random(1);
             String distinct = Stream.generate(() -> word(fixed, 7) + " " + word(fixed, 7) + " " + word(fixed, 7) + "\n")

@@ -213,14 +213,14 @@ class StreamedReplyTest {
     }
 
     @Test
-    void http1StreamsChunksAndPropagatesFailuresAndDisconnects() throws IOException {
+    void streamedHttp1ResponseIsAbortedWhenHandlerFailsOrClientDisconnects() throws IOException {
         assertChunksAreFlushedAndFailureAbortsResponse(server, http, server.url(""));
         assertDisconnectStopsWriter(server, http, server.url(""));
         assertUnchunkedResponseClosesCleanlyOnlyIfComplete(server, server);
     }
 
     @Test
-    void tlsAndHttp2StreamsIsolateFailuresAndDetectDisconnects(@TempDir Path folder) throws Exception {
+    void failingStreamedResponseDoesNotAffectOtherResponsesOverTlsOrHttp2(@TempDir Path folder) throws Exception {
         TestCertificateAuthority authority = new TestCertificateAuthority(folder);
         authority.issue("server", Duration.ofDays(20));
         TlsFiles trusting = new TlsFiles(Optional.of(authority.authority()), Optional.empty());
@@ -254,7 +254,7 @@ class StreamedReplyTest {
     }
 
     @Test
-    void failureBeforeFirstChunkReturnsHttpErrorAndHeadRequestDoesNotGenerateBody() {
+    void handlerFailureBeforeFirstChunkIsSentReturnsAnHttpErrorStatus() {
         writes(server, out -> {
             out.write('a');
             throw ExtensionRequest.invalid("no such column");
@@ -275,7 +275,7 @@ class StreamedReplyTest {
     }
 
     @Test
-    void streamedResponsesDoNotBlockReadsAndEndOnShutdown() throws IOException {
+    void stalledStreamedResponsesBlockNeitherOtherRequestsNorShutdown() throws IOException {
         List<Socket> sockets = new ArrayList<>();
         List<Endless> writers = new ArrayList<>();
         try (LogServerFixture own = LogServerFixture.start()) {

@@ -258,7 +258,7 @@ class GrafanaDashboardsTest {
     }
 
     @Test
-    void limitsReachedMetricIsLabeledWithTheSettingName() throws Exception {
+    void exceedingALimitIncrementsACounterLabeledWithTheNameOfThatLimit() throws Exception {
         String series = "synap_limits_reached_total{limit=\"limits.queues_max\"} ";
         assertThat(client.ask(server, "PUT /api/v1/queues/another {}")
                         .path("code")
@@ -271,7 +271,7 @@ class GrafanaDashboardsTest {
     }
 
     @Test
-    void metricsOfPerRequestStreamsShareOneLabelValueToBoundCardinality() throws Exception {
+    void streamNamedAfterARequestIdDoesNotGetItsOwnMetricLabel() throws Exception {
         assertThat(client.ask(server, "PUT /api/v1/streams/request_17 {}")
                         .path("http_status")
                         .asInt())

@@ -135,7 +135,7 @@ class LockedShardTest {
     }
 
     @Test
-    void startedMultiKeyDeleteWaitsForKeysInTheLockedShard() {
+    void multiKeyDeleteRemovesUnlockedKeysFirstAndTheRestOnceTheirShardIsUnlocked() {
         server.redis("MSET", "first", "1", "{held}second", "2");
         CompletableFuture<JsonNode> deletion;
         try (var _ = new Hold(0)) {
@@ -149,7 +149,7 @@ class LockedShardTest {
 
     /** A command that starts again after each long script would never end. */
     @Test
-    void largeResultSetIsBuiltWhileItsDestinationShardIsLockedAndStoredAfterUnlock() {
+    void lockOnTheDestinationShardDoesNotBlockBuildingALargeSetToStoreThere() {
         int count = CollectionReplacement.STAGED_ITEMS_MIN;
         ShardAccessor access = node.newAccess();
         access.coalesceWakeUpsOn(Runnable::run);
@@ -177,7 +177,7 @@ class LockedShardTest {
     }
 
     @Test
-    void kvDelDoesNotDeleteAStreamWhileAScriptRunsOnTheSameEventLoop() throws IOException {
+    void keyValueDeleteLeavesAStreamOfTheSameNameIntactEvenWhileALuaScriptRuns() throws IOException {
         server.redis("XADD", "beside", "1-1", "data", "kept");
         long keys = node.engine().keyCount();
         CompletableFuture<JsonNode> script = ask("""
@@ -213,7 +213,7 @@ class LockedShardTest {
 
     @Test
     @Tag("nightly")
-    void analysisEventSubscriptionStaysOpenWhileALongTransactionLocksItsShard() throws Exception {
+    void sseSubscriberStillGetsLogAnalysisEventsAfterALongShardLock() throws Exception {
         server.ask("POST /api/v1/projects {\"id\":\"p\"}");
         URI live = URI.create("http://" + server.httpAddress() + "/api/v1/analyses/stream");
         try (TestHttpClient http = new TestHttpClient();
@@ -230,7 +230,7 @@ class LockedShardTest {
     }
 
     @Test
-    void blockedXreadAndSseSubscriptionKeepWaitingWhileALongTransactionLocksTheirShard() throws Exception {
+    void waitingXreadAndSseClientsReceiveAnEventWrittenByALongTransaction() throws Exception {
         server.redis("XADD", "{held}room", "1-1", "data", "before");
         URI live = URI.create("http://" + server.httpAddress() + "/api/v1/streams/" + HELD + "room/events/live");
         try (TestHttpClient http = new TestHttpClient();

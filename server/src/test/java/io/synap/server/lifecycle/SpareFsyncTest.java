@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class SpareFsyncTest {
     /** A spare has no Raft log, and its reads and deliveries wait for the fsync of its write-ahead log. */
     @Test
-    void spareNodeWithFsyncAlwaysDoesNotExposeUnsyncedWrites(@TempDir Path data) throws Exception {
+    void standbyNodeWithFsyncAlwaysHidesWritesFromReadersUntilTheyAreFsynced(@TempDir Path data) throws Exception {
         SynapConfig config = SynapConfig.load(
                 null,
                 Map.of(),

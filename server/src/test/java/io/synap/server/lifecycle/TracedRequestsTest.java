@@ -106,7 +106,7 @@ class TracedRequestsTest {
     }
 
     @Test
-    void httpWriteSpanContinuesClientTraceAndHasFsyncChildSpan() throws Exception {
+    void spanOfAnHttpWriteJoinsTheClientsTraceAndHasAChildSpanForTheFsync() throws Exception {
         assertThat(send("PUT", "/api/v1/kv/secret-name", "{\"value\":1}")).contains("version");
         SpanData request = span("PUT /api/v1/kv/{key}");
         assertThat(request.getTraceId()).isEqualTo(TRACE);
@@ -119,7 +119,7 @@ class TracedRequestsTest {
     }
 
     @Test
-    void clientErrorLeavesSpanStatusUnset() throws Exception {
+    void http4xxResponseDoesNotMarkItsSpanAsFailed() throws Exception {
         assertThat(send("GET", "/api/v1/queues/none", "")).contains("QUEUE_NOT_FOUND");
         SpanData request = span("GET /api/v1/queues/{queue}");
         assertThat(request.getStatus().getStatusCode()).isEqualTo(StatusCode.UNSET);

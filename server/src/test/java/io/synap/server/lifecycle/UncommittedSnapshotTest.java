@@ -118,7 +118,7 @@ final class UncommittedSnapshotTest {
     }
 
     @Test
-    void snapshotIsDiscardedWhenNewLeaderOverwritesPendingOperation() throws Exception {
+    void snapshotIsDiscardedIfItContainsAnUncommittedWriteThatANewLeaderOverwrites() throws Exception {
         try (Member former = new Member(folder.resolve("former"));
                 Member next = new Member(folder.resolve("next"))) {
             var _ = former.increment(1, 1);

@@ -24,7 +24,7 @@ final class ClientsIT {
     }
 
     @Test
-    void pythonClientPassesCodegenTypeLintAndFormatChecks() throws Exception {
+    void pythonClientHasUpToDateGeneratedCodeAndPassesStaticChecks() throws Exception {
         CheckoutProcessRunner.require("mypy");
         CheckoutProcessRunner.require("ruff");
         CheckoutProcessRunner client = CheckoutProcessRunner.in("clients/python");

@@ -6,13 +6,13 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 final class LibrariesIT {
     @Test
-    void nodeLibrariesForRedisWorkAgainstSynap() throws Exception {
+    void nodeJsLibrariesBuiltOnRedisWorkAgainstThisServer() throws Exception {
         CheckoutProcessRunner.withNode("tests/libraries").assertTestsPass();
     }
 
     @Test
     @Tag("nightly")
-    void bullMqMovesFromValkeyWithoutLosingAJob() throws Exception {
+    void migratingBullMqQueuesFromValkeyLosesNoJob() throws Exception {
         CheckoutProcessRunner.require("valkey-server");
         String printed = CheckoutProcessRunner.withNode("tests/libraries").run("npm", "run", "migration");
         System.getLogger(LibrariesIT.class.getName()).log(System.Logger.Level.INFO, printed);

@@ -84,7 +84,7 @@ final class ArchitectureTest {
                             type.getEnclosingClass().orElse(type).getSimpleName())));
 
     @Test
-    void classesOfEveryModuleAreAnalyzed() {
+    void architectureChecksCoverTheClassesOfEveryModule() {
         for (String module : List.of(
                 "protocol",
                 "engine",
@@ -112,7 +112,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void engineReplicationAndClientDependOnlyOnProtocol() {
+    void engineAndReplicationAndClientModulesDependOnlyOnTheProtocolModule() {
         moduleSeesOnly("engine", "protocol");
         moduleSeesOnly("replication", "protocol");
         moduleSeesOnly("client", "protocol");
@@ -134,7 +134,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void extensionsDependOnlyOnExtensionApiClientAndLowerExtensions() {
+    void eachExtensionModuleDependsOnlyOnItsAllowedModules() {
         moduleSeesOnly("extension", "client", "protocol");
         moduleSeesOnly("analysis");
         moduleSeesOnly("logs", "extension", "client", "protocol", "analysis");
@@ -144,7 +144,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void onlyServerLifecycleAndCliPackagesImportExtensions() {
+    void serverImportsExtensionModulesOnlyInItsLifecycleAndCliPackages() {
         noClasses()
                 .that()
                 .resideInAPackage(packageOf("server"))
@@ -162,7 +162,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void extensionDescriptorsDoNotDependOnImplementations() {
+    void commandDeclarationsOfExtensionsDoNotDependOnTheirImplementations() {
         for (String extension : List.of("logs", "jobs", "monitoring", "alerting")) {
             moduleSeesOnly(extension + ".descriptor", "extension.command", "protocol", "logs.descriptor");
         }
@@ -251,7 +251,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void dataTypePackagesImportNoTransportCodeExceptHttpAndTheRespHandlerApi() {
+    void dataTypePackagesUseTheTransportLayerOnlyForHttpAndRedisCommandHandling() {
         noClasses()
                 .that()
                 .resideInAPackage("io.synap.server.data..")
@@ -280,7 +280,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void storageEngineUsesNoClockRandomnessOrThreads() {
+    void storageEngineUsesNoClocksOrRandomNumbersOrThreads() {
         noClasses()
                 .that()
                 .resideInAPackage("io.synap.engine..")

@@ -46,7 +46,7 @@ final class TiersTest {
         extensions/embeddings/src/test/java/EncoderTest.java | @Tag("ci") | its module
         other/src/test/java/OtherTest.java   | @Tag("nightly")          | its module
         """)
-    void checkerReportsTestThatNoCiTierRuns(String place, String annotation, String advice) throws IOException {
+    void checkerReportsATestThatNoBuildWouldRun(String place, String annotation, String advice) throws IOException {
         assertThat(check(place, "\n" + annotation + "\n@Test"))
                 .singleElement()
                 .asString()

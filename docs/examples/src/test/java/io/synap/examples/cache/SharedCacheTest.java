@@ -150,7 +150,7 @@ final class SharedCacheTest {
     }
 
     @Test
-    void exampleMainStoresLoadedValueOnServer() {
+    void runningTheExampleProgramCachesAValueOnTheServer() {
         CacheMain.main(new String[] {server.endpoint()});
         assertThat(here.kv().blocking().get("capital:France")).contains("Paris");
     }

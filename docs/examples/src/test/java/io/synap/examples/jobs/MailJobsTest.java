@@ -62,7 +62,7 @@ final class MailJobsTest {
     }
 
     @Test
-    void exampleMainDeadLettersMailWithInvalidAddress() throws InterruptedException {
+    void exampleProgramMovesMailWithAnInvalidAddressToTheDeadLetterQueue() throws InterruptedException {
         try (ExampleServer server = ExampleServer.start(folder)) {
             JobsMain.main(new String[] {server.endpoint()});
             try (SynapClient client = SynapClient.connect(server.endpoint())) {

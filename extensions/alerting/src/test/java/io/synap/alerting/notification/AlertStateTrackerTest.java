@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class AlertStateTrackerTest {
     @Test
-    void resolvedAlertsTrackedForCooldownAreCappedByDroppingTheOldest() {
+    void oldestResolvedAlertsAreForgottenWhenTooManyAreTracked() {
         AlertNotificationPolicy policy =
                 new AlertNotificationPolicy("p", "r", "r", "info", new TreeMap<>(), List.of(), 0, 1000);
         List<AlertStateTracker.Alert> alerts = List.of();

@@ -46,7 +46,7 @@ class GeoLocatorTest {
     }
 
     @Test
-    void precedenceIsCdnHeaderThenCustomHeaderThenIpLookup() throws IOException {
+    void locationIsTakenFromCdnHeaderElseFromCustomHeaderElseFromIpLookup() throws IOException {
         assertThat(locate(Map.of())).isEqualTo(GeoLocation.NONE);
         write(CITY);
         assertThat(locate(Map.of("cf-ipcountry", "DE", "x-country", "fr")))

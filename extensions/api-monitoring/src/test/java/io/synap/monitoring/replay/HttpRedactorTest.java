@@ -123,7 +123,7 @@ class HttpRedactorTest {
     }
 
     @Test
-    void jsonBeyondTheDepthOfTheParserIsRedactedAsText() {
+    void secretsAreStillRedactedInJsonThatIsNestedTooDeeplyToParse() {
         assertThat(body("", "[".repeat(1500) + "{\"token\":\"" + SECRET + "\"}"))
                 .endsWith("{\"token\":\"[secret-1]\"}");
     }

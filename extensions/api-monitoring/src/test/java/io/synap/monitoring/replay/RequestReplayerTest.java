@@ -166,7 +166,7 @@ class RequestReplayerTest {
     }
 
     @Test
-    void unresponsiveTargetHoldsConcurrencySlotUntilTimeout() {
+    void unansweredReplayCountsTowardTheConcurrencyLimitUntilItTimesOut() {
         CompletableFuture<?> connection = new CompletableFuture<>();
         target = _ -> {
             assertFails("http://staging.example", "/", ErrorCode.TOO_MANY_REQUESTS);

@@ -88,7 +88,7 @@ class RequestRecordEncoderTest {
     }
 
     @Test
-    void decoderRejectsPrefixCompressionBomb() {
+    void decoderRejectsBatchWhosePrefixCompressedStringsExpandToAHugeSize() {
         List<ColumnWriter> columns = Stream.generate(() -> new ColumnWriter(16))
                 .limit(RequestRecordEncoder.COLUMNS)
                 .toList();

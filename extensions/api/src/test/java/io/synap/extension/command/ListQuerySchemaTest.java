@@ -133,7 +133,7 @@ class ListQuerySchemaTest {
     }
 
     @Test
-    void lastRowWinsForDuplicateIds() {
+    void onlyTheLastOfSeveralRowsWithTheSameIdIsListed() {
         List<Row> rows = new ArrayList<>(ROWS);
         rows.add(new Row("a", "", 50, 0, "info", ""));
         rows.add(new Row("d", "", 500, 0, "info", ""));
@@ -145,7 +145,7 @@ class ListQuerySchemaTest {
     }
 
     @Test
-    void likeAgreesWithRegularExpressions() {
+    void sqlLikePatternMatchesTheSameStringsAsTheEquivalentRegex() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         for (int round = 0; round < 2000; round++) {

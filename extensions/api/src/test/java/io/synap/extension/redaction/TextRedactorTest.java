@@ -143,7 +143,7 @@ final class TextRedactorTest {
     }
 
     @Test
-    void secretValueIsAlsoRedactedInEarlierJsonFields() throws IOException {
+    void secretFoundInOneJsonFieldIsAlsoRedactedInTheFieldsBeforeIt() throws IOException {
         String given = "{\"template\": \"key kQzVxWy is old\", \"api_key\": \"kQzVxWy\"}";
         assertThat(redaction().apply(SnakeCaseJson.MAPPER.readTree(given)).toString())
                 .doesNotContain("kQzVxWy");

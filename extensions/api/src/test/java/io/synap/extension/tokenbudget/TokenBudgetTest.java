@@ -48,7 +48,7 @@ class TokenBudgetTest {
     }
 
     @Test
-    void pagesOfRandomResultsFitTheBudgetAndCoverEachRowOnce() {
+    void paginationKeepsEachPageWithinTheTokenLimitAndReturnsEveryRowOnce() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         for (int round = 0; round < 20; round++) {

@@ -105,7 +105,7 @@ class ExportRowWriterTest {
     }
 
     @Test
-    void formulasAfterAlternativeDelimiterAreEscaped() throws IOException {
+    void formulaIsEscapedEvenIfItStartsAfterACommaOrSemicolonInsideACell() throws IOException {
         assertThat(cell(COMMA, "a; =1;-5;b\n@c,=d")).isEqualTo("\"a; '=1;-5;b\n'@c,=d\"");
         assertThat(cell(SEMICOLON, "a,=1;=b")).isEqualTo("\"a,'=1;=b\"");
     }
@@ -151,7 +151,7 @@ class ExportRowWriterTest {
     }
 
     @Test
-    void failedJsonExportEndsWithMarkerThatBreaksParsing() throws IOException {
+    void failedExportIsLeftAsInvalidJsonSoItCannotBeMistakenForComplete() throws IOException {
         for (boolean isDocument : List.of(true, false)) {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
             ExportRowWriter rows = new JsonRowWriter(out, isDocument);

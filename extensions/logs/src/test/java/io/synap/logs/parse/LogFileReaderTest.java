@@ -36,7 +36,7 @@ class LogFileReaderTest {
     }
 
     @Test
-    void exportFilesYieldSameEntriesForEveryLayoutAndEncoding() throws IOException {
+    void sameEntriesAreReadFromJsonAndCsvFilesInAnyCharacterEncoding() throws IOException {
         List<String> files = new ArrayList<>();
         for (String shape : List.of(
                 "[<,>]",

@@ -95,7 +95,7 @@ class LogFormatTableTest {
     }
 
     @Test
-    void eachSampleParsesToExpectedBoundaryTimeLevelMessageAndAttributes() {
+    void sampleLinesOfEveryFormatAreParsedIntoTheExpectedEntries() {
         assertThat(misread(line -> line)).isEmpty();
     }
 
@@ -106,7 +106,7 @@ class LogFormatTableTest {
     }
 
     @Test
-    void eachBuiltInFormatHasASampleAndWorksAsCustomFormat() {
+    void definitionOfEveryBuiltInFormatAlsoWorksAsAUserDefinedFormat() {
         List<String> rows = rows().filter(row -> row.lines().anyMatch(line -> line.startsWith("name: ")))
                 .toList();
         assertThat(rows).hasSameSizeAs(LogFormats.builtIn());

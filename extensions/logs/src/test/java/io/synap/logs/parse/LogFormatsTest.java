@@ -51,7 +51,7 @@ class LogFormatsTest {
     }
 
     @Test
-    void messageMappingThatRepeatsFieldsIsCappedAtTwiceTheirCombinedLength() {
+    void customFormatCannotInflateTheMessageByRepeatingOneFieldManyTimes() {
         Map<String, String> fields = Map.of("message", "a+b" + "+a".repeat(900));
         LogFormats formats = LogFormats.of(List.of(new LogFormatDefinition("till", "", fields, "", "", LEVELS)));
 
@@ -61,7 +61,7 @@ class LogFormatsTest {
     }
 
     @Test
-    void entryStartPatternAloneDelimitsMultilineEntries() {
+    void onlyLinesMatchingTheConfiguredStartPatternBeginANewEntry() {
         for (String pattern : List.of("", ">> %{message}")) {
             LogFormats formats = format(pattern, "", ">>");
             assertThat(parse(formats, ">> one", "10:00:00 ERROR quoted", "{\"a\":1}", ">> two"))
@@ -72,7 +72,7 @@ class LogFormatsTest {
     }
 
     @Test
-    void customFieldMappingOverridesDefaultsEvenPastAttributeLimit() {
+    void configuredTimeLevelAndMessageFieldsAreFoundEvenInJsonWithTooManyFields() {
         Map<String, String> fields = Map.of("time", "m.day+m.clock", "level", "k?", "message", "what");
         LogFormats formats =
                 LogFormats.of(List.of(new LogFormatDefinition("till", "", fields, "%d/%m/%Y %H", "", LEVELS)));

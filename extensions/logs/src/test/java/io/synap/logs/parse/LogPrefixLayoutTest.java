@@ -64,7 +64,7 @@ class LogPrefixLayoutTest {
                 "job [a] ended - well",
                 "due at 10:00:00 today"
             })
-    void repeatedMessageIsNotLearnedAsHeader(String message) {
+    void textOfAConstantlyRepeatedMessageIsNotMistakenForALinePrefix(String message) {
         for (String start : List.of("", "2026-03-01 10:00:00 ")) {
             assertThat(parse(new LogStreamParser(""), Collections.nCopies(20, start + message)))
                     .extracting(ParsedLogEntry::message)
@@ -81,7 +81,7 @@ class LogPrefixLayoutTest {
     }
 
     @Test
-    void epochSecondsWithoutFollowingLevelStayInTheMessage() {
+    void unixTimestampInsideMessageTextIsNotStrippedAsPartOfThePrefix() {
         assertThat(message(parser, "10:00:00 job7 1772359200 is late")).isEqualTo("job7 1772359200 is late");
     }
 
@@ -114,7 +114,7 @@ class LogPrefixLayoutTest {
     }
 
     @Test
-    void learnedLayoutIsPersistedAndStatisticsAreFreedAfterSampling() {
+    void learnedLinePrefixFormatSurvivesSavingAndRestoringTheParser() {
         long empty = parser.bytes();
         learn("10:00:00 gate #: ", 20);
         assertThat(parser.bytes()).isGreaterThan(empty + LogPrefixStatistics.BYTES);

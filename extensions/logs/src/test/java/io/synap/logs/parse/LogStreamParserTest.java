@@ -276,7 +276,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void headerlessCrashLineGetsErrorOrFatalLevel() {
+    void panicOrExceptionWithoutALogLevelIsClassifiedAsErrorOrFatal() {
         assertThat(Stream.of(
                         "Exception in thread \"main\" java.io.IOException",
                         "Traceback (most recent call last):",
@@ -290,7 +290,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void dockerAndCriPartialAndContinuationLinesAreJoined() {
+    void entrySplitOverSeveralLinesByTheContainerRuntimeIsReassembled() {
         assertThat(parse(
                         "{\"log\":\"ERROR failed\\n\"}",
                         "{\"log\":\"\\tat Shop.main\\n\"}",
@@ -363,7 +363,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void partialStderrLineContinuesAfterParserStateIsRestored() {
+    void restoredParserRecognizesTheSecondHalfOfASplitStderrLine() {
         LogStreamParser before = new LogStreamParser("");
         parse(before, ofContainer("stderr P first half"));
 
@@ -385,7 +385,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void excessJsonFieldsAreTruncatedButTrailingMessageFieldIsStillParsed() {
+    void messageIsStillFoundAtTheEndOfAJsonLineWithTooManyFields() {
         StringBuilder json = new StringBuilder("{\"long\":\"" + "x".repeat(10_000) + "\"");
         for (int i = 0; i < 1_000; i++) {
             json.append(",\"f").append(i).append("\":1");

@@ -54,7 +54,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void headerlessLineIsAContinuationUnlessItStartsACrashReport() {
+    void lineWithoutTimestampJoinsThePreviousEntryUnlessItStartsACrashReport() {
         parse(parser, Collections.nCopies(10, "10:00:00 INFO up"));
         assertThat(entries("""
             10:00:00 INFO query
@@ -90,7 +90,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void twoLineDotNetEntryReceivedAsOneRecordTakesMessageFromSecondLine() {
+    void messageOfADotNetConsoleLogEntryIsTakenFromItsSecondLine() {
         RawLogLine whole = new RawLogLine("fail: Shop[0]\r\n      no answer", "", 0, Map.of(), true);
         assertThat(parser.parse(List.of(whole), ZoneOffset.UTC, 0))
                 .map(ParsedLogEntry::message)
@@ -98,7 +98,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void aLineWithADateAfterAnUnknownLevelStartsAnEntry() {
+    void timestampedLineStartsANewEntryEvenIfItsLevelNameIsUnknown() {
         String lines = """
             INFO      Mar 01 10:00:00.120 [7]: opened
             CONNECT   Mar 01 10:00:00.121 [7]: accepted

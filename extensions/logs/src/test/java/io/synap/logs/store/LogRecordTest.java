@@ -41,7 +41,7 @@ class LogRecordTest {
     }
 
     @Test
-    void decodingAnySubsetOfABatchRestoresLabelsSharedWithSkippedRecords() {
+    void recordsKeepTheirLabelsWhenOnlyPartOfABatchIsDecoded() {
         List<LogRecord> records = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
             ParsedLogEntry entry = new ParsedLogEntry(

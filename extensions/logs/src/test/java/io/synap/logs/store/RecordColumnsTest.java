@@ -53,7 +53,7 @@ class RecordColumnsTest {
     }
 
     @Test
-    void decodesGoldenColumnarBatch() {
+    void previouslyStoredColumnarBytesStillDecodeToTheSameRecords() {
         ParsedLogEntry entry = new ParsedLogEntry(
                 "07:07:07.123 [main] WARN user=ann is slow",
                 "user=ann is slow",
@@ -122,7 +122,7 @@ class RecordColumnsTest {
     }
 
     @Test
-    void corruptBatchDecodesOrThrowsDamagedBatchError() {
+    void decodingACorruptBatchNeverThrowsAnUnexpectedException() {
         for (int round = 0; round < 3000; round++) {
             byte[] data = LogRecord.encodeColumns(
                     Stream.generate(this::randomRecord).limit(1 + round % 3).toList());

@@ -88,7 +88,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void recreatingProjectDiscardsWritesOfStaleWorker() {
+    void recreatedProjectStartsEmptyEvenIfAWorkerWroteToItAfterDeletion() {
         deleteRooms();
         for (String room : List.of(rooms.state().name(), rooms.records().name())) {
             rooms.room(room)
@@ -256,7 +256,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void checkpointIsFoundEvenIfOtherEventsFollowItInTheStateStream() {
+    void checkpointIsFoundEvenIfItIsNotTheLastStoredRecord() {
         send("app", List.of("a line"));
         finish(consumer(MEMORY));
         rooms.state().publish(NewEvent.of("{}".getBytes(UTF_8)).type(LogProjectRooms.PATTERN));
@@ -278,7 +278,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void logPatternsAreNotEvictedWhenPerSourceStateAloneExceedsTheMemoryLimit() {
+    void logPatternsAreNotEvictedWhenTheMemoryIsTakenByManyLogSourcesInstead() {
         IntStream.range(0, 300).forEach(source -> send("source" + source, List.of("cache is full")));
         ProjectLogConsumer consumer = consumer(MEMORY);
         finish(consumer);

@@ -84,7 +84,7 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
     }
 
     @Test
-    void undeliveredLargeBatchesAreEvictedFromBufferAndReread() throws InterruptedException {
+    void batchBufferedForASlowClientIsFreedAndLaterReadAgainFromStorage() throws InterruptedException {
         LogProjectRooms rooms = server.store().rooms(project);
         var records = rooms.records().info();
         byte[] noise = new byte[45_000];

@@ -16,7 +16,7 @@ final class AssistantCliTest {
     private final String project = SERVER.newProject();
 
     @Test
-    void logsExplainPrintsExplanationAndRedactedPreview() {
+    void explainCommandExplainsAnErrorAndCanPreviewTheRedactedAiPrompt() {
         try (CliTranscriptRunner shell = new CliTranscriptRunner(SERVER.port())) {
             assertThat(shell.run("logs explain " + project + " --text -", "ERROR Too many open files\n"))
                     .contains("file descriptors");

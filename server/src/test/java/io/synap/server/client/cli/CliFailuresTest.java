@@ -54,7 +54,7 @@ class CliFailuresTest {
 
     /** A file in /sys reports a larger size than it has. */
     @Test
-    void logsSendSendsAllLinesWhenStdinReportsMoreAvailableBytesThanItHas() {
+    void allInputLinesAreSentEvenIfStdinOverstatesItsSize() {
         InputStream input = new ByteArrayInputStream("one\ntwo\n".getBytes(StandardCharsets.UTF_8)) {
             @Override
             public synchronized int available() {
@@ -76,7 +76,7 @@ class CliFailuresTest {
     }
 
     @Test
-    void logsSendFailsAfterRetryTimeout() {
+    void sendingLogsFailsOnceTheRetryPeriodHasElapsed() {
         assertThat(shell.run("logs send " + project + " --retry-for 0s", linesWithLostReply()))
                 .contains("error: CONNECTION_LOST");
     }
@@ -108,7 +108,7 @@ class CliFailuresTest {
     }
 
     @Test
-    void failedAlertChannelTestExitsWithOne() throws IOException {
+    void cliExitsWithCode1WhenATestNotificationCannotBeDelivered() throws IOException {
         try (MockHttpServer receiver = MockHttpServer.responding(500, "");
                 AlertFixture alerts = new AlertFixture();
                 CliTranscriptRunner direct = new CliTranscriptRunner(AlertFixture.SERVER.port())) {

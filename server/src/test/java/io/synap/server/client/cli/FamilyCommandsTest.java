@@ -63,7 +63,7 @@ class FamilyCommandsTest {
     }
 
     @Test
-    void messagesNotWrittenToBrokenPipeAreRedelivered() {
+    void consumedMessagesAreRequeuedIfCliCannotWriteThemToStdout() {
         replays("""
             $ queue create pipe --max-deliveries 1
             created

@@ -180,7 +180,7 @@ class ClusterCancelTest {
     }
 
     @Test
-    void executedPopWithLostReplyIsNotReportedAsCancelled() throws Exception {
+    void cancelledBlpopStillReturnsItsItemIfLeaderHadPoppedItButTheReplyWasLost() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = cluster.socket(follower, "/ws?leader_lost=reply");
         pop(socket, 1, "{near}lost");
@@ -197,7 +197,7 @@ class ClusterCancelTest {
     }
 
     @Test
-    void cancellingRetryOfAlreadyExecutedBlpopViaFollowerStillReturnsThePoppedItem() throws Exception {
+    void cancelledBlpopRetryStillReturnsTheItemThatTheFirstAttemptPopped() throws Exception {
         String pop = "{'command':'list.blpop','request_id':1,'session':'" + "3".repeat(32)
                 + "','number':1,'payload':{'keys':['{near}retried'],'wait_ms':80000},'attempt':";
         push("{near}retried");
@@ -251,7 +251,7 @@ class ClusterCancelTest {
     @ParameterizedTest
     @CsvSource({"a,envelope", "b,rest", "c,mcp", "d,socket", "e,redis", "far,envelope", "far,mcp", "far,socket"})
     @CsvSource({"f,large", "g,huge", "h,forwarded", "i,escaped"})
-    void disconnectedWaitingClientConsumesNoMessage(String tag, String transport) throws Exception {
+    void clientThatDisconnectsWhileBlockedOnAQueueConsumesNoMessage(String tag, String transport) throws Exception {
         String queue = "{" + tag + "}" + transport;
         cluster.call(leader, "queue.create", "{'queue':'" + queue + "'}");
         for (String member : List.of(leader, follower)) {

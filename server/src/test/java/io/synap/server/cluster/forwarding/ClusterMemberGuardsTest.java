@@ -116,7 +116,7 @@ class ClusterMemberGuardsTest {
     }
 
     @Test
-    void requestLogDoesNotAttribute401ToPreviousUserOfPooledForwardingConnection() throws Exception {
+    void forwardedRequestWithAWrongKeyIsNotLoggedUnderThePreviousRequestsUser() throws Exception {
         String member = cluster.followers().getFirst();
         cluster.request(member, "PUT", "/kv/known", "1").join();
         assertThat(cluster.request(member, "PUT", "/kv/unknown", "1", "a wrong key")

@@ -32,7 +32,8 @@ class ClusterPipelineTimeoutTest {
     }
 
     @Test
-    void pipelineWithoutLeaderFailsWithClusterdownAfterOneSharedTimeout(@TempDir Path folder) throws IOException {
+    void withoutALeaderAllPipelinedCommandsFailAfterOneTimeoutRatherThanOneEach(@TempDir Path folder)
+            throws IOException {
         List<String> nodes = IntStream.range(0, 2)
                 .mapToObj(i -> "n" + i + "@127.0.0.1:" + TestPorts.free())
                 .toList();

@@ -155,7 +155,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void subscribersAreCountedOnLeaderAndSurviveLeadershipTransfer() throws IOException {
+    void pubSubSubscribersOnEveryNodeKeepReceivingAfterLeadershipTransfer() throws IOException {
         List<RespClient> all = new ArrayList<>();
         for (int member = 0; member <= SPARE; member++) {
             all.add(connect(member, "SELECT 2", "SUBSCRIBE news"));
@@ -186,7 +186,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void pipelinedWritesRunOnceAndKeepSessionAcrossLeadershipTransfers() throws Exception {
+    void pipelinedWritesExecuteExactlyOnceAcrossLeadershipTransfers() throws Exception {
         AtomicBoolean done = new AtomicBoolean();
         List<FutureTask<String>> writers = new ArrayList<>();
         for (int member = 0; member <= SPARE; member++) {
@@ -211,7 +211,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void leadershipTransferKeepsBlockedClientsButClosesConnectionsWithStateSuchAsMulti() throws IOException {
+    void leadershipTransferDisconnectsClientsInMultiButNotClientsBlockedInBlpop() throws IOException {
         List<RespClient> blocked = new ArrayList<>();
         List<RespClient> pinned = new ArrayList<>();
         for (int member = 0; member < SPARE; member++) {
@@ -260,7 +260,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void monitorWaitAndClientReplyOffSurviveLeadershipTransfer() throws IOException {
+    void connectionsUsingMonitorOrWaitOrClientReplyOffSurviveLeadershipTransfer() throws IOException {
         List<RespClient> monitors = new ArrayList<>();
         List<RespClient> muted = new ArrayList<>();
         for (int member : List.of(follower(), SPARE)) {
@@ -303,7 +303,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void followerAnswersConfigGetAndClientIdItselfEvenAfterForwardingCommandsToLeader() throws IOException {
+    void followerNeverForwardsNodeLocalCommandsSuchAsConfigGet() throws IOException {
         String[] probes = {"CONFIG GET port", "CLIENT ID", "HELLO", "CLUSTER MYID", "SLOWLOG GET 0"};
         for (int member : List.of(follower(), READER, SPARE)) {
             RespClient client = connect(member);
@@ -322,7 +322,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void multiOnFollowerCanReadButNotChangePerNodeConfigAndStatsOfLeader() throws IOException {
+    void transactionSentToAFollowerCannotChangeTheLeadersNodeLocalSettings() throws IOException {
         RespClient client = connect(follower());
         for (String command : List.of(
                 "CONFIG SET timeout 0 MAXCLIENTS 99",
@@ -386,7 +386,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void followerAcceptsWaitAsFirstCommandAndRepliesMovedOnceClientSentClusterSlots() throws IOException {
+    void followerRepliesMovedInsteadOfForwardingOnceClientHasCalledClusterSlots() throws IOException {
         assertThat(call(connect(follower()), "WAIT 0 0")).containsOnlyDigits();
         RespClient client = connect(follower(), "GET a", "CLUSTER SLOTS");
         assertThat(call(client, "GET a")).contains("MOVED");
@@ -394,14 +394,14 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void followerAnswersHttpStatusRequestItselfAfterForwardingAReadOnTheSameConnection() {
+    void followerReportsItsOwnRoleOverHttpEvenAfterForwardingARequestToTheLeader() {
         TestServer member = members.get(follower());
         member.ask("GET /api/v1/kv/a");
         assertThat(member.ask("GET /api/v1/replication").path("role").asText()).isEqualTo("replica");
     }
 
     @Test
-    void inlineMalformedAndLargeRequestsAreAnsweredInOrder() throws IOException {
+    void followerRepliesInOrderToInlineCommandsProtocolErrorsAndLargeValues() throws IOException {
         assertThat(exchange("SET q \"a b\"\r\nGET q\r\n*1\r\nx\r\n"))
                 .isEqualTo("+OK|$3|a b|-ERR Protocol error: expected '$', got 'x'|");
         assertThat(exchange("CLIENT REPLY OFF\r\nINCR muted\r\nCLIENT REPLY ON\r\nINCR muted\r\nQUIT\r\nPING\r\n"))
@@ -417,7 +417,7 @@ class ClusterRespRelayTest {
     }
 
     @Test
-    void webSocketsGetPresenceEventsAndAMessageLossWarningOnLeadershipTransfer() throws Exception {
+    void webSocketSubscribersAreWarnedOfPossibleMessageLossOnLeadershipTransfer() throws Exception {
         TestHttpClient http = new TestHttpClient();
         clients.add(http::shutdownNow);
         List<JsonWebSocketClient> pages = new ArrayList<>();

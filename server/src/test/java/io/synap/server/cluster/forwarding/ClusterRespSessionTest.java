@@ -57,7 +57,7 @@ class ClusterRespSessionTest {
     }
 
     @Test
-    void leadershipTransferSendsFullInvalidationToTrackingRedirectTarget() throws IOException {
+    void leadershipTransferInvalidatesTheWholeClientSideCacheInRedirectMode() throws IOException {
         RespClient target = connect(cluster.leader());
         String id = call(target, "CLIENT ID");
         call(target, "SUBSCRIBE __redis__:invalidate");
@@ -80,7 +80,7 @@ class ClusterRespSessionTest {
     }
 
     @Test
-    void largeBlockingRequestsRetainedForFailoverRetryAreRejectedAboveMemoryLimit() throws IOException {
+    void blockingCommandIsRejectedWhenAlreadyBlockedCommandsHoldTooMuchMemory() throws IOException {
         RespClient observer = connect(cluster.leader(), "XGROUP CREATE padded g $ MKSTREAM");
         String read = "XREADGROUP GROUP " + "x".repeat(12 << 20) + " c GROUP g c BLOCK %d STREAMS padded >";
         for (int waiting = 1; waiting <= 2; waiting++) {
@@ -148,7 +148,7 @@ class ClusterRespSessionTest {
     }
 
     @Test
-    void followerStillRepliesMovedToReadwriteConnectionAfterLeadershipTransfer() throws IOException {
+    void clientThatSentReadwriteStillGetsMovedFromFollowerAfterLeaderChange() throws IOException {
         List<String> followers = cluster.followers();
         RespClient client = connect(followers.getFirst(), "READONLY", "PUBLISH news hello", "READWRITE");
         cluster.transferTo(followers.getLast());
@@ -175,7 +175,7 @@ class ClusterRespSessionTest {
     }
 
     @Test
-    void reauthAfterUserIsRecreatedTakesEffectOnFollower() throws IOException {
+    void clientOnFollowerCanAuthenticateAgainAfterItsUserIsDeletedAndRecreated() throws IOException {
         String create = "ACL SETUSER app on >a-long-password ~app:* &app:* +@all";
         String login = "AUTH app a-long-password";
         connect(cluster.leader(), create);

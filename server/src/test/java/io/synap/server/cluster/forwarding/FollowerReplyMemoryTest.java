@@ -19,7 +19,7 @@ class FollowerReplyMemoryTest {
     private static final String READ = "{'key':'large','start':0,'stop':-1}";
 
     @Test
-    void unreadRepliesOfSlowClientCauseBackpressureOnFollower(@TempDir Path folder) throws Exception {
+    void followerRejectsWritesWhileASlowClientsUnreadRepliesFillItsBuffers(@TempDir Path folder) throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder, "websocket.buffers_bytes_max=1mb");
                 RespClient redis =
                         new RespClient(cluster.member(cluster.leader()).respPort(), 30_000)) {

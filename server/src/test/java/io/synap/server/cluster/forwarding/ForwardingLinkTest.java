@@ -191,7 +191,7 @@ class ForwardingLinkTest {
     }
 
     @Test
-    void brokenLeaderLinkClosesConnectionWithOpenTransaction() throws Exception {
+    void followerDisconnectsAClientInMultiWhenItsConnectionToTheLeaderBreaks() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = cluster.socketAfter(follower, "/ws", "transaction.multi", "{'client_id':'kept'}");
 
@@ -234,7 +234,7 @@ class ForwardingLinkTest {
 
     @Test
     @Tag("nightly")
-    void concurrentFirstWritesOfManyPasswordAuthenticatedClientsOnFollowerAllSucceed() throws Exception {
+    void fortyClientsLoggedInByPasswordCanAllStartWritingThroughAFollowerAtOnce() throws Exception {
         cluster.call(leader, "user.create", "{'username':'pool','password':'a long password'," + GRANTS + "}");
         List<JsonWebSocketClient> pool = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
@@ -251,7 +251,7 @@ class ForwardingLinkTest {
     }
 
     @Test
-    void followerReconnectsQueueConsumerToLeaderWithItsMostRecentCredentials() throws Exception {
+    void followerUsesTheClientsLatestCredentialsWhenReconnectingToTheLeader() throws Exception {
         cluster.call(leader, "queue.create", "{'queue':'renewed'}");
         JsonNode first = createKey("first");
         FaultProxy proxy = cluster.proxyOf(follower);
@@ -271,7 +271,7 @@ class ForwardingLinkTest {
 
     @Test
     @Tag("nightly")
-    void leadershipTransferKeepsBlockingPopOnSlowForwardingLink() throws Exception {
+    void forwardedBlpopSurvivesLeadershipTransferOnASlowNetwork() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = cluster.socket(follower, "/ws");
         socket.send("list.blpop", "{'keys':['awaited'],'wait_ms':50000}");

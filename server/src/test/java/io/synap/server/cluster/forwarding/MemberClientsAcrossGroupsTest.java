@@ -55,7 +55,7 @@ class MemberClientsAcrossGroupsTest {
     }
 
     @Test
-    void writeThatChangedNothingAndLostItsReplyIsNotRetriedAfterALaterWrite() throws Exception {
+    void noOpWriteWithALostReplyFailsRatherThanBeingRetriedOutOfOrder() throws Exception {
         String follower = cluster.followers().getFirst();
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket =
@@ -76,7 +76,7 @@ class MemberClientsAcrossGroupsTest {
     }
 
     @Test
-    void delayedDuplicateOfDeleteOfMissingKeyDoesNotDeleteKeySetAfterLeaderChange() throws Exception {
+    void delayedDuplicateOfADeleteDoesNotRemoveAKeyWrittenAfterLeaderChange() throws Exception {
         String delete = "{'command':'kv.del','session':'" + "2".repeat(32)
                 + "','number':1,'payload':{'key':'{near}late'},'attempt':";
         String follower = cluster.followers().getFirst();
@@ -93,7 +93,7 @@ class MemberClientsAcrossGroupsTest {
     }
 
     @Test
-    void roomSubscriptionsSurviveLeaderChangesInBothGroups() throws Exception {
+    void streamSubscriptionAcrossTwoRaftGroupsSurvivesALeaderChangeInEither() throws Exception {
         List<JsonWebSocketClient> sockets = new ArrayList<>();
         for (String member : ThreeVoterCluster.VOTERS) {
             sockets.add(cluster.socketAfter(
@@ -108,7 +108,7 @@ class MemberClientsAcrossGroupsTest {
     }
 
     @Test
-    void channelMessagesOfAnotherGroupReachEachMemberOnce() throws Exception {
+    void messagePublishedInAnotherRaftGroupReachesSubscribersOnEveryNodeOnce() throws Exception {
         List<JsonWebSocketClient> sockets = new ArrayList<>();
         for (String member : ThreeVoterCluster.VOTERS) {
             sockets.add(cluster.socketAfter(member, "/ws", "pubsub.subscribe", "{'channels':['news']}"));

@@ -132,7 +132,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void consoleCspAllowsOnlyHttpAddressesOfMembers() throws IOException {
+    void contentSecurityPolicyOfTheWebConsoleListsClusterNodesWithoutWildcards() throws IOException {
         Eventually.until(() -> cluster.tracker(follower).servers().size() == 3);
         URI page = URI.create("http://" + cluster.member(follower).httpAddress() + "/");
         String policy = page.toURL().openConnection().getHeaderField("content-security-policy");
@@ -144,7 +144,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void followerServesSubscribersOfAutoCreatedRoomsWithoutExtraConnectionsToLeader() throws Exception {
+    void followerServesSeveralSubscribersOverOneConnectionToTheLeader() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient named =
                 cluster.socketAfter(follower, "/ws", "stream.subscribe", "{'room':'a','create':true}");
@@ -250,7 +250,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void followerTurnedLeaderCompletesWritesItHadForwardedBeforeTheClientsNextWrite() throws Exception {
+    void clientsWritesStayInOrderWhenItsFollowerBecomesLeaderWhileForwarding() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient socket = linked("/ws");
         proxy.stall(FaultProxy.From.CLIENT);
@@ -293,7 +293,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void sessionlessWritesRunOnceInOrderAcrossLeadershipTransfer() throws Exception {
+    void writesWithoutIdempotencyIdsStillRunOnceAndInOrderAcrossLeadershipTransfer() throws Exception {
         Map<String, JsonWebSocketClient> writers = new TreeMap<>();
         ThreeVoterCluster.VOTERS.forEach(member -> writers.put(member, cluster.socket(member, "/ws")));
         List<CompletableFuture<HttpResponse<String>>> polls = new ArrayList<>();
@@ -325,7 +325,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void forwardedHttpWriteWithIdempotencySequenceRunsOnceDespiteLostReply() throws Exception {
+    void httpWriteWithAnIdempotencyIdRunsOnceEvenIfTheLeadersReplyIsLost() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
         String incr = "{'command':'kv.incr','payload':{'key':'posted'}%s}";
         proxy.stall(FaultProxy.From.SERVER);
@@ -375,7 +375,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void leaderAuthorizesForwardedRequestByClientIpAndSubscriptions() throws Exception {
+    void forwardedRequestIsAuthorizedWithTheOriginalClientsIpAndSubscriptions() throws Exception {
         call("stream.create", "{'room':'chat:1'}");
         String key = keyWith("remote", "stream:chat:*", ",'allowed_ips':['192.0.2.7']")
                 .at("/key/key")
@@ -389,7 +389,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void revokedKeyLosesSubscriptionsAndGets401WithCorsHeader() throws Exception {
+    void revokingAnApiKeyEndsItsSubscriptionsAndRejectsNewConnectionsWith401() throws Exception {
         call("stream.create", "{'room':'private'}");
         JsonNode created = keyWith("revoked", "stream:private", "");
         String key = created.at("/key/key").asText();

@@ -100,7 +100,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void forwardedWriteWithLostReplyReturnsLeaderLostIfItsRetryFailsAuthentication() throws Exception {
+    void writeWithALostReplyReportsUnknownOutcomeIfApiKeyIsRevokedBeforeTheRetry() throws Exception {
         JsonNode key = cluster.call(
                 leader,
                 "apikey.create",
@@ -139,7 +139,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void logTailResumesAtCursorAfterLeaderChangeOrEndsWithLeaderLost() throws Exception {
+    void liveLogTailSurvivesLeaderChangeOnlyIfItHasAPositionToResumeFrom() throws Exception {
         cluster.call(leader, "logs.create_project", "{'id':'shop'}");
         List<JsonWebSocketClient> tails = new ArrayList<>();
         for (String member : ThreeVoterCluster.VOTERS) {
@@ -218,7 +218,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void leadershipTransferToLaggingFollowerIsRejectedAndKeepsTermAndBlockedClients() throws Exception {
+    void leadershipTransferToALaggingFollowerIsRejectedWithoutDisturbingClients() throws Exception {
         ReplicatedLog log = cluster.member(leader).replicatedLog();
         var popped = cluster.request(leader, "POST", "/command", pop("refused"));
         awaitWaiters("refused", 1);
@@ -244,7 +244,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void disconnectCancelsForwardedPopEvenIfFollowerLacksTheApiKey() throws Exception {
+    void disconnectCancelsAForwardedBlpopEvenIfClientsApiKeyIsNotYetReplicated() throws Exception {
         try (RatisPause pause = new RatisPause(RatisPause.APPEND, follower)) {
             Eventually.until(pause::isReached);
             String grant = "{'name':'recent','permissions':[{'resource':'kv:*','actions':['read','write']}]}";
@@ -263,7 +263,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void forwardedLongPollIsRetriedOnConnectionLossEvenIfOlderThanLeaderWaitTimeout() throws Exception {
+    void followerRetriesALongPollAfterConnectionLossHoweverLongItHasWaited() throws Exception {
         cluster.call(leader, "stream.create", "{'room':'patient'}");
         FaultProxy proxy = cluster.proxyOf(follower);
         String read = "{'command':'stream.read','payload':{'room':'patient','wait_ms':80000}}";
@@ -356,7 +356,7 @@ class MemberFailoverTest {
     }
 
     @Test
-    void drainsWithoutTargetRotateLeadershipThroughAllVoters() {
+    void repeatedLeadershipTransfersWithoutANamedSuccessorReachEveryVoter() {
         List<String> leaders = new ArrayList<>();
         for (var _ : ThreeVoterCluster.VOTERS) {
             String drained = cluster.leader();

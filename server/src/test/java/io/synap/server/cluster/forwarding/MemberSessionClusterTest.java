@@ -131,7 +131,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void delayedOriginalOfRetriedWebSocketRequestIsNotExecuted() throws Exception {
+    void webSocketRequestThatArrivesAfterItsOwnRetryIsNotExecuted() throws Exception {
         try (RespClient worker = blockedOn("bystander")) {
             assertLatePauseHasNoEffect(cluster.socket(follower, "/ws"), http, "mail");
 
@@ -154,7 +154,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void leaderRejectsDelayedConsumerHandshakeThatFollowerHasAlreadyRetried() throws Exception {
+    void queueSubscriptionThatReachesTheLeaderAfterItsOwnRetryIsRejected() throws Exception {
         call("queue.create", "{'queue':'work'}");
         http.delayNext(LINK);
         JsonWebSocketClient consumer = cluster.byPath(follower, "/ws/queues/work?credit=1&no_ack=true&consumer=me");
@@ -182,7 +182,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void blockedCommandsOfLostConnectionsAreCancelledBeforeNextRequest() throws Exception {
+    void leaderCancelsForwardedBlpopsWhoseConnectionsTheFollowerHasLost() throws Exception {
         String pop = "{'keys':['jobs'],'wait_ms':60000}";
         try (RespClient worker = blockedOn("jobs")) {
             JsonWebSocketClient socket = cluster.socket(follower, "/ws?leader_lost=reply");
@@ -205,7 +205,7 @@ class MemberSessionClusterTest {
     /** This test runs after those that count waiters, because the extensions add waiters of their own. */
     @Test
     @Order(Order.DEFAULT + 1)
-    void leaderDropsQueuedCreateProjectCommandWhenItsForwardingConnectionIsLost() throws Exception {
+    void leaderDiscardsANotYetStartedCommandWhenTheForwardingFollowerDisconnects() throws Exception {
         JsonWebSocketClient socket = cluster.socket(follower, "/ws?leader_lost=reply");
         String create = "{'command':'logs.create_project','payload':{'id':'late-http','name':'HTTP'}}";
         // The first commands need this lock to start the extensions.
@@ -238,7 +238,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void leaderIgnoresCreateRoomRequestOnOldConnectionOfReconnectedFollower() throws IOException {
+    void leaderIgnoresRequestsOnAFollowersOldConnectionAfterItReconnects() throws IOException {
         MemberLinks.Side side = cluster.tracker(leader.name()).links().asLeader();
         Supplier<List<MemberLink>> links = () -> side.links().stream()
                 .filter(each -> each.peer().equals(follower))
@@ -269,7 +269,7 @@ class MemberSessionClusterTest {
     }
 
     @Test
-    void heartbeatRequiresTokenAndBypassesClientPause() throws Exception {
+    void authenticatedHeartbeatBetweenNodesIsAnsweredEvenDuringClientPause() throws Exception {
         String heartbeat = new SessionHeartbeat("spare", ShardGroupTopology.OWN, 1, true, 0, List.of()).text();
         try (RespClient admin = redis(leader.name());
                 RespClient member = new RespClient(leader.ports().resp(), 20_000)) {
@@ -288,7 +288,7 @@ class MemberSessionClusterTest {
 
     @Test
     @Tag("nightly")
-    void partitionOfFollowerCancelsForwardedBlockingPopOnLeaderAndDisconnectsClient() throws Exception {
+    void leaderCancelsAForwardedBlpopWhenTheFollowerIsPartitionedAway() throws Exception {
         cluster.tracker(follower).add(at(leader, 0, resp.port()));
         Eventually.until(() -> resp.has("SYNAP-HEARTBEAT"));
         try (RespClient worker = blockedOn("relayed")) {
@@ -304,7 +304,7 @@ class MemberSessionClusterTest {
     @Test
     @Tag("nightly")
     @Order(Order.DEFAULT + 2)
-    void requestToOtherShardGroupNeverRunsAfterItsRetryAndGetsLeaderLostOnDisconnect() throws Exception {
+    void requestThatReachesAnotherShardGroupAfterItsOwnRetryIsNotExecuted() throws Exception {
         ShardGroupTopology groups = cluster.node(leader.name()).groups();
         try (TestServer other = cluster.addGroupWith("far");
                 LateDeliveryProxy proxy = new LateDeliveryProxy(other.httpPort())) {

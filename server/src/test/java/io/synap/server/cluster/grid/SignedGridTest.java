@@ -40,7 +40,7 @@ class SignedGridTest {
     }
 
     @Test
-    void aMessageReachesTheOtherNodesOnItsTopic() {
+    void broadcastReachesOnlyOtherNodesThatSubscribedToItsTopic() {
         publish(sender, "hint", "1");
         publish(sender, "quota", "2");
         publish(receiver, "hint", "3");
@@ -49,7 +49,7 @@ class SignedGridTest {
     }
 
     @Test
-    void nodeWithWrongSecretIsUnlistedAndItsMessagesAreRejected() {
+    void nodeWithAWrongSecretIsNotListedAsAPeerAndItsMessagesAreRejected() {
         publish(network.join(node("c"), "another secret"), "hint", "1");
 
         assertThat(received).isEmpty();

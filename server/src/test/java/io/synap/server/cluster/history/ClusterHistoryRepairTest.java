@@ -47,7 +47,7 @@ class ClusterHistoryRepairTest {
     }
 
     @Test
-    void readOfMissingOrCorruptFileTriggersRepairOnLeaderAndFollower() throws IOException {
+    void readingAMissingOrCorruptSegmentFileFetchesItFromAnotherMember() throws IOException {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String leader = cluster.leader();
             String follower = cluster.followers().getFirst();
@@ -104,7 +104,7 @@ class ClusterHistoryRepairTest {
 
     @Test
     @Tag("nightly")
-    void quorumRecoveryKeepsHistoryAndReplicatesItToNewMember() throws Exception {
+    void streamEventsOnDiskSurviveForcedQuorumRecoveryAndReachANewMember() throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             SealedRoom.Redis leader = redis(cluster, cluster.leader(), false);
             String survivor = cluster.followers().getFirst();

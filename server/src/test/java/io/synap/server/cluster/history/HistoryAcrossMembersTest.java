@@ -23,7 +23,7 @@ class HistoryAcrossMembersTest {
     private static final int EVENTS = 700;
 
     @Test
-    void followerServesOnDiskStreamEventsOfItsOwnAndAnotherShardGroup(@TempDir Path folder) throws Exception {
+    void offloadedStreamEventsOfAnyShardGroupCanBeReadThroughAFollower(@TempDir Path folder) throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder);
                 TestServer other = cluster.addGroupWith("orders/1")) {
             String follower = cluster.followers().getFirst();

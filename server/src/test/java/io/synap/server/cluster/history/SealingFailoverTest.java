@@ -36,7 +36,7 @@ class SealingFailoverTest {
     }
 
     @Test
-    void promotedReplicaMovesStreamEventsToDiskThatOldPrimaryLeftInMemory() throws IOException {
+    void promotedReplicaFinishesOffloadingStreamEventsToDisk() throws IOException {
         try (var primary = TestServer.restarting(folder.resolve("one"));
                 var replica = TestServer.restarting(folder.resolve("two"), "replication.follow=" + primary.address())) {
             replica.awaitCopyOf(primary);

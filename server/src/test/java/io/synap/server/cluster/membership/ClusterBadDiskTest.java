@@ -90,7 +90,7 @@ class ClusterBadDiskTest {
 
     @Test
     @Tag("nightly")
-    void leaderCanBeDrainedBeforeSlowDiskIsDetected() throws Exception {
+    void manualLeadershipTransferSucceedsWhileTheLeadersDiskIsSlow() throws Exception {
         try (var _ = new SlowRaftDisk(cluster, List.of(leader), 1_200)) {
             cluster.administer("drain", "{'node':'" + leader + "'}");
 
@@ -118,7 +118,7 @@ class ClusterBadDiskTest {
 
     @Test
     @Tag("nightly")
-    void equallySlowDisksKeepAllTransportsWorkingWithoutElection() throws Exception {
+    void writesStillSucceedAndNoElectionStartsWhenAllDisksAreEquallySlow() throws Exception {
         long term = term();
         String follower = followers.getFirst();
         try (var _ = new SlowRaftDisk(cluster, VOTERS, 1_500)) {

@@ -53,7 +53,8 @@ final class ClusterTimeResolverTest {
         "guesses 9,  away,       9",
         "guesses 15, away,       12"
     })
-    void oneWrongClockDoesNotMoveTheTimeForward(String first, String second, long hour) throws IOException {
+    void oneMemberWhoseClockIsAheadCannotAdvanceTheClusterTime(String first, String second, long hour)
+            throws IOException {
         learn(first, second);
 
         assertThat(clock.now() / HOUR).isEqualTo(hour);
@@ -66,7 +67,7 @@ final class ClusterTimeResolverTest {
     }
 
     @Test
-    void memberKeepsTimeReceivedFromFormerLeader() throws IOException {
+    void newLeaderContinuesFromThePreviousLeadersTimeRatherThanItsOwnClock() throws IOException {
         clock.follow(new ClusterTime(11 * HOUR, 0, 0), 0);
 
         learn("knows 9", "away");

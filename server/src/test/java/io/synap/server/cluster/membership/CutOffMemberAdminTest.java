@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CutOffMemberAdminTest {
 
     @Test
-    void leaderlessMemberAcceptsStoredAdminAccountsOnlyFromLocalhost(@TempDir Path folder) throws Exception {
+    void withoutALeaderAdminAccountsWorkOnlyFromLocalhost(@TempDir Path folder) throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder)) {
             String member = cluster.followers().getFirst();
             String key = cluster.call(

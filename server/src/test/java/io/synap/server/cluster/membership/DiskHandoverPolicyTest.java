@@ -21,7 +21,7 @@ class DiskHandoverPolicyTest {
     }
 
     @Test
-    void leaderWithFullDiskAttemptsUnconditionalLeadershipTransferAtMostOncePerMinute() {
+    void fullDiskForcesALeadershipTransferAtMostOncePerMinute() {
         assertThat(policy.nextAttempt(false, true, false)).isEqualTo(Reason.DISK_FULL);
 
         nanos.addAndGet(DiskHandoverPolicy.RETRY_NANOS);

@@ -77,7 +77,7 @@ final class ForeignSpareTest {
     }
 
     @Test
-    void spareWithDataOfOtherClusterDoesNotBecomeVoterWithoutLeader() throws IOException {
+    void standbyWithAnotherClustersDataCannotVoteEvenWhenThereIsNoLeader() throws IOException {
         try (TestServer former = start("a", false, formerLeader)) {
             write(former, 2_000, "former");
             try (TestServer copy = start("s", true, formerLeader, spare)) {
@@ -127,7 +127,7 @@ final class ForeignSpareTest {
 
     /** A directory is in this state from the end of a full sync until its server has joined. */
     @Test
-    void aDirectoryWithoutItsRaftLogGetsAFullSyncBeforeItVotes() throws IOException {
+    void nodeWithDataButNoRaftLogGetsAFullSyncBeforeItVotes() throws IOException {
         try (TestServer present = start("b", false, leader)) {
             write(present, 1, "present");
             try (TestServer former = start(folder.resolve("s"), "a", false, formerLeader)) {
@@ -144,7 +144,7 @@ final class ForeignSpareTest {
     }
 
     @Test
-    void nodeSyncingDuringForcedQuorumRecoveryAdoptsRaftIndexOfRecoveredCluster() throws IOException {
+    void nodeThatIsJoiningDuringAForcedQuorumRecoveryStillBecomesAVoter() throws IOException {
         try (TestServer former = start("b", false, leader)) {
             for (int i = 0; i < 300; i++) {
                 write(former, 1, "former");
@@ -202,7 +202,7 @@ final class ForeignSpareTest {
     }
 
     @Test
-    void divergedVoterDoesNotFinishResyncFromPeerThatIsBehindStartOfVotersRaftLog() throws IOException {
+    void voterDoesNotAcceptAFullSyncThatEndsBeforeItsOwnRaftLogBegins() throws IOException {
         try (TestServer first = start("b", false, leader)) {
             write(first, 1, "early");
         }

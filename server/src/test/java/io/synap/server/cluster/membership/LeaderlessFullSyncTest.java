@@ -51,7 +51,7 @@ final class LeaderlessFullSyncTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void voterFinishesFullSyncFromLaggingPeerAndRestoresQuorumWithoutLosingWrites(boolean isFirstMemberAhead)
+    void clusterRegainsQuorumWithoutDataLossIfLeaderDiesDuringAVotersFullSync(boolean isFirstMemberAhead)
             throws IOException {
         List<String> others = isFirstMemberAhead ? List.of(AHEAD, SOURCE, LOST) : List.of(SOURCE, LOST);
         bootstrap(Stream.concat(others.stream(), Stream.of(VOTER)).toList());

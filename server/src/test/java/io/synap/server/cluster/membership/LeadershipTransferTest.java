@@ -124,7 +124,7 @@ class LeadershipTransferTest {
 
     @Test
     @Order(1)
-    void newClusterEnablesAllVersionGatedCommandsRightAfterFirstElection() throws IOException {
+    void newClusterSupportsTheNewestFeaturesRightAfterItsFirstElection() throws IOException {
         // A client needs longer to connect than the level takes to commit.
         node(awaitLeader()).featureLevel().use(FeatureLevel.MAX, true);
         assertThat(call(awaitLeader(), "HSET hash field value")).isEqualTo("1");
@@ -151,7 +151,7 @@ class LeadershipTransferTest {
 
     @Test
     @Order(3)
-    void drainBlockedByRunningScriptIsRejectedAndNotDeferred() throws Exception {
+    void leadershipTransferIsRejectedWhileAScriptIsRunning() throws Exception {
         String leader = awaitLeader();
         try (RespClient script = connect(leader)) {
             script.send("EVAL", "while true do end", "1", "key");
@@ -170,7 +170,7 @@ class LeadershipTransferTest {
 
     @Test
     @Order(4)
-    void leaderWithSmallerMaxmemoryRejectsWritesInsteadOfEvicting() throws Exception {
+    void newLeaderWithLessMemoryThanItsPredecessorRejectsWritesInsteadOfEvicting() throws Exception {
         String large = awaitLeader();
         for (int i = 0; i < 20; i++) {
             call(large, "SETRANGE large:" + i + " 1000000 x");
@@ -227,7 +227,7 @@ class LeadershipTransferTest {
 
     @Test
     @Order(7)
-    void leaderResumesEvictionOnceFormerLeaderWithLargerMaxmemoryIsRemoved() throws Exception {
+    void evictionIsSuspendedUntilTheFormerLeaderWithMoreMemoryLeavesTheCluster() throws Exception {
         String large = followersOf(awaitLeader()).getLast();
         for (String name : VOTERS) {
             call(name, "CONFIG SET maxmemory " + (name.equals(large) ? "64mb" : "16mb"));

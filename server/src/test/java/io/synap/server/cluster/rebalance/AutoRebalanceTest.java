@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(240)
 class AutoRebalanceTest {
     @Test
-    void autoRebalanceFillsNeverUsedGroupButNotManuallyEmptiedGroup(@TempDir Path folder) throws IOException {
+    void shardsMoveAutomaticallyToANewGroupButNotToOneThatAnOperatorEmptied(@TempDir Path folder) throws IOException {
         try (ShardGroupCluster groups = new ShardGroupCluster(folder, 3, null)) {
             groups.startFirst(3);
             groups.add(2);

@@ -71,7 +71,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void addedGroupGetsItsShareWithTheFewestMoves() {
+    void newShardGroupReceivesAnEqualShareOfShardsInTheFewestMoves() {
         for (long bytes : new long[] {0, MB}) {
             RebalancePlan plan = plan(groups(3), shards(index -> 1 + index / 32, _ -> bytes));
             assertThat(plan.moves()).hasSize(21).allMatch(move -> move.to() == 3);
@@ -112,7 +112,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void planMovesOnlyUnpinnedShards() {
+    void planLeavesShardsThatCannotMigrateInPlace() {
         RebalancePlan few = plan(groups(2), shards(index -> new Shard(index, 1, MB, index >= 10, 0)));
         assertThat(few.moves()).hasSize(10);
         assertThat(few.obstacles()).singleElement().asString().contains("group 1 has shards that cannot migrate");
@@ -123,7 +123,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void targetKeepsTenPercentMemoryFreeUnlessSourceIsLeaving() {
+    void planFillsAGroupToAtMost90PercentOfItsMemoryUnlessEvacuatingAnother() {
         List<Group> groups = List.of(new Group(1, LEVEL, 64 * MB, 0, 0), new Group(2, LEVEL, 0, 20 * MB + 1, 0));
         RebalancePlan plan = plan(groups, shards(_ -> 1, _ -> MB));
         assertThat(plan.moves()).hasSize(18);
@@ -132,7 +132,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void onDiskBytesCountOneSixteenthOfMemoryBytesAndMustFitOnTargetDisk() {
+    void planWeighsDiskDataLessThanMemoryDataAndRespectsFreeDiskSpace() {
         List<Shard> shards = shards(index -> new Shard(index, 1 + index / 32, MB, false, index < 32 ? 32 * MB : 0));
         Group source = new Group(1, LEVEL, 0, 0, 0);
         RebalancePlan plan = plan(List.of(source, new Group(2, LEVEL, 0, 0, 1024 * MB)), shards);
@@ -161,7 +161,7 @@ class RebalancePlannerTest {
     /** The largest shard has up to 55 times the size of the smallest. */
     @ParameterizedTest(name = "-Dsynap.seed={0}")
     @MethodSource("seeds")
-    void skewedShardsBalanceWithinTenPercentAndSmallDriftCausesNoMoves(long seed) {
+    void groupsAreBalancedWithinTenPercentDespiteVeryUnevenShardSizes(long seed) {
         Random random = new Random(seed);
         for (int round = 0; round < CASES; round++) {
             List<Group> groups = groups(2 + random.nextInt(3));

@@ -183,7 +183,7 @@ class RebalanceTest {
 
     @Test
     @Order(3)
-    void dryRunPrintsPlanAndPinnedShardsWithoutMoving() {
+    void dryRunPrintsThePlanButMovesNoShards() {
         List<JsonNode> before = listed("shards");
         JsonNode last = status();
 
@@ -201,7 +201,7 @@ class RebalanceTest {
 
     @Test
     @Order(4)
-    void commandLineEmptiesAGroupAndShowsTheProgress() throws IOException {
+    void cliMovesAllShardsOffAGroupAndPrintsTheProgress() throws IOException {
         assertThat(cli(2, "rebalance --without 3"))
                 .containsPattern("shard \\d+ has moved from group 3 to [12] \\(1 of \\d+\\)\n")
                 .containsPattern("\nmoved shards: \\d+\n$");

@@ -74,7 +74,7 @@ class ReplicaHistoryTest {
     }
 
     @Test
-    void aReplicaOfAReplicaServesAllHistoryAfterItsPromotion() throws IOException {
+    void chainedReplicaServesAllOffloadedStreamEventsAfterPromotion() throws IOException {
         Path lastData = folder.resolve("last");
         try (var replica = replicaOf(primary, replicaData);
                 var last = replicaOf(replica, lastData)) {
@@ -94,7 +94,7 @@ class ReplicaHistoryTest {
     }
 
     @Test
-    void serverTurnedReplicaDeletesItsFormerHistoryFiles() throws IOException {
+    void serverDeletesItsOwnStreamSegmentFilesAfterBecomingAReplica() throws IOException {
         try (var replica = TestServer.restarting(replicaData)) {
             new SealedRoom("own", replica::redis).append(replica::redis, 2);
             var _ = awaitSameFiles(1, replicaData);
@@ -111,7 +111,7 @@ class ReplicaHistoryTest {
     }
 
     @Test
-    void replicaRefetchesMissingHistoryFilesOnStartup() throws IOException {
+    void replicaDownloadsMissingStreamSegmentFilesOnStartup() throws IOException {
         replicaOf(primary, replicaData).close();
         for (String file : SealedRoom.files(replicaData)) {
             Files.delete(SealedRoom.file(replicaData, file));
@@ -125,7 +125,7 @@ class ReplicaHistoryTest {
     }
 
     @Test
-    void replicaDownloadsCompactedHistoryFileIfItLacksTheCompactionInput() throws IOException {
+    void replicaDownloadsACompactedSegmentIfItLacksTheOriginalFile() throws IOException {
         try (var replica = replicaOf(primary, replicaData)) {
             List<String> sources = awaitSameFiles(3, primaryData, replicaData);
             for (String file : sources) {
@@ -141,7 +141,7 @@ class ReplicaHistoryTest {
     }
 
     @Test
-    void replicaThatMissedAlreadyDeletedHistoryGetsRetainedEventsByFullSync() throws IOException {
+    void replicaGetsAFullSyncIfPrimaryDeletedSegmentFilesWhileItWasOffline() throws IOException {
         replicaOf(primary, replicaData).close();
         long kept = room.next() + 2;
         room.append(primary::redis, 4);
@@ -161,7 +161,7 @@ class ReplicaHistoryTest {
     }
 
     @Test
-    void readOfCorruptFileFailsWithFileNameUntilPrimaryReturns() throws IOException {
+    void replicaCannotReadACorruptSegmentUntilItsPrimaryIsReachableAgain() throws IOException {
         String address = primary.address();
         try (var replica = replicaOf(primary, replicaData)) {
             String file = awaitSameFiles(3, primaryData, replicaData).getFirst();

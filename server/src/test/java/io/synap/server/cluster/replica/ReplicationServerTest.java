@@ -134,7 +134,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void replicaWithCorruptSnapshotResyncsOnlyFromPrimaryWithSameReplicationHistory() throws IOException {
+    void replicaWithACorruptSnapshotResyncsOnlyFromItsOriginalPrimary() throws IOException {
         assertThat(one.redis("SAVE")).isEqualTo("OK");
         followWithRedis();
         assertThat(two.redis("SAVE")).isEqualTo("OK");
@@ -158,7 +158,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void quarantinedReplicaIsIncompleteUntilItsFullSyncEnds() throws IOException {
+    void replicaThatDiscardedCorruptDataRejectsReadsAndPromotionUntilResynced() throws IOException {
         // The first sync from an empty primary is complete at sequence 0.
         one.close();
         two.close();
@@ -180,7 +180,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void replicaThatLosesItsStateFileBeforeCatchingUpStaysIncomplete() throws IOException {
+    void partlySyncedReplicaStillRejectsReadsAfterLosingItsStateFile() throws IOException {
         one.close();
         two.close();
         one = TestServer.restarting(folder.resolve("one"), THROTTLED);
@@ -269,7 +269,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void lettuceFindsThePrimaryByItsReplica() {
+    void lettuceClientDiscoversThePrimaryFromAReplicasAddress() {
         followWithRedis();
         Eventually.until(() -> String.valueOf(one.redis("INFO", "replication")).contains("state=online"));
         try (RedisClient client = RedisClient.create();
@@ -283,7 +283,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void aReplicaPublishesTheNotificationsOfItsPrimary() throws IOException {
+    void replicaEmitsTheSameKeyspaceNotificationsAsItsPrimary() throws IOException {
         two.close();
         // Its log is hardly ever synced, and notifications do not wait for that.
         two = TestServer.restarting(folder.resolve("two"), "persistence.fsync=os");
@@ -424,7 +424,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void replicaRejectionExplainsMissingSecretOrDisabledPersistence() throws IOException {
+    void replicaofErrorExplainsThatPrimaryNeedsASecretOrHasPersistenceDisabled() throws IOException {
         Path key = Files.writeString(folder.resolve("key"), "key-of-the-administrator");
         try (TestServer guarded = TestServer.restarting(folder.resolve("guarded"), "auth.admin_key_file=" + key);
                 RespClient administrator = new RespClient(guarded.respPort());

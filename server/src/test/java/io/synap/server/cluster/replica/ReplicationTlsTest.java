@@ -108,7 +108,7 @@ class ReplicationTlsTest {
 
     @Test
     @Tag("nightly")
-    void historyFilesAreCopiedAndRepaired() throws Exception {
+    void streamSegmentFilesAreReplicatedAndRepairedOverMutualTls() throws Exception {
         Path replicaData = folder.resolve("data-replica");
         try (TestServer primary = start(
                         "primary",
@@ -132,7 +132,7 @@ class ReplicationTlsTest {
     }
 
     @Test
-    void replicasGetARenewedCertificate() throws Exception {
+    void replicationPortServesARenewedCertificateWithoutRestart() throws Exception {
         try (TestServer primary = start("primary", authority)) {
             int port = Integer.parseInt(primary.address().replaceFirst(".*:", ""));
             BigInteger first = serial(port);

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class SequenceCarryTest {
     @Test
-    void watchRecoveryAndReplicationWorkAcrossSequenceOverflow(@TempDir Path folder) throws IOException {
+    void transactionsReplicationAndRestartStillWorkWhenSequenceNumbersExceed32Bits(@TempDir Path folder)
+            throws IOException {
         String small = "persistence.segment_bytes=4mb";
         try (TestServer one = TestServer.restarting(folder.resolve("one"), small);
                 TestServer two = TestServer.restarting(folder.resolve("two"), small);

@@ -135,7 +135,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void aMemberReportsTheMembersOfAnotherGroup() {
+    void clusterStatusOfOneShardGroupCanBeQueriedThroughAnother() {
         JsonObject status = json(groups.request(1, "GET", "/cluster?group=2", ""));
         JsonObject member = status.getJsonArray("members").getJsonObject(0);
 
@@ -197,7 +197,7 @@ class ClusterWideCommandsTest {
 
     /** An RPC that has timed out can arrive after its retry was answered. */
     @Test
-    void delayedOriginalOfRetriedFlushallDoesNotDeleteNewerWrites() throws Exception {
+    void flushallThatArrivesAfterItsOwnRetryDoesNotDeleteNewerWrites() throws Exception {
         var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
         IntFunction<byte[]> attempt =
                 number -> ByteBuffer.allocate(12).putLong(42).putInt(number).array();
@@ -213,7 +213,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void delayedOriginalOfRetriedConfigSetDoesNotOverwriteNewerValue() throws Exception {
+    void configSetThatArrivesAfterItsOwnRetryDoesNotOverwriteANewerValue() throws Exception {
         sendTimeoutSetting("700", 2);
         assertThat(groups.call(1, "CONFIG", "GET", "timeout")).isEqualTo(List.of("timeout", "700"));
         assertThat(groups.call(2, "CONFIG", "SET", "timeout", "0")).isEqualTo("OK");
@@ -224,7 +224,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void delayedOriginalOfRetriedTopicCreationDoesNotRecreateDeletedTopic() throws Exception {
+    void createTopicThatArrivesAfterItsOwnRetryDoesNotRecreateADeletedTopic() throws Exception {
         Eventually.until(() -> groups.node(1).groups().othersAllow(FeatureLevel.SHARED_TOPICS));
         sendTopicCreation(2);
         command(1, "topic.delete", "{'topic':'late'}");
@@ -285,7 +285,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void listCommandsMergeResultsOfBothGroups() {
+    void listingQueuesStreamsOrTopicsIncludesThoseOfBothShardGroups() {
         List<String> names = List.of("{far}1", "{far}2", "{near}1");
         for (String name : names) {
             command(1, "queue.create", "{'queue':'" + name + "'}");
@@ -326,7 +326,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void correlationIdTraceIsMarkedIncompleteIfOtherShardGroupHoldsStreamsOrQueues() {
+    void searchByCorrelationIdWarnsThatItDoesNotCoverOtherShardGroups() {
         List<String> near = List.of("a", "b", "c", "d", "e", "f");
         for (String room : near) {
             groups.call(1, "XADD", "trace-" + room, "*", "event", "e", "correlation_id", "tx", "headers", "no object");
@@ -396,7 +396,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void roomPresenceIsVisibleFromBothShardGroupsAndResetWhenItsShardMigrates() throws InterruptedException {
+    void listOfOnlineUsersIsVisibleClusterWideAndClearedWhenItsShardMigrates() throws InterruptedException {
         String lobby = "/presence/%7Blobby%7D";
         try (TestHttpClient http = new TestHttpClient();
                 JsonWebSocketClient socket = new JsonWebSocketClient(http, groups.httpPort(2), "/ws", null)) {
@@ -466,7 +466,8 @@ class ClusterWideCommandsTest {
 
     @Test
     @Order(Integer.MAX_VALUE - 1)
-    void groupWithAuthDisabledRejectsClientsInAuthenticatedCluster(@TempDir Path empty) throws IOException {
+    void shardGroupWithAuthDisabledRejectsClientsIfTheRestOfTheClusterRequiresAuth(@TempDir Path empty)
+            throws IOException {
         groups.authorize(ADMIN);
         groups.stop(2);
         groups.start(2, "auth.enabled=false");
@@ -531,7 +532,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void scatterGatherStepsShareOneTimeout() {
+    void timeoutOfAMultiShardCommandCoversAllItsStepsTogether() {
         var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
         AtomicInteger attempts = new AtomicInteger();
         for (int group = 1; group <= 2; group++) {

@@ -107,7 +107,7 @@ class GroupCopyGuardTest {
     }
 
     @Test
-    void restoredBackupOfShardGroupCannotWriteToLiveClusterAndServesAloneOnceForced() throws Exception {
+    void serverStartedFromABackupCannotWriteToTheLiveCluster() throws Exception {
         assertThat(restore(1))
                 .allSatisfy(text -> assertThat(text)
                         .contains("only shard group 1, without group 2")
@@ -133,7 +133,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void restoredBackupOfSecondShardGroupCannotChangeLiveConfigOrTopologyAndLeavesDiscovery() throws Exception {
+    void serverStartedFromABackupCannotChangeTheLiveClustersConfigOrTopology() throws Exception {
         restore(2);
         startCopy();
         awaitPollOf(1);
@@ -157,7 +157,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void restoredBackupForcedActiveWhilePeerGroupWasDownCannotWriteToItOnceItReturns() throws Exception {
+    void serverStartedFromABackupCannotWriteToTheLiveClusterEvenAfterForcedTakeover() throws Exception {
         restore(1);
         groups.stop(2);
         startCopy();
@@ -190,7 +190,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void shardGroupIsNotMistakenForRestoredBackupWhenPeerHasItsOutdatedAddress() throws Exception {
+    void shardGroupKeepsServingWhenAnotherGroupKnowsItByAnOutdatedAddress() throws Exception {
         awaitRecord(2);
         groups.stop(2);
         ClusterTopology known = ClusterTopology.of(groups.node(1).groups().topologyRecord());
@@ -205,7 +205,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void backupStartedStandaloneServesOwnShardsAndRejectsKeysOfOtherShardGroups() throws Exception {
+    void standaloneServerRestoredFromOneShardGroupServesOnlyThatGroupsKeys() throws Exception {
         groups.stop(2);
         BackupReport report =
                 BackupCreator.create(folder.resolve("group2"), new DiskFileStore(), folder.resolve("group" + COPY));
@@ -221,7 +221,7 @@ class GroupCopyGuardTest {
 
     @Test
     @Tag("nightly")
-    void restoredGroupsRejoinUnderAliasesOfTheirAddresses() throws IOException {
+    void restoredShardGroupsReconnectWhenConfiguredByHostnameInsteadOfIpAddress() throws IOException {
         for (int group : List.of(1, 2)) {
             groups.stop(group);
             BackupCreator.create(
@@ -247,7 +247,7 @@ class GroupCopyGuardTest {
     @Test
     @Tag("nightly")
     @EnabledOnOs(OS.LINUX)
-    void memberStartsWhileItsAddressResolvesToAnotherMember() throws IOException {
+    void nodeStartsEvenIfStaleDnsPointsItsAddressAtAnotherNode() throws IOException {
         groups.start(
                 COPY,
                 "grid.enabled=false",

@@ -128,7 +128,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void threeNodesWithNewGroupNameFormGroupAndFourthJoins() {
+    void threeNodesFormANewShardGroupAndAFourthNodeJoinsIt() {
         TestServer first = bootstrap("n1");
 
         Stream.of("m1", "m2", "m3")
@@ -165,7 +165,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void newShardGroupRejectsClientsUntilAddedToClusterAndRemovalFreesItsName() throws IOException {
+    void newShardGroupRejectsClientsUntilItHasJoinedTheCluster() throws IOException {
         TestServer first = bootstrap("n1");
         grid.stop();
         store("m1", new DiscoveredMembers("east", true, List.of(new ClusterMember("m1", address("m1")))));
@@ -236,7 +236,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void existingClusterKeepsServingWhenDiscoveryIsEnabledWithNonDefaultGroupName() throws IOException {
+    void existingClusterKeepsAcceptingWritesAfterDiscoveryIsEnabled() throws IOException {
         TestServer withoutGrid = bootstrap("m1", "grid.enabled=false");
         assertThat(withoutGrid.redis("SET", "key", "before")).isEqualTo("OK");
         assertThat(withoutGrid.redis("DEL", "key")).isEqualTo(1L);
@@ -267,7 +267,7 @@ class GroupDiscoveryTest {
 
     @Test
     @Tag("nightly")
-    void groupNameStaysReservedWhileRemovalCanBeRolledBack() {
+    void nameOfAShardGroupCannotBeReusedWhileItsRemovalIsInProgress() {
         TestServer first = bootstrap("n1");
         TestServer east = bootstrap("m1", "grid.group=east");
         Eventually.until(() -> ShardGroupNameClient.isRegistered(east.node()));
@@ -319,7 +319,7 @@ class GroupDiscoveryTest {
 
     @Test
     @Tag("nightly")
-    void discoveryIgnoresDeadNodeAndRefusesToChooseBetweenTwoClustersWithSameName() {
+    void nodeRefusesToJoinIfItDiscoversTwoLiveClustersWithTheSameName() {
         var _ = grid.join(new GridNode("ghost", "main", address("ghost")));
         bootstrap("n1");
         GroupDiscovery node = candidate("n2", "main");
@@ -333,7 +333,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
-    void invalidGridSettingsAreRejected() {
+    void invalidDiscoverySettingsAreRejected() {
         Map.of(
                         "grid.host=0.0.0.0", "is not one address",
                         "grid.host=10.0.0.1", "cannot reach its Raft port",

@@ -89,7 +89,7 @@ class HintsAcrossGroupsTest {
     }
 
     @Test
-    void changeBroadcastsReplacePollingAndApiKeyRevocationPropagatesEvenIfTheyAreLost() {
+    void apiKeyRevocationReachesOtherShardGroupsEvenIfChangeBroadcastsAreLost() {
         String grant = "{'name':'app','permissions':[{'resource':'queue:jobs','actions':['read']}]}";
         JsonObject key = new JsonObject(command("apikey.create", grant))
                 .getJsonObject("payload")

@@ -60,7 +60,7 @@ class HistoryMigrationFailoverTest {
 
     /** The followers cannot fetch the files from the leader, because it stops as soon as the shard has moved. */
     @Test
-    void migratedHistorySurvivesLossOfTargetLeader() {
+    void migratedSegmentFilesStayReadableIfTheTargetGroupsLeaderDies() {
         String leader = target.leader();
         List<MigrationProbe> followers =
                 target.followers().stream().map(this::probe).toList();
@@ -120,7 +120,7 @@ class HistoryMigrationFailoverTest {
     }
 
     @Test
-    void startedCutoverCompletesWithOnlyMajorityOfTarget() {
+    void migrationInItsFinalPhaseCompletesEvenIfOneTargetNodeGoesDown() {
         AtomicBoolean refuses = new AtomicBoolean(true);
         probe(target.leader()).beforePiece(() -> {
             if (sourceState() == State.LEAVING && refuses.get()) {

@@ -54,7 +54,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("ci")
-    void roomMigratesWithGroupOffsetsAndDeadLettersDuringAppends() {
+    void streamKeepsConsumerOffsetsAndDeadLettersWhenMigratedDuringAppends() {
         createWithFiles(ROOM, 3);
         var _ = groups.json(1, "PUT", GROUP, "{'from':'first'}");
         String receipt = receive(1).get("receipt").asText();
@@ -79,7 +79,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void migratingShardBackReusesRetainedFilesAndSurvivesRestart() throws IOException {
+    void movingAShardBackDoesNotResendSegmentFilesThatItsFormerOwnerStillHas() throws IOException {
         createWithFiles(ROOM, 3);
         groups.move(ROOM, 2);
         AtomicInteger chunks = new AtomicInteger();
@@ -97,7 +97,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void partitionOfATopicMovesWithItsHistory() {
+    void topicPartitionMigratesTogetherWithItsEventsOnDisk() {
         var _ = groups.json(1, "POST", "/topics/clicks", "{'num_partitions':2,'retention':{'memory_bytes':1}}");
         sealFile("clicks/0");
         sealFile("clicks/1");
@@ -114,7 +114,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void historyOfRoomRenamedIntoMigratingShardIsTransferred() {
+    void streamRenamedIntoAShardDuringItsMigrationKeepsItsEventsOnDisk() {
         createWithFiles("other", 2);
         once(
                 probe(2)::beforePiece,
@@ -128,7 +128,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void interruptedShardMigrationReusesCopiedFilesAfterTargetSnapshotsAndRestarts() throws IOException {
+    void retriedMigrationDoesNotResendSegmentFilesEvenIfTheTargetRestarted() throws IOException {
         createWithFiles(ROOM, 3);
         once(probe(2)::beforePiece, () -> {
             throw MigrationProbe.refusal();
@@ -152,7 +152,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void abortedShardMigrationLeavesNoHistoryFilesOnTarget() {
+    void abortedMigrationLeavesNoSegmentFilesOnTheTarget() {
         createWithFiles(ROOM, 3);
         probe(2).beforeFileChunk(() -> {
             if (probe(2).stored().size() == 1
@@ -192,7 +192,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void corruptHistoryFileBlocksMigrationUntilDeleted() throws IOException {
+    void shardCannotMigrateUntilItsCorruptSegmentFileIsDeleted() throws IOException {
         sealFile(ROOM);
         Path file = MigrationProbe.files(folder.resolve("group1")).getFirst();
         sealFile(ROOM);
@@ -219,7 +219,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void unwritableHistoryFileBlocksMigration() throws IOException {
+    void shardCannotMigrateWhileOneOfItsSegmentsCannotBeWrittenToDisk() throws IOException {
         Path obstacle = Files.createFile(folder.resolve("group1/history"));
         seal(ROOM);
 
@@ -233,7 +233,7 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void rebalanceReportsHistoryBytesAndMovesHistoryFiles() {
+    void rebalanceMovesSegmentFilesAndReportsTheirSize() {
         createWithFiles(ROOM, 2);
         long diskBytes = probe(1).store().stats().diskBytes();
         JsonNode plan = groups.json(1, "POST", "/cluster/rebalance", "{'without':[1],'dry_run':true}");

@@ -23,7 +23,7 @@ class LateFlushTest {
     private static final String FLUSH = "flush keys";
 
     @Test
-    void timedOutFlushDoesNotDeleteLaterWrites(@TempDir Path folder) throws IOException {
+    void flushallDeliveredAfterItsTimeoutDoesNotDeleteLaterWrites(@TempDir Path folder) throws IOException {
         try (TwoGroupCluster groups = new TwoGroupCluster(folder).join()) {
             groups.move("{far}", 2);
             assertLateFlushIsRefused(groups);
@@ -31,8 +31,7 @@ class LateFlushTest {
     }
 
     @Test
-    void delayedFlushallDoesNotDeleteLaterWritesInGroupThatGotItsFirstShardMeanwhile(@TempDir Path folder)
-            throws IOException {
+    void delayedFlushallDoesNotDeleteLaterWritesToAShardThatMigratedMeanwhile(@TempDir Path folder) throws IOException {
         try (ShardGroupCluster groups = new ShardGroupCluster(folder, 3, null)) {
             groups.startFirst(3);
             groups.add(2);

@@ -48,7 +48,7 @@ final class MigrationSourceTest {
     }
 
     @Test
-    void resumingObsoleteMigrationFailsUntilMembersAreUpgradedThenMarksLocalShardStale() throws Exception {
+    void outdatedMigrationCanBeAbandonedOnlyAfterAllMembersAreUpgraded() throws Exception {
         groups.move("returned", 2);
         groups.move("returned", 1);
         Shard copy = node.engine().shard(TestCluster.shardOf("returned"));

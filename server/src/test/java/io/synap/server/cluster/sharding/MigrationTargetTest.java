@@ -113,7 +113,7 @@ final class MigrationTargetTest {
 
     /** A group that was declared lost during a cutover has returned, and has not polled the others yet. */
     @Test
-    void groupReturningAfterForcedFailoverRefusesMigrationThatWouldOverwriteItsShardCopy() throws Exception {
+    void incomingMigrationCannotOverwriteShardDataLeftFromBeforeAForcedFailover() throws Exception {
         begin(false);
         chunk(THEN_SERVE);
         ShardPlacement leaving = new ShardPlacement(State.LEAVING, 3, 2);

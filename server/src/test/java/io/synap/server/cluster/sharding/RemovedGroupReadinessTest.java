@@ -56,7 +56,8 @@ class RemovedGroupReadinessTest {
 
     @Test
     @Tag("nightly")
-    void restoredBackupOfRunningShardlessGroupFailsReadinessCheckAsADuplicate(@TempDir Path folder) throws IOException {
+    void serverRestoredFromBackupIsNotReadyWhileTheOriginalShardGroupStillRuns(@TempDir Path folder)
+            throws IOException {
         try (ShardGroupCluster groups = new ShardGroupCluster(folder, 3, null)) {
             restoreAsThirdNode(groups, folder, 2);
             groups.start(3, "cluster.keep_data=true");
@@ -69,7 +70,7 @@ class RemovedGroupReadinessTest {
 
     @Test
     @Tag("nightly")
-    void membersRestoredFromBackupOfRunningGroupAreUnreadyUntilOperatorForcesTakeover(@TempDir Path folder)
+    void restoredCopyOfARunningShardGroupIsNotReadyUntilOperatorForcesTakeover(@TempDir Path folder)
             throws IOException {
         try (ShardGroupCluster groups = new ShardGroupCluster(folder, 4, null)) {
             restoreAsThirdNode(groups, folder, 1);

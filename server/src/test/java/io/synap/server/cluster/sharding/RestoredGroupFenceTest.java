@@ -112,7 +112,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void groupDeclaredLostRejectsWritesToItsReassignedShardWhenItReturns() throws IOException {
+    void returningGroupRejectsWritesToAShardThatWasReassignedWhileItWasDown() throws IOException {
         restore(2, 2);
         assertThat(takeOver("\"lost\":[2]")).isEqualTo("200 {\"shards\":0}");
         assertThat(groups.call(1, "GETSET", "{left}key", "again")).isEqualTo("old");
@@ -125,7 +125,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void forcedShardTakeoverIsRefusedUntilAnotherGroupHasDroppedItsOlderCopy() throws Exception {
+    void forcedTakeoverIsRefusedWhileAnotherGroupStillHoldsAnOlderCopyOfTheShard() throws Exception {
         addThirdGroup();
         groups.move("{left}", 2);
         groups.stop(2);
@@ -159,7 +159,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void groupRestoredFromOldBackupRejectsWritesToReassignedShardUntilOperatorDiscardsIt() throws IOException {
+    void groupRestoredFromAnOldBackupRejectsWritesToAShardItNoLongerOwns() throws IOException {
         restoreFolder("backup", "again");
         restore(3, 3);
         Eventually.untilAskingRarely(() -> takeOver("\"lost\":[3]").startsWith("200"));
@@ -192,7 +192,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void migrationSourceDeclaredLostKeepsShardDataAfterTargetForciblyTookOwnership() throws Exception {
+    void sourceOfAnInterruptedMigrationKeepsItsDataAfterTargetTakesOverByForce() throws Exception {
         int shard = TestCluster.shardOf("left");
         groups.move("{left}", 2);
         groups.stop(1);
@@ -220,7 +220,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void migrationSourceKeepsShardDataWhenBothSourceAndTargetWereDeclaredLost() throws Exception {
+    void sourceOfAnInterruptedMigrationKeepsItsDataAfterAThirdGroupTakesOverByForce() throws Exception {
         int shard = TestCluster.shardOf("left");
         addThirdGroup();
         groups.move("{left}", 2);
@@ -247,19 +247,19 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void groupRestoredFromMidMigrationBackupKeepsShardThatLaterMigratedBackToIt() throws Exception {
+    void restoringABackupTakenMidMigrationKeepsTheShardIfItHadSinceMovedBack() throws Exception {
         assertKeptForATakeOver(restoreCutover(1));
     }
 
     @Test
-    void groupRestoredFromMidMigrationBackupKeepsShardThatMigratedBackViaThirdGroup() throws Exception {
+    void restoringABackupTakenMidMigrationKeepsTheShardIfItHadReturnedViaAThirdGroup() throws Exception {
         addThirdGroup();
 
         assertKeptForATakeOver(restoreCutover(3, 1));
     }
 
     @Test
-    void groupRestoredFromMidMigrationBackupDropsShardNowOwnedByThirdGroup() throws Exception {
+    void restoringABackupTakenMidMigrationDropsTheShardIfAThirdGroupNowOwnsIt() throws Exception {
         addThirdGroup();
 
         Shard copy = restoreCutover(3);
@@ -270,7 +270,7 @@ class RestoredGroupFenceTest {
 
     /** As below feature level 7, the source cannot end the cutover itself. */
     @Test
-    void restoredGroupAbandonsMigrationToDownTargetOnLearningThatThirdGroupOwnsTheShard() throws Exception {
+    void restoredGroupAbandonsAnOutdatedMigrationEvenIfItsTargetIsDown() throws Exception {
         addThirdGroup();
         backUpCutover(3);
         groups.stop(2);
@@ -349,7 +349,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void restoredGroupRejectsWritesUntilGroupAddedAfterTheBackupIsReachable() throws IOException {
+    void restoredGroupRejectsWritesUntilItHasReachedEvenGroupsNewerThanItsBackup() throws IOException {
         restore(3, 3);
 
         Eventually.until(() -> groups.node(1).groups().others().contains(3)
@@ -362,7 +362,7 @@ class RestoredGroupFenceTest {
     }
 
     @Test
-    void groupAddedAfterBackupAnnouncesItselfToRestoredGroup() throws IOException {
+    void restoredGroupDiscoversAShardGroupThatWasAddedAfterTheBackup() throws IOException {
         restore(3, 2);
 
         Eventually.until(() -> groups.node(1).groups().leader(3) != null);

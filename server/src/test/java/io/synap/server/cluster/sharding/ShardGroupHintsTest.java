@@ -56,36 +56,36 @@ class ShardGroupHintsTest {
     }
 
     @Test
-    void unchangedGroupIsPolledEveryTenSeconds() {
+    void metadataOfAnotherShardGroupIsPolledOnlyEveryTenSecondsWhileUnchanged() {
         assertThat(pollsInAMinute(() -> hints.onHint(GROUP, revision))).isEqualTo(6);
     }
 
     @Test
-    void fullPollRateResumesAfterThreeSecondsWithoutRevisionBroadcasts() {
+    void frequentMetadataPollingResumesIfVersionBroadcastsStopForThreeSeconds() {
         assertThat(pollsInAMinute(() -> {})).isEqualTo(ROUNDS_PER_MINUTE - 4);
         assertThat(pollsInAMinute(() -> hints.onHint(GROUP, revision))).isEqualTo(6);
     }
 
     @Test
-    void pollingStaysAtFullRateWhileBroadcastRevisionDiffersFromPolledRevision() {
+    void metadataIsPolledFrequentlyUntilItMatchesTheAnnouncedVersion() {
         assertThat(pollsInAMinute(() -> hints.onHint(GROUP, 9))).isEqualTo(ROUNDS_PER_MINUTE);
     }
 
     @Test
-    void groupThatReportsNoMetadataRevisionIsPolledAtFullRate() {
+    void shardGroupThatAnnouncesNoMetadataVersionIsPolledFrequently() {
         revision = ShardGroupHints.NO_REVISION;
         hints.onPoll(GROUP, revision);
         assertThat(pollsInAMinute(() -> hints.onHint(GROUP, revision))).isEqualTo(ROUNDS_PER_MINUTE);
     }
 
     @Test
-    void outdatedRevisionBroadcastsDelayChangeDetectionByAtMostTenSeconds() {
+    void metadataChangeIsNoticedWithinTenSecondsEvenIfBroadcastsAreStale() {
         revision = 9;
         assertThat(pollsInAMinute(() -> hints.onHint(GROUP, 7))).isGreaterThanOrEqualTo(ROUNDS_PER_MINUTE - 20);
     }
 
     @Test
-    void outdatedRevisionBroadcastDoesNotCancelPendingPoll() {
+    void staleVersionBroadcastDoesNotCancelAPendingMetadataPoll() {
         hints.onHint(GROUP, 9);
         hints.onHint(GROUP, 7);
         assertThat(round()).isTrue();
@@ -97,7 +97,7 @@ class ShardGroupHintsTest {
     }
 
     @Test
-    void pollIsRepeatedIfItDidNotCompleteOrAChangeWasSignalledWhileItRan() {
+    void metadataPollIsRepeatedIfItFailedOrMetadataChangedMeanwhile() {
         PollSchedule accounts = hints.schedule(GROUP);
         assertThat(accounts.tryBegin()).isTrue();
         assertThat(accounts.tryBegin()).isTrue();
@@ -110,7 +110,7 @@ class ShardGroupHintsTest {
     }
 
     @Test
-    void revisionChangeFoundByOnePollerTriggersOtherPollers() {
+    void newMetadataVersionSeenByOnePollerMakesTheOtherPollersRefresh() {
         PollSchedule accounts = hints.schedule(GROUP);
         assertThat(accounts.tryBegin()).isTrue();
         accounts.complete();

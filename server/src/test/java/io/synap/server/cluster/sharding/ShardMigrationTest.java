@@ -82,7 +82,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void sortPatternsMustHashToSlotOfSortedKey() {
+    void sortRejectsByPatternsThatCouldReferToKeysInAnotherHashSlot() {
         groups.move("{sort}", 2);
         try {
             groups.call(2, "RPUSH", "{sort}ids", "1");
@@ -169,7 +169,8 @@ class ShardMigrationTest {
         EVAL #!lua~redis.call('get','A')~redis.call('get','B') 0                | keys that do not hash to the same slot
         EVAL #!lua_flags=allow-cross-slot-keys~return(redis.call('ttl','B')) 1 A | -2
         """)
-    void crossSlotErrorsWithinGroupApplyOnlyToClusterAwareClients(String commands, String reply) throws IOException {
+    void multiSlotCommandOnOneNodeFailsWithCrossslotOnlyForClusterAwareClients(String commands, String reply)
+            throws IOException {
         try (RespClient plain = groups.connect(1);
                 RespClient isClusterAware = groups.connect(1)) {
             isClusterAware.call("CLUSTER", "SLOTS");
@@ -348,7 +349,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void shardCannotMigrateIfItsStreamHasConsumerGroupInOtherShardButTopicCanMigrate() {
+    void shardCannotMigrateIfThatWouldSeparateAStreamFromItsConsumerGroup() {
         String create = "{\"command\":\"topic.create\",\"payload\":{\"topic\":\"%s\",\"partitions\":2}}";
         groups.call(1, "XADD", "spread/1", "*", "n", "1");
         assertThat(groups.post(1, "/consumer-groups/spread", "{\"room\":\"spread/1\"}"))
@@ -362,7 +363,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void queuesAndRoomsMoveOnlyIfTheHeapOfTheTargetHoldsThem() {
+    void migrationIsRejectedIfTargetLacksHeapForTheShardsQueues() {
         groups.call(1, "SET", "{heap}key", "value");
         try (FakeHeap heap = new FakeHeap()) {
             heap.collected(61, 0);
@@ -405,7 +406,7 @@ class ShardMigrationTest {
 
     /** Simulates groups that were restored from backups. */
     @Test
-    void staleShardCopyIsNotServedAndUnownedShardCanBeTakenOver() throws Exception {
+    void groupStopsServingAStaleShardCopyButCanClaimAShardThatHasNoOwner() throws Exception {
         int shard = TestCluster.shardOf("k1");
         ShardPlacement away = new ShardPlacement(State.AWAY, 2, 1);
         groups.move("{k1}", 2);
@@ -423,7 +424,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void objectEncodingAndXreadgroupOnMigratedKeysReplyMovedWithTheKeysSlot() {
+    void movedReplyHasTheRightSlotEvenIfTheKeyIsNotTheFirstArgument() {
         groups.move("{l1}", 2);
         assertThat(groups.call(1, "OBJECT", "ENCODING", "{l1}key")).isEqualTo(moved("{l1}key", 2));
         assertThat(groups.call(1, "XREADGROUP", "GROUP", "streams", "c", "STREAMS", "{l1}room", ">"))
@@ -464,7 +465,7 @@ class ShardMigrationTest {
 
     /** An RPC server that is closed refuses a request in the same way as one whose threads are all busy. */
     @Test
-    void rpcRejectedByExecutorDoesNotCountAsInFlight() {
+    void rejectedRpcsDoNotUseUpTheLimitOnConcurrentRpcs() {
         DataNode node = groups.node(2);
         var present = node.groups().scatterGather();
         RaftGroupClient group = new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(2))), null);

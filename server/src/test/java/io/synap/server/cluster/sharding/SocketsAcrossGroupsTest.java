@@ -109,7 +109,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void javaClientKeepsItsOrderAndMissesNothingWhileTheShardMoves() {
+    void shardMigrationNeitherReordersWritesNorLosesEventsOfAJavaClient() {
         join(client.queues().create("{a}jobs"));
         join(client.rooms().create("{a}room"));
         join(client.rooms().group("{a}room", "readers").create(From.first(), SharedGroupSettings.unchanged()));
@@ -278,7 +278,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void keyWatchSurvivesMigrationAndReportsPossibleGap() throws Exception {
+    void keyWatchContinuesAfterMigrationAndWarnsThatChangesMayHaveBeenMissed() throws Exception {
         String cursor;
         try (JsonWebSocketClient socket = socket("/ws")) {
             cursor = text(socket.ask("kv.watch", "{'keys':['{j}key']}"), "/payload/cursor");
@@ -306,7 +306,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void slowReaderGetsLargeValuesAndAllEvents() throws Exception {
+    void slowClientReceivesLargeValuesAndEveryEventFromAnotherShardGroup() throws Exception {
         groups.move("{k}", 2);
         String large = "x".repeat(900_000);
         join(client.kv().set("{k}large", large));
@@ -377,7 +377,7 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
-    void embeddedClientReadOfRemoteShardFailsWithErrorNamingTheOwningGroup() {
+    void inProcessClientCannotReadAKeyOwnedByAnotherShardGroup() {
         groups.move("{h}", 2);
         try (SynapClient embedded = SynapClient.over(groups.member(1).transport(), new ClientOptions())) {
             assertThatThrownBy(() -> embedded.kv().blocking().get("{h}key"))
@@ -387,7 +387,7 @@ class SocketsAcrossGroupsTest {
 
     @Test
     @Order(Integer.MAX_VALUE)
-    void clientWithPendingRequestOnStoppedGroupIsDisconnected() throws Exception {
+    void clientIsDisconnectedIfTheShardGroupHandlingItsRequestStops() throws Exception {
         groups.move("{i}", 2);
         join(client.queues().create("{i}jobs"));
         try (RespClient writer = groups.connect(2)) {

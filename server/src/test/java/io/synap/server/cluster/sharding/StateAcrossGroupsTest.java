@@ -48,7 +48,7 @@ class StateAcrossGroupsTest {
     }
 
     @Test
-    void restoringFirstShardGroupKeepsFunctionLibrariesLoadedAfterTheBackup() throws Exception {
+    void functionsLoadedAfterABackupSurviveRestoringOneShardGroupFromIt() throws Exception {
         try (TwoGroupCluster groups = new TwoGroupCluster(folder).join()) {
             groups.stop(1);
             BackupCreator.create(folder.resolve("group1"), new DiskFileStore(), folder.resolve("backup"));

@@ -95,7 +95,7 @@ class ThreeGroupsOverTlsTest {
     }
 
     @Test
-    void everyGroupRoutesToShardAfterRepeatedMigrations() throws InterruptedException {
+    void keyIsReachableThroughEveryShardGroupAfterEachOfSixMigrations() throws InterruptedException {
         int count = 0;
         try (JsonWebSocketClient socket = groups.socket(2, KEY)) {
             for (int to : new int[] {2, 3, 1, 3, 2, 1}) {
@@ -208,7 +208,7 @@ class ThreeGroupsOverTlsTest {
     }
 
     @Test
-    void groupsReportTheirFeatureVersionAndStatusFromOlderReleaseDecodesAsUnknownVersion() throws IOException {
+    void shardGroupsReportTheirSupportedFeatureVersionUnlessTheyRunAnOlderRelease() throws IOException {
         assertThat(groups.json(3, "GET", "/cluster/groups", "").findValues("feature_level"))
                 .extracting(JsonNode::asInt)
                 .containsExactly(FeatureLevel.MAX, FeatureLevel.MAX, FeatureLevel.MAX);
@@ -235,7 +235,7 @@ class ThreeGroupsOverTlsTest {
 
     /** The level rises while the target is asked whether it accepts the former one. */
     @Test
-    void migrationAbortsIfSourceFeatureLevelRisesAboveTarget() throws Exception {
+    void migrationAbortsIfSourceEnablesAFeatureThatTheTargetDoesNotSupport() throws Exception {
         DataNode node = groups.node(1);
         int shard = TestCluster.shardOf("g1");
         ShardLeaderClientFactory raising =
@@ -268,7 +268,7 @@ class ThreeGroupsOverTlsTest {
 
     @Test
     @Order(LAST)
-    void grantingNewPermissionTypeRequiresAllGroupsUpgradedButDisablingAUserDoesNot() {
+    void newKindOfPermissionCannotBeGrantedUntilAllShardGroupsAreUpgraded() {
         groups.move("synap-audit", 1);
         String user =
                 "{'username':'%s','password':'password1','permissions':[{'resource':'queue:*','actions':['inspect']}]}";

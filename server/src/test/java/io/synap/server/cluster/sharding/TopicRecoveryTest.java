@@ -55,7 +55,7 @@ class TopicRecoveryTest {
     }
 
     @Test
-    void topicCreatedAfterTheBackupOfGroup1KeepsItsEventsInOtherGroups() throws IOException {
+    void restoringOneShardGroupKeepsANewerTopicsEventsInTheOtherGroups() throws IOException {
         cluster.spread("kept");
         backUp(1);
         startAgain(1);
@@ -74,7 +74,7 @@ class TopicRecoveryTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void topicDeletedAfterTheBackupOfOneGroupStaysDeleted(int restored) throws IOException {
+    void restoringOneShardGroupFromBackupDoesNotResurrectADeletedTopic(int restored) throws IOException {
         cluster.createSpread("kept");
         cluster.publish(1, "kept", 0, "x");
         cluster.publish(1, "kept", 2, "x");
@@ -118,7 +118,7 @@ class TopicRecoveryTest {
 
     /** "solo" is created again within group 2, so no group has a copy of it. */
     @Test
-    void pendingDeletionInRestoredBackupDoesNotDeleteRecreatedTopics() throws IOException {
+    void restoringABackupTakenDuringTopicDeletionDoesNotDeleteTheRecreatedTopic() throws IOException {
         groups.move("solo/0", 2);
         cluster.ok(1, "POST", "/topics/solo", "{'num_partitions':1}");
         groups.move("solo", 2);
@@ -146,7 +146,7 @@ class TopicRecoveryTest {
     }
 
     @Test
-    void partitionsMissingInRestoredGroupAreRecreatedAfterTakeOver() throws IOException {
+    void partitionsNewerThanTheBackupAreRecreatedEmptyInTheRestoredShardGroup() throws IOException {
         groups.move("kept/2", 2);
         backUp(2);
         startAgain(2);

@@ -71,7 +71,7 @@ class TopicsAcrossGroupsTest {
 
     @Test
     @Order(1)
-    void preexistingTopicMigratesPerPartitionAndIsDeletedInAllGroups() {
+    void topicCreatedBeforeShardingCanBeSpreadOverShardGroupsAndDeleted() {
         JsonNode before = cluster.get(1, "/topics/stored");
         groups.move("earlier", 2);
         cluster.spread("stored");
@@ -107,7 +107,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void topicMemoryLimitSpillsRemotePartitionToDiskAndStatsReportOnDiskBytes() {
+    void partitionInAnotherShardGroupSpillsToDiskAtTheTopicsMemoryLimit() {
         cluster.spread("long");
         cluster.ok(2, "POST", "/topics/long", "{'num_partitions':4,'retention':{'memory_bytes':1000}}");
         for (int i = 0; i < 4; i++) {
@@ -136,7 +136,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void eventsWithoutAKeyReachAllPartitionsAndABatchStaysAtomic() throws InterruptedException {
+    void keylessEventsAreSpreadOverAllPartitionsButABatchCannotSpanShardGroups() throws InterruptedException {
         cluster.createSpread("even");
         try (JsonWebSocketClient socket = groups.socket(2, null)) {
             for (int i = 0; i < 16; i++) {
@@ -204,7 +204,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void embeddedClientManagesCrossGroupTopicAndSendsKeylessEventsToLocalPartitions() {
+    void inProcessClientPublishesKeylessEventsOnlyToPartitionsOfItsOwnShardGroup() {
         cluster.spread("inner");
         try (SynapClient embedded = SynapClient.over(groups.member(2).transport(), new ClientOptions())) {
             join(embedded.topics().create("inner", 4));
@@ -220,7 +220,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void hashTaggedTopicAcceptsConsumerGroupInOtherShardGroup() {
+    void topicAndItsConsumerGroupMayBeStoredInDifferentShardGroups() {
         groups.move("{one}", 2);
         groups.move("{other}", 1);
         cluster.ok(1, "POST", "/topics/%7Bone%7Dt", "{'num_partitions':2}");
@@ -238,7 +238,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void remotePartitionSupportsDeadLettersAndDeduplicatesSessionRetries() {
+    void deadLettersAndIdempotentRetriesWorkOnAPartitionInAnotherShardGroup() {
         cluster.createSpread("jobs");
         String room = "/streams/jobs%2F3";
         cluster.ok(1, "PUT", room + "/groups/w", "{'max_deliveries':1,'from':'first'}");
@@ -266,7 +266,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void topicSubscriptionHonorsFlowControlAndStartCursorsAndEndsOnTopicDeletion() throws InterruptedException {
+    void subscriptionSpanningShardGroupsRespectsItsStartPositionAndFlowControl() throws InterruptedException {
         cluster.createSpread("live");
         String large = "x".repeat(100_000);
         cluster.publish(1, "live", 2, "skipped");
@@ -300,7 +300,7 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
-    void keysKeepTheirOrderForSubscribersAndWorkersWhilePartitionsMove() {
+    void eventsWithTheSameKeyStayInOrderWhilePartitionsMigrate() {
         cluster.createSpread("moving");
         cluster.ok(1, "POST", "/consumer-groups/movers", "{'topic':'moving'}");
         Set<String> handled = ConcurrentHashMap.newKeySet();

@@ -58,7 +58,7 @@ class TopicsInThreeGroupsTest {
 
     @Test
     @Order(1)
-    void rebalanceSpreadsOneTopicOverAllGroupsUnderASubscription() throws InterruptedException {
+    void rebalanceSpreadsATopicsPartitionsOverAllShardGroupsWhileAClientIsSubscribed() throws InterruptedException {
         for (int partition = 0; partition < PARTITIONS; partition++) {
             cluster.publish(1 + partition % 3, "large", partition, "x".repeat(200_000));
         }

@@ -40,7 +40,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void guestIsDeniedOnNonLoopbackServerOrWithAdminKey() {
+    void anonymousAccessIsDeniedIfServerIsExposedToTheNetworkOrHasAnAdminKey() {
         try (AccountFixture reachable = AccountFixture.of(Optional.empty(), false);
                 AccountFixture keyed = AccountFixture.of(Optional.of("0123456789abcdef"), true)) {
             assertThat(reachable.accounts.guest().isValid()).isFalse();
@@ -77,7 +77,7 @@ final class AccountAuthenticatorTest {
     /** Otherwise the time of the answer would tell which users exist. */
     @Test
     @OneRoundCost
-    void anUnknownUserTakesAsLongAsAWrongPassword() {
+    void loginTimingDoesNotRevealWhetherAUserExists() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             long wrong = Long.MAX_VALUE;
             long unknown = Long.MAX_VALUE;
@@ -172,7 +172,7 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
-    void recreatingUserDoesNotRevalidateOldConnections() {
+    void connectionsOfADeletedUserStayUnauthorizedAfterTheUserIsRecreated() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("ann", "reader");
             ClientIdentity former = lab.login("ann");

@@ -104,7 +104,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void inFlightAclSetuserOnOwnAccountDoesNotReenableConcurrentlyDisabledAdmin() throws Exception {
+    void disabledAdminCannotReenableOwnAccountWithARacingAclSetuser() throws Exception {
         try (RawRespConnection admin = new RawRespConnection(server.respPort());
                 RawRespConnection eve = new RawRespConnection(server.respPort())) {
             admin.call("AUTH", ADMIN_KEY);
@@ -124,7 +124,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void revokingARoleAlsoRemovesItsDuplicateAssignment() throws Exception {
+    void roleThatWasAssignedTwiceIsFullyRemovedByOneRevoke() throws Exception {
         ask("POST", "/auth/users", ADMIN, "{'username':'ann','roles':['writer','writer']}");
         ask("DELETE", "/auth/users/ann/roles/writer", ADMIN, "");
 
@@ -132,7 +132,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void aTokenFromAServerWithoutAuthenticationIsRefusedOnceThatIsEnabled() throws Exception {
+    void tokenIssuedWhileAuthWasDisabledIsRejectedAfterAuthIsEnabled() throws Exception {
         assertThat(server.stop()).isTrue();
         server = TestServer.start("persistence.dir=" + folder.resolve("data"), "auth.enabled=false");
         JsonNode issued =
@@ -193,7 +193,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void applicationTokenIsScopedToUserKeysAndCannotIssueTokens() throws Exception {
+    void endUserTokenCanWriteOnlyThatUsersKeysAndCannotIssueFurtherTokens() throws Exception {
         JsonNode token = ask("POST", "/auth/tokens", ADMIN, """
             {'username':'visitor','permissions':[{'resource':'kv:${user}-*','actions':['read','write']}]}\
             """);
@@ -262,7 +262,7 @@ final class AccountServerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void trackingRedirectBreaksWhenEitherConnectionSwitchesUser(boolean ofTarget) throws IOException {
+    void clientTrackingStopsRedirectingInvalidationsWhenEitherSideChangesUser(boolean ofTarget) throws IOException {
         try (RawRespConnection admin = new RawRespConnection(server.respPort());
                 RawRespConnection cache = new RawRespConnection(server.respPort());
                 RawRespConnection target = new RawRespConnection(server.respPort())) {
@@ -286,7 +286,7 @@ final class AccountServerTest {
 
     /** The account of clients that have not logged in is also called guest. */
     @Test
-    void tokenNamedGuestCannotRedirectTrackingToUnauthenticatedClient() throws Exception {
+    void userNamedGuestCannotRedirectCacheInvalidationsToAnAnonymousConnection() throws Exception {
         String request = "{'username':'guest','permissions':[{'resource':'kv','action':'read'}]}";
         String token = ask("POST", "/auth/tokens", ADMIN, request).get("token").asText();
         try (RawRespConnection cache = new RawRespConnection(server.respPort());

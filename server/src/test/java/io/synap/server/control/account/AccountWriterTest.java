@@ -49,7 +49,7 @@ final class AccountWriterTest {
     }
 
     @Test
-    void sessionCannotCreateApiKeyAfterPasswordReset() {
+    void sessionOpenedBeforeAPasswordResetCannotCreateAnApiKey() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             Author before = Author.of(lab.login("root"), HOME);
             await(lab.accountWriter.setPassword(TEST, "root", "the reset horse"));

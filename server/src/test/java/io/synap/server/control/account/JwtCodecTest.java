@@ -68,7 +68,7 @@ final class JwtCodecTest {
     }
 
     @Test
-    void tokenIssuedByNonAdminCanPublishUnderIssuersNameButNotImpersonateOthers() {
+    void nonAdminCannotIssueATokenThatPublishesAsAnotherUser() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             PermissionGrant read = grant("stream", "read");
             lab.user("anna", read);

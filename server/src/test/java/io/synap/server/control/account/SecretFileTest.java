@@ -17,7 +17,8 @@ final class SecretFileTest {
     /** The file is empty, truncated, zeroed, or not text. */
     @ParameterizedTest
     @CsvSource({"97, 0", "97, 20", "0, 44", "225, 44"})
-    void aDamagedGeneratedSecretIsReplacedOnce(int character, int count, @TempDir Path folder) throws IOException {
+    void corruptSecretFileIsRegeneratedAndTheNewSecretIsThenReused(int character, int count, @TempDir Path folder)
+            throws IOException {
         Path file = folder.resolve("secret");
         Files.writeString(file, Character.toString(character).repeat(count), StandardCharsets.ISO_8859_1);
 

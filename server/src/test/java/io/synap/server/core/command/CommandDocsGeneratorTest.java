@@ -32,7 +32,7 @@ final class CommandDocsGeneratorTest {
     }
 
     @Test
-    void commandShowsItsRoutesPermissionRetryRuleAndFields() {
+    void generatedPageDocumentsACommandsRoutesPermissionRetrySafetyAndFields() {
         assertThat(CommandDocsGenerator.pages(List.of(CommandCatalogue.get("topic.create")))
                         .get("topic.md"))
                 .containsSubsequence(

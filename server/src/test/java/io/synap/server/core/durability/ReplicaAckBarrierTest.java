@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 final class ReplicaAckBarrierTest {
     @Test
-    void waiterCountIsCappedAndCancelFreesCapacity() {
+    void numberOfWritesWaitingForReplicaAcksIsLimited() {
         try (StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.LRU, 1 << 20))) {
             DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 1 << 30, EvictionPolicy.NOEVICTION);
             DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));

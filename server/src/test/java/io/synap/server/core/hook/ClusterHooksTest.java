@@ -54,7 +54,7 @@ class ClusterHooksTest {
     }
 
     @Test
-    void userFromConnectHookIsForwardedToOwningGroup(@TempDir Path folder) throws Exception {
+    void userAuthenticatedByWebhookKeepsThatIdentityInAnotherShardGroup(@TempDir Path folder) throws Exception {
         try (FakeHookBackend backend = new FakeHookBackend();
                 TwoGroupCluster groups = new TwoGroupCluster(folder, backend.settings(folder))) {
             groups.authorize(ADMIN);
@@ -66,7 +66,8 @@ class ClusterHooksTest {
     }
 
     @Test
-    void publishWaitingForWebhookIsDroppedWhenItsForwardingConnectionCloses(@TempDir Path folder) throws Exception {
+    void forwardedPublishIsDroppedIfItsConnectionClosesBeforeTheWebhookApprovesIt(@TempDir Path folder)
+            throws Exception {
         try (FakeHookBackend backend = new FakeHookBackend();
                 TwoGroupCluster groups = new TwoGroupCluster(folder, backend.settings(folder))) {
             groups.authorize(ADMIN);

@@ -58,7 +58,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void hookPermissionsAreCappedByConfiguredGrants() throws Exception {
+    void webhookCannotGrantMorePermissionsThanTheServerConfigAllows() throws Exception {
         BACKEND.on("connect", user, 200, "{'user':'" + user + "','permissions':[{'resource':'*','actions':['*']}]}");
         try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("ok");
@@ -114,7 +114,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void javaClientFailsItsCallsWithTheReasonOfARefusal() {
+    void javaClientExceptionContainsTheWebhooksReasonForRejectingTheConnection() {
         BACKEND.on("connect", user, 403, "{'reason':'banned'}");
         ClientOptions options =
                 new ClientOptions().endpoint("127.0.0.1:" + SERVER.port()).key(token(user));
@@ -168,7 +168,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void clientAcceptedByHookWithoutAUserStaysUnauthenticatedAndCannotSubscribe() throws Exception {
+    void clientStaysUnauthenticatedIfWebhookAcceptsItWithoutNamingAUser() throws Exception {
         BACKEND.on("connect", user, 204, "");
         try (JsonWebSocketClient socket = socket(SERVER.port(), "/ws/pubsub?channels=a", user)) {
             assertThat(socket.next().path("closed").asInt()).isEqualTo(4401);
@@ -199,7 +199,7 @@ class ConnectHookTest {
     }
 
     @Test
-    void commandsAreRejectedAfterHookSessionExpires() throws Exception {
+    void commandsAreRejectedAfterTheExpiryTimeSetByTheConnectWebhook() throws Exception {
         BACKEND.on("connect", user, 200, "{'user':'" + user + "','expires_in_seconds':5}");
         try (JsonWebSocketClient socket = socket(user)) {
             assertThat(code(socket.ask("pubsub.publish", PUBLISH))).isEqualTo("ok");

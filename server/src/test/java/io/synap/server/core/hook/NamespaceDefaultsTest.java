@@ -27,7 +27,7 @@ class NamespaceDefaultsTest {
     private static final String DEFAULTS = "2 1048576 3600000";
 
     @Test
-    void retentionDefaultsApplyOnAllTransportsAndPersistAfterConfigRemoval(@TempDir Path folder) throws Exception {
+    void newStreamGetsItsNamespacesDefaultRetentionAndKeepsItAfterConfigChanges(@TempDir Path folder) throws Exception {
         Map<String, String> expected = Map.of(
                 "a:xadd", DEFAULTS,
                 "a:script", DEFAULTS,

@@ -64,7 +64,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void wildcardSubscriptionsOverlappingHookProtectedNamespaceAreRejected() throws Exception {
+    void wildcardSubscriptionIsRejectedIfItCouldMatchChannelsGuardedByAWebhook() throws Exception {
         try (JsonWebSocketClient socket = socket(user)) {
             for (String pattern : List.of("#", ">", "*.a", "chat.*", "chat.a.>", "chat.open.#")) {
                 assertThat(code(socket.ask("pubsub.subscribe", "{'channels':'" + pattern + "'}")))
@@ -149,7 +149,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void publishHookRewritesPayloadOnEveryRoute() throws Exception {
+    void publishWebhookCanRewriteThePayloadOverBothHttpAndWebSocket() throws Exception {
         BACKEND.on(
                 "publish",
                 user,
@@ -231,7 +231,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void messageHoldsHeapBudgetUntilHookCompletesEvenAfterDisconnect() {
+    void messageAwaitingAWebhookCountsAsUsedMemoryEvenAfterItsPublisherDisconnects() {
         CompletableFuture<Reply> held = BACKEND.hold("publish", user);
         try (JsonWebSocketClient socket = socket(user)) {
             socket.send("stream.publish", "{'room':'" + chat + "','data':[" + "{},".repeat(50_000) + "0]}");
@@ -247,7 +247,7 @@ class NamespaceRulesTest {
     }
 
     @Test
-    void keyWithAdminPermissionOnRoomBypassesPublishHook() {
+    void apiKeyWithAdminPermissionOnAStreamBypassesThePublishWebhook() {
         String grants = "[{'resource':'stream:" + chat
                 + "','actions':['admin']},{'resource':'stream:news.*','actions':['write']}]";
         String key = admin("POST", "/auth/keys", "{'name':'" + user + "','permissions':" + grants + "}")

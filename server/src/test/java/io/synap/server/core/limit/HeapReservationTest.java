@@ -21,7 +21,7 @@ final class HeapReservationTest {
     }
 
     @Test
-    void refusedGrowthKeepsTheReservedBytes() {
+    void failedAttemptToGrowAReservationLeavesItsSizeUnchanged() {
         reservation.resize(500);
         assertThatThrownBy(() -> reservation.resize(8_001)).isInstanceOf(SynapException.class);
         assertThat(reservation.bytes()).isEqualTo(500);

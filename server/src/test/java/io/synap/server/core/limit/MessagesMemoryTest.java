@@ -38,7 +38,7 @@ final class MessagesMemoryTest {
     }
 
     @Test
-    void copyingRoomCountsItsConsumerGroupsTowardsLimit() throws IOException {
+    void copyOfAStreamIsRejectedIfItWouldExceedTheConsumerGroupLimit() throws IOException {
         TestServer server = TestServer.start("persistence.enabled=false", "limits.groups_max=2");
         try (RespClient client = new RespClient(server.respPort())) {
             client.call("XGROUP", "CREATE", "room", "group", "0", "MKSTREAM");
@@ -51,7 +51,7 @@ final class MessagesMemoryTest {
     }
 
     @Test
-    void messageMemoryLimitProtectsKeysFromEviction() throws IOException {
+    void queuesAndStreamsAtTheirMemoryLimitRejectWritesInsteadOfEvictingKeys() throws IOException {
         SynapConfig config = SynapConfig.load(
                 null,
                 Map.of(),

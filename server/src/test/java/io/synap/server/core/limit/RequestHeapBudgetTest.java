@@ -26,7 +26,7 @@ class RequestHeapBudgetTest {
     }
 
     @Test
-    void budgetShrinksAsRetainedHeapGrows() {
+    void lessMemoryIsAvailableToRequestsAsLongLivedObjectsFillTheHeap() {
         RequestHeapBudget heapBudget = new RequestHeapBudget(50 * FakeHeap.MB, 60_000);
         try (FakeHeap heap = new FakeHeap()) {
             heap.collected(60, 0);
@@ -52,7 +52,7 @@ class RequestHeapBudgetTest {
     }
 
     @Test
-    void largeRequestsQueueInOrderWhileSmallRequestsBypass() {
+    void largeRequestsWaitForMemoryInOrderWhileSmallRequestsProceed() {
         RequestHeapBudget heapBudget = new RequestHeapBudget(100 * MIB, 60_000);
         List<String> admitted = new ArrayList<>();
         assertThat(heapBudget.tryReserve(90 * MIB)).isTrue();
@@ -77,7 +77,7 @@ class RequestHeapBudgetTest {
 
     /** A timer that runs on would keep the request in the heap. */
     @Test
-    void admittingRequestCancelsItsTimeout() {
+    void waitTimeoutIsCancelledOnceTheRequestGetsItsMemory() {
         List<Future<?>> timeouts = new ArrayList<>();
         EventExecutor timers = new DefaultEventLoop() {
             @Override

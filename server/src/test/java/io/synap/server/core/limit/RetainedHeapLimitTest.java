@@ -53,7 +53,7 @@ final class RetainedHeapLimitTest {
     }
 
     @Test
-    void aHighUseBelowTheLimitCausesNoFullCollection() {
+    void heapUsageBelowTheLimitTriggersNoFullGc() {
         heap.collected(45, 0);
         heap.collected(45, 10);
         heap.shrinks(45, 60);
@@ -72,7 +72,7 @@ final class RetainedHeapLimitTest {
     }
 
     @Test
-    void clusterMemberHasHigherLimitForRaftLog() {
+    void clusterNodeMayUseMoreHeapThanAStandaloneServer() {
         try (FakeHeap ofMember = new FakeHeap(true)) {
             ofMember.collected(63, 0);
             assertThat(RetainedHeapLimit.isReached()).isFalse();
@@ -82,7 +82,7 @@ final class RetainedHeapLimitTest {
     }
 
     @Test
-    void limitClearsAfterHeapShrinksWithoutJvmInitiatedGc() {
+    void serverNoticesFreedHeapEvenIfTheJvmRunsNoGcByItself() {
         heap.collected(61, 0);
         heap.shrinks(20, 9);
         assertThat(RetainedHeapLimit.isReached()).isTrue();
@@ -93,7 +93,7 @@ final class RetainedHeapLimitTest {
     }
 
     @Test
-    void fullHeapRejectsNewResourcesButServesExistingResources() throws Exception {
+    void whenHeapIsFullNewQueuesAndStreamsAreRejectedButExistingOnesKeepWorking() throws Exception {
         try (RespClient redis = new RespClient(server.respPort());
                 TestHttpClient http = new TestHttpClient()) {
             prepare(redis, http);

@@ -137,7 +137,7 @@ class LoggingSetupTest {
     }
 
     @Test
-    void legacyClassAndPackageNamesStillSetLevels() {
+    void logLevelConfiguredUnderAFormerClassNameStillApplies() {
         Logger raft = context.getLogger(RaftNode.class);
         for (String name : List.of("io.synap.replication.consensus", "io.synap.replication.consensus.Consensus")) {
             LoggingSetup.setLevels(context, config("logging.levels={io.synap.replication: warn, " + name + ": debug}"));
@@ -151,7 +151,7 @@ class LoggingSetupTest {
     }
 
     @Test
-    void everyLoggerAliasNamesAClass() {
+    void everyFormerLoggerNameMapsToAnExistingClass() {
         assertThat(LoggerAliases.load().values())
                 .isNotEmpty()
                 .allMatch(name -> getClass().getResource("/" + name.toString().replace('.', '/') + ".class") != null);

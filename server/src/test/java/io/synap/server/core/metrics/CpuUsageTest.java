@@ -29,7 +29,7 @@ class CpuUsageTest {
     }
 
     @Test
-    void frequentSamplingDoesNotShortenWindow() {
+    void averageCpuUsageStaysCorrectWhenSampledEveryMillisecond() {
         CpuUsage usage = new CpuUsage(1, 0);
         for (long millis = 1; millis <= 20_000; millis++) {
             usage.sample(millis * 1_000_000, millis * 500_000);

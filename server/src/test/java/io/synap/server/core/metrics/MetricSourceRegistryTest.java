@@ -72,7 +72,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void batchIsRecordedAsOperationsWithItsMeanDuration() {
+    void eachOperationOfABatchIsRecordedWithTheAverageLatency() {
         commands.newKvTimer().record(KvOperationLabel.GET, 10, 4_000, null);
         commands.newKvTimer().record(KvOperationLabel.GET, 1, 600, null);
         List<String> lines = family("synap_kv_operation_duration_seconds");
@@ -125,7 +125,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void routesBeyondTheCardinalityLimitShareTheLabelOther() {
+    void routesBeyondTheCardinalityLimitAreCountedInOneCatchAllSeries() {
         for (int i = 0; i < 1_010; i++) {
             http.route("GET", "/" + i).record(200, 1, 0, 0, null);
         }
@@ -341,7 +341,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void failingSourceIsSkippedAndCountedAsAMetricsFailure() {
+    void collectorThatThrowsIsCountedAsAFailureAndOtherMetricsAreStillExported() {
         telemetry.add(families -> {
             families.gauge("room_depth", "Depth.", points -> {
                 throw new IllegalStateException("no depth");
@@ -357,7 +357,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void metricsWithSameNameAreMergedAndDuplicateSeriesOrTypeConflictDoesNotFailScrape() {
+    void duplicateOrConflictingMetricsDoNotFailTheScrape() {
         telemetry.add(families -> families.gauge("room_depth", "Depth.", points -> points.add(1, "room", "a")));
         telemetry.add(families -> families.gauge("room_depth", "Depth.", points -> points.add(2, "room", "b")));
         telemetry.add(families -> families.gauge("room_depth", "Depth.", points -> points.add(3, "room", "b")));

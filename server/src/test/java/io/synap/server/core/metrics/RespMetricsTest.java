@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class RespMetricsTest {
 
     @Test
-    void commandsOutcomesAndConnectionsAreCounted() throws Exception {
+    void metricsCountRedisCommandsTheirOutcomesAndConnections() throws Exception {
         SynapConfig config = SynapConfig.load(
                 null,
                 Map.of(),

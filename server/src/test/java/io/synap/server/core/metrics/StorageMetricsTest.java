@@ -50,7 +50,7 @@ final class StorageMetricsTest {
     }
 
     @Test
-    void storeMetricsAreShownByShardAndType() throws Exception {
+    void keyspaceMetricsAreExportedWithShardAndTypeLabels() throws Exception {
         TestServer server = TestServer.start("persistence.enabled=false");
         DataNode node = server.node();
         try (RespClient client = new RespClient(server.respPort());

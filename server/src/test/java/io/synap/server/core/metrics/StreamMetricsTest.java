@@ -73,7 +73,7 @@ class StreamMetricsTest {
     }
 
     @Test
-    void operationsAndEventsOfEveryProtocolAreCountedByRoom() throws Exception {
+    void streamOperationsOverRespAndHttpAreCountedPerStream() throws Exception {
         redis(
                 "XADD r 5-* event paid data 1",
                 "XADD r MAXLEN ~ 1000 7-1 f v event paid",
@@ -130,7 +130,7 @@ class StreamMetricsTest {
     }
 
     @Test
-    void missingRoomsGetNoMetrics() throws Exception {
+    void commandOnNonexistentStreamCreatesNoMetricSeriesForThatName() throws Exception {
         redis("XLEN a1", "XREAD BLOCK 1 STREAMS a2 $", "XTRIM a3 MAXLEN 1", "XDEL a4 1-1", "XACK a5 g 1-1");
         redis("XADD a6 NOMKSTREAM * f v", "XRANGE a7 - +", "XADD a8 0-0 f v");
         http("POST", "/stream/a9/publish", "{'event':'e'}");
@@ -146,7 +146,7 @@ class StreamMetricsTest {
     }
 
     @Test
-    void roomsAndEventTypesBeyondTheCardinalityLimitShareTheLabelOther() throws Exception {
+    void streamsAndEventTypesBeyondCardinalityLimitShareOneOverflowLabel() throws Exception {
         server.close();
         server = start("metrics.names_max=1");
         redis("XADD first * event " + "x".repeat(257));
@@ -198,7 +198,7 @@ class StreamMetricsTest {
     }
 
     @Test
-    void consumerGroupLiterallyNamedOtherIsMergedWithCardinalityOverflowSeries() throws Exception {
+    void metricsScrapeSucceedsWhenConsumerGroupHasSameNameAsTheOverflowLabel() throws Exception {
         server.close();
         server = start("metrics.names_max=1");
         redis("XADD other * f v", "XADD r * f v", "XGROUP CREATE other other 0", "XGROUP CREATE r workers 0");

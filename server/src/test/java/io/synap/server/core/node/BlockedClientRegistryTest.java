@@ -81,7 +81,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void wakeUpOfACancelledWaiterGoesToTheNextWaiter() {
+    void nextBlockedClientGetsTheMessageIfTheWokenClientIsCancelled() {
         BlockedClientRegistry.Waiter one = wait("one", JOBS);
         wait("two", JOBS);
         messages = 1;
@@ -92,7 +92,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void signalForAnotherNameOrResourceKindWakesNoWaiter() {
+    void clientBlockedOnQueueIsNotWokenByAnotherQueueOrByStreamOfSameName() {
         wait("one", JOBS);
         messages = 1;
         waiters.ready(HashSlots.shardOf(MAIL), 0, Kind.QUEUE, MAIL);
@@ -111,7 +111,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void roomEventWakesAllWaiters() {
+    void streamAppendWakesAllClientsBlockedOnThatStream() {
         for (String name : List.of("one", "two")) {
             waiters.add(Kind.ROOM, List.of(JOBS), loop::add, () -> served.add(name));
         }
@@ -135,7 +135,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void requeuedWaiterIsServedAfterTheOthers() {
+    void clientThatBlocksAgainMovesToTheBackOfTheWaitQueue() {
         messages = 5;
         stand("one");
         stand("two");
@@ -169,7 +169,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void blockedClientCancelledFromItsOwnWakeUpCallbackReleasesItsMemoryOnce() {
+    void cancellingBlockedClientDuringItsWakeUpDoesNotFreeItsMemoryTwice() {
         int fitting = fill();
         List<BlockedClientRegistry.Waiter> own = new ArrayList<>(1);
         own.add(waiters.add(Kind.ROOM, MANY, loop::add, () -> {

@@ -9,7 +9,7 @@ final class DataMemoryBudgetTest {
     private static final long MIB = 1 << 20;
 
     @Test
-    void memoryTakenFromReserveForExtensionsIsNotCountedAsTransactionsExceedingMaxmemory() {
+    void bytesOverMaxmemoryCountAsOvercommittedOnlyIfNotBorrowedFromTheMemoryReserve() {
         DataMemoryBudget budget = new DataMemoryBudget(() -> 0, 800 * MIB, EvictionPolicy.NOEVICTION);
         assertThat(budget.overcommitted(0)).isZero();
 

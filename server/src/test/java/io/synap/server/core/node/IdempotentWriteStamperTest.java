@@ -93,7 +93,7 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void heapPressureRejectsNewSessionsOnAShardWithManySessions() {
+    void nearlyFullHeapRejectsNewIdempotencySessionsButStillServesExistingSessions() {
         for (int i = 1; i <= 256; i++) {
             access.bindSession(new IdempotencySequencer(new IdempotencySessionId(1, i), 1, 1));
             assertThat(write("a").applied()).isTrue();
@@ -167,7 +167,7 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void retryOfFailedConditionalWriteRunsAgainIfDeduplicationOfNoOpsIsDisabled() {
+    void failedConditionalWriteIsReexecutedOnRetryIfSessionDoesNotRecordNoOps() {
         write("a");
         IdempotencySequencer first = new IdempotencySequencer(SESSION, 1, 1);
         first.setForgetsNoOps(true);
@@ -180,7 +180,7 @@ final class IdempotentWriteStamperTest {
     }
 
     @Test
-    void nonIdempotentBatchMethodsThrowInsideASession() {
+    void batchMethodsThatBypassDeduplicationThrowDuringAnIdempotentRequest() {
         OperationBatch batch = new OperationBatch();
         batch.add(append("a"));
         within(1);

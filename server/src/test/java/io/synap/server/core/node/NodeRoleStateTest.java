@@ -79,7 +79,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void replicaRejectsWritesWithThePrimaryAddress() {
+    void replicaRejectsWritesWithAnErrorThatNamesThePrimary() {
         DataNode node = node();
         node.become(ReplicationRole.REPLICA);
         ShardAccessor access = node.newAccess();
@@ -122,7 +122,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void commandActivityJustBeforeKeyExpiryThreadSleepsStillWakesIt() throws InterruptedException {
+    void keyExpiryThreadDoesNotMissAWakeUpSentJustBeforeItSleeps() throws InterruptedException {
         DataNode node = node();
         Thread sleeper = Thread.ofPlatform().daemon().start(() -> {
             node.idleDetector.beginRound();
@@ -173,7 +173,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void promotionRenewsConsumerGroupSessions() {
+    void promotionToPrimaryRestartsSessionTimeoutsOfConsumerGroupMembers() {
         ShardAccessor access = node().newAccess();
         write(access, new TopicOperation.CreateTopic(Bytes.utf8("orders"), 4));
         write(

@@ -15,7 +15,7 @@ final class ShardBusyExceptionTest {
     private final AtomicInteger attempts = new AtomicInteger();
 
     @Test
-    void requestThatTimedOutWaitingForLongScriptIsGarbageCollectedWhileScriptStillRuns() {
+    void requestLeaksNoMemoryAfterItTimesOutWaitingForALongScript() {
         locks.setBusyTimeoutMillis(0);
         locks.hold(SHARDS, true);
         WeakReference<Runnable> attempt;

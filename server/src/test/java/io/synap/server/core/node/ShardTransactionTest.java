@@ -95,7 +95,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void recordingWalPositionOfClientsWritesSucceedsWhileAScriptLocksTheShard() {
+    void clientCanTrackWalPositionOfAShardEvenWhileAScriptHoldsItsLock() {
         Client script = new Client();
         script.access.begin(1L, true);
         ShardTransaction paused = script.access.pause();
@@ -108,7 +108,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void keyspaceEventOfARejectedWriteDoesNotLeakToTheNextWrite() {
+    void writeDoesNotInheritTheKeyspaceEventOfAPreviouslyRejectedWrite() {
         OperationWriter refused = new OperationWriter().begin(OperationType.SET, Bytes.utf8("a"));
         OperationWriter next = new OperationWriter().begin(OperationType.SET, Bytes.utf8("b"));
         engine.fence(Long.numberOfTrailingZeros(shard("a")), true);
@@ -139,7 +139,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void transactionMayExceedMaxmemoryByBoundedAmountOnlyAfterItsFirstWrite() {
+    void transactionThatHasAlreadyWrittenMayExceedMaxmemoryByABoundedAmount() {
         budget.change(10_000, EvictionPolicy.NOEVICTION);
         client.access.tick();
         client.access.begin(-1L);
@@ -171,7 +171,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void roleChangeWaitsForATransactionResumedOnAnotherThread() {
+    void primaryStepsDownOnlyAfterOpenTransactionCommitsEvenIfItSwitchedThreads() {
         node.become(ReplicationRole.PRIMARY);
         client.access.begin(shard("a"), true);
         client.add("a", 1);

@@ -84,7 +84,7 @@ final class SystemRecordServiceTest {
     }
 
     @Test
-    void recordsSurviveSnapshotRestartAndFlush() throws IOException {
+    void systemRecordsSurviveFlushallAndRestartFromASnapshot() throws IOException {
         long version;
         try (Server server = Server.open(folder, files)) {
             join(server.records().put("user/ann", ONE, 0));

@@ -40,7 +40,7 @@ final class UnackedDeliveryTrackerTest {
     }
 
     @Test
-    void lateNackNotificationDoesNotUntrackTheRedelivery() {
+    void redeliveredMessageStaysUnackedWhenNackOfItsFirstDeliveryIsProcessedLate() {
         UnackedDeliveryTracker tracker = new UnackedDeliveryTracker();
         NativeByteString name = new NativeByteString().set("q");
         UnackedDeliveryTracker.Holder first = tracker.open(name.toArray(), Runnable::run, () -> {}, _ -> {});

@@ -85,7 +85,7 @@ final class WalSpaceGuardTest {
     }
 
     @Test
-    void nearlyFullWalStoresDeduplicationRecordsOfNoOpWritesOnlyForRetries() throws IOException {
+    void whenWalIsNearlyFullNoOpWriteIsRecordedForDeduplicationOnlyIfItIsARetry() throws IOException {
         try (StorageEngine engine = engine();
                 NodePersistence persistence = open(engine, new DiskFileStore())) {
             WriteAheadLog full = (WriteAheadLog) Proxy.newProxyInstance(
@@ -108,7 +108,7 @@ final class WalSpaceGuardTest {
     }
 
     @Test
-    void writerOutpacingTheWalWithoutRecheckingSpaceNeitherCrashesNodeNorLosesWrites() throws IOException {
+    void writingFasterThanTheWalCanFlushLosesNoAcceptedWrite() throws IOException {
         long written = 0;
         try (StorageEngine engine = engine();
                 NodePersistence persistence = open(engine, new DiskFileStore())) {

@@ -121,7 +121,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void overwriteNeedsNoFreeMemory() {
+    void overwritingValueWithSameSizeSucceedsWhenMemoryIsNearlyFull() {
         fill(EvictionPolicy.NOEVICTION, 1000);
         assertThat(write(set("big", BIG))).isNull();
         assertThat(write(new KvOperation.SetRange(Bytes.utf8("big"), BIG - 1, zeros(1))))
@@ -237,7 +237,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void loweredMemoryLimitEvictsIncrementally() {
+    void loweringMaxmemorySpreadsEvictionsOverSeveralWrites() {
         for (int i = 0; i < 2000; i++) {
             write(set("k" + i, 100));
         }
@@ -252,7 +252,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void cappedQueueAndRoomAcceptWritesWhenMemoryIsFull() {
+    void queueOrStreamThatDropsItsOldestEntriesStillAcceptsWritesAtMaxmemory() {
         write(new QueueOperation.Configure(
                 QUEUE,
                 QueueOperation.Mode.CREATE,
@@ -272,7 +272,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void queueMessagesEvictKeysOnlyUntilTheyReachTheirConfiguredPercentOfMaxmemory() {
+    void publishingStopsEvictingKeysOnceQueuesReachTheirShareOfMaxmemory() {
         write(new QueueOperation.Configure(QUEUE, QueueOperation.Mode.CREATE, Map.of()));
         fill(EvictionPolicy.ALLKEYS_LRU, 0);
         budget.setMessagingPercentMax(50);

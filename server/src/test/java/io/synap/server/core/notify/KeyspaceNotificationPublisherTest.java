@@ -45,7 +45,7 @@ class KeyspaceNotificationPublisherTest {
     }
 
     @Test
-    void eachEnabledChannelIsNotified() {
+    void eventIsPublishedToKeyspaceAndKeyeventChannelsAccordingToTheFlags() {
         notices.offer(notice(KeyspaceEventType.SET, "a", "K$", 0));
         notices.offer(notice(KeyspaceEventType.XGROUP_CREATE, "b", "KEt", 0));
         notices.offer(notice(KeyspaceEventType.RENAME_FROM, "c", "Eg", 0));
@@ -116,7 +116,7 @@ class KeyspaceNotificationPublisherTest {
     }
 
     @Test
-    void notificationsRequireAChannelFlagAnEventClassAndASubscriber() {
+    void notificationsStayOffWithoutASubscriberOrWithIncompleteNotifyFlags() {
         for (String letters : List.of("", "A", "KE", "nm", "Km")) {
             notices.enable(KeyspaceEventFlags.parse(letters).orElseThrow());
             assertThat(notices.enabledFlags() != 0).as(letters).isEqualTo(letters.equals("Km"));

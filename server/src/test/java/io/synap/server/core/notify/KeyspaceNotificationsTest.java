@@ -85,7 +85,7 @@ class KeyspaceNotificationsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/resp/comparison.txt", "/resp/comparison-streams.txt"})
-    void commandScriptsPublishTheSameEventsAsRedis(String script) throws IOException {
+    void fixedCommandSequencesPublishTheSameEventsAsRedis(String script) throws IOException {
         // CLIENT is left out, which would end the listening connection.
         compare(
                 "KEAnm",
@@ -95,7 +95,7 @@ class KeyspaceNotificationsTest {
     }
 
     @Test
-    void scriptCoveringAllEventTypesPublishesTheSameEventsAsRedis() throws IOException {
+    void commandsCoveringEveryEventTypePublishTheSameEventsAsRedis() throws IOException {
         compare("KEAnm", RedisComparisonTest.script("/resp/comparison-notifications.txt"));
     }
 

@@ -131,7 +131,7 @@ class NotificationsAfterFsyncTest {
     }
 
     @Test
-    void fsyncCallbackOnTerminatedEventLoopDoesNotBreakLaterWrites() throws IOException {
+    void writesStillSucceedAfterAnEventLoopShutsDownWhileWaitingForFsync() throws IOException {
         try (RespTestServer server = start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             WalSyncBarrier barrier = new WalSyncBarrier(server.node(), _ -> {

@@ -70,7 +70,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void latencyRegressionsAreGradedWarningErrorOrCriticalAndClearAfterSamplingWindow() {
+    void severityOfLatencyRegressionDependsOnPercentageAboveBaseline() {
         server.run("kv.get", 30, 12);
         server.run("kv.set", 30, 12.1);
         server.run("kv.incr", 30, 12.6);
@@ -99,7 +99,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void cpuUsageIsEvaluatedOnlyAfterTheFirstWindow() {
+    void highCpuUsageIsNotReportedDuringFirstSamplingWindowAfterStartup() {
         pass(6, 85, 99);
         assertThat(findings()).isEmpty();
 
@@ -111,7 +111,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void fullDiskIsReportedButFullMemoryOnlyWithoutEviction() {
+    void fullMemoryIsReportedOnlyIfEvictionIsOffWhileFullDiskIsAlwaysReported() {
         server.data = new PerformanceProbe.Usage(99, 100);
         server.evicts = true;
         server.disk = new PerformanceProbe.Usage(91, 100);
@@ -142,7 +142,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void baselineCaptureSkipsBlockingAndRareOperations() {
+    void noLatencyBaselineIsCapturedForBlockingOrRarelyCalledCommands() {
         server.run("queue.publish", 30, 2);
         server.run("queue.receive", 30, 800);
         server.run("GET /api/v1/changes", 30, 800);
@@ -158,7 +158,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void concurrentChangesOfBaselinesAreAllKeptUpToTheirLimit() {
+    void concurrentlyAddedLatencyBaselinesAreAllStoredUpToTheMaximumCount() {
         IntStream.range(0, 200)
                 .mapToObj(i -> monitor.setBaseline("custom.step" + i + "_ms", 1))
                 .toList()
@@ -169,7 +169,7 @@ class PerformanceMonitorTest {
     }
 
     @Test
-    void customHistogramBaselineIsChosenByNamePrefix() {
+    void customHistogramGetsTheDefaultLatencyBaselineThatMatchesItsNamePrefix() {
         Double[] slow = Collections.nCopies(15, 0.008).toArray(Double[]::new);
         record("histogram", "validation_seconds", Map.of("form", "a"), slow);
         record("histogram", "validation_seconds", Map.of("form", "b"), slow);

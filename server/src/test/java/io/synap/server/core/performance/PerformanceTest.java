@@ -62,7 +62,7 @@ class PerformanceTest {
     }
 
     @Test
-    void baselinesSurviveARestartWithoutStartingLogAnalysis() throws Exception {
+    void latencyBaselinesSurviveARestart() throws Exception {
         server = TestServer.of(SynapServer.start(config("performance.samples_min=3")));
         for (int i = 0; i < 3; i++) {
             done("PUT /api/v1/kv/a 1");

@@ -20,7 +20,7 @@ class ProfileCallTreeTest {
     }
 
     @Test
-    void samplesOfFramesBeyondSizeLimitAreAttributedToAPlaceholderFrame() {
+    void fullCallTreeCountsSamplesOfFurtherMethodsUnderAPlaceholderFrame() {
         ProfileCallTree tree = new ProfileCallTree(4);
         tree.add("main", List.of("a", "heavy"), 100);
         for (int i = 0; i < 10; i++) {
@@ -42,7 +42,7 @@ class ProfileCallTreeTest {
     }
 
     @Test
-    void arraysAreNamedAsInSourceCode() {
+    void jvmArrayDescriptorsAreShownInJavaSourceSyntax() {
         assertThat(RecordedProfile.typeName("[[B")).isEqualTo("byte[][]");
         assertThat(RecordedProfile.typeName("[Ljava.lang.String;")).isEqualTo("java.lang.String[]");
     }

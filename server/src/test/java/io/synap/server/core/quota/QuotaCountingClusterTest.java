@@ -177,7 +177,7 @@ class QuotaCountingClusterTest {
     }
 
     @Test
-    void quotaReportsContainNoApiKeyAccountOrIpAddress() throws IOException {
+    void usageReportsSentBetweenNodesRevealNeitherApiKeyNorAccountNorIpAddress() throws IOException {
         Supplier<List<byte[]>> messages = grid.capture();
         cluster.request(cluster.leader(), "GET", "/kv/here/exists", "", key).join();
 

@@ -125,7 +125,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void eachSideOfNetworkPartitionAllowsFullRateAndClientIsNotPenalizedAfterHealing() {
+    void eachSideOfANetworkPartitionAllowsTheFullRateUntilThePartitionHeals() {
         cluster.split(0, 0, 1);
         long[] admitted = cluster.run(SECONDS * 1_000L, 3_000, 3_000, 3_000);
         assertThat((admitted[0] + admitted[1]) / SECONDS).isBetween(950L, 1_100L);
@@ -157,7 +157,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void overstatedPeerUsageThrottlesNodeOnlyToItsFairShareAndForAtMostTwoSeconds() {
+    void nodeStillAdmitsItsShareOfTheRateLimitWhenAPeerReportsInflatedUsage() {
         long admitted = 0;
         for (int i = 0; i < 300; i++) {
             assertThat(cluster.ledger(0).settle(report(Integer.MAX_VALUE))).isTrue();
@@ -170,7 +170,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void nodeWithOverdrawnTokenBucketStillAdmitsItsFairShareWhilePeerIsSaturated() {
+    void nodeWithNegativeTokenBalanceIsNotStarvedOfItsRateShareByABusyPeer() {
         var _ = cluster.run(1_000, 3_000);
         assertThat(cluster.ledger(1).settle(report(Integer.MAX_VALUE))).isTrue();
 
@@ -197,7 +197,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void usageReportSumsTokenCostsOfRequestsMinusRefundedTokens() {
+    void usageReportedToPeersEqualsTokensChargedMinusTokensRefunded() {
         ClientRateLimiter limiter = cluster.limiter(0, CLIENT);
         QuotaCharge forwarded = new QuotaCharge(limiter);
         for (RateLimitClass limitClass : RateLimitClass.values()) {
@@ -214,7 +214,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void tokensRefundedAfterBeingReportedAsUsedBecomeAvailableOnOtherNodes() {
+    void rateLimitTokensRefundedOnOneNodeBecomeAvailableAgainOnOtherNodes() {
         cluster = new SimulatedQuotaCluster(3, PUBLIC, SEED);
         ClientRateLimiter limiter = cluster.limiter(0, CLIENT);
         QuotaCharge longPoll = new QuotaCharge(limiter);
@@ -252,7 +252,7 @@ final class QuotaSimulationTest {
     }
 
     @Test
-    void remoteClientsDoNotEvictTheQuotaOfALocalClient() {
+    void throttledClientStaysThrottledWhenPeersReportMoreClientsThanCanBeTracked() {
         assertThat(cluster.send(0, 101)).isEqualTo(100);
         ByteBuffer others = ByteBuffer.allocate(3 * QuotaLedger.CLIENTS_MAX * QuotaLedger.ENTRY_BYTES);
         while (others.hasRemaining()) {

@@ -30,7 +30,7 @@ final class RateLimiterRegistryTest {
     }
 
     @Test
-    void fullTokenBucketsAreEvictedAndUsedBucketsAreKept() {
+    void rateLimiterOfIdleClientIsEvictedWhileLimiterWithSpentTokensIsKept() {
         ClientRateLimiter used = limiters.of("used");
         assertThat(used.tryAcquire(RateLimitClass.GENERAL)).isTrue();
         ClientRateLimiter unused = limiters.of("unused");

@@ -38,7 +38,7 @@ final class RequestLimitTest {
     }
 
     @Test
-    void connectionsOfOneAddressShareTheirLimit() throws Exception {
+    void connectionsFromTheSameIpAddressShareOneRateLimit() throws Exception {
         TestServer server = start("rate_limit.enabled=true", "rate_limit.preset=public");
         try (Closeable _ = server::close;
                 RespClient redis = new RespClient(server.respPort())) {
@@ -74,7 +74,7 @@ final class RequestLimitTest {
     }
 
     @Test
-    void commandThatFallsBackFromTheFastPathIsChargedOnce() throws Exception {
+    void commandCountsOnceAgainstRateLimitEvenIfItFallsBackFromFastPathToSlowPath() throws Exception {
         TestServer server = start("rate_limit.enabled=true", "rate_limit.preset=public");
         try (Closeable _ = server::close;
                 RespClient redis = new RespClient(server.respPort())) {
@@ -104,7 +104,7 @@ final class RequestLimitTest {
 
     /** A command that runs incrementally, such as KEYS on many keys, counts once. */
     @Test
-    void incrementalKeysCommandIsChargedOnce() throws Exception {
+    void keysCommandCountsOnceAgainstRateLimitEvenIfItRunsInManySteps() throws Exception {
         TestServer server =
                 start("rate_limit.enabled=true", "rate_limit.requests_per_second=1", "rate_limit.burst_size=1000000");
         try (Closeable _ = server::close;
@@ -127,7 +127,7 @@ final class RequestLimitTest {
     }
 
     @Test
-    void fullScanCommandsAreInTheExpensiveClass() {
+    void fullScanCommandsAreRateLimitedAsExpensiveRequests() {
         assertThat(CommandCatalogue.ALL.stream()
                         .filter(each -> each.rateLimitClass() == RateLimitClass.EXPENSIVE)
                         .map(CommandSpec::name))

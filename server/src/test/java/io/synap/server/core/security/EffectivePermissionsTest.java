@@ -61,7 +61,7 @@ final class EffectivePermissionsTest {
         "synap-audit-2026, false",
         "synap-audi, true",
     })
-    void grantOnAllStreamsExcludesConfiguredAndDefaultAuditLogStreams(String room, boolean allowed) {
+    void readPermissionOnAllStreamsDoesNotCoverAuditLogStreams(String room, boolean allowed) {
         EffectivePermissions permissions =
                 EffectivePermissions.of(List.of(PermissionGrant.of("stream", List.of("read"))), "ann");
         byte[] name = room.getBytes(StandardCharsets.UTF_8);

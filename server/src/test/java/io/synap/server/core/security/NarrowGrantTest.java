@@ -90,7 +90,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void periodicPermissionCheckDetectsSubscriptionMadeUnderBrieflyHeldPermission() {
+    void permissionLossIsDetectedEvenIfGrantSubscribeAndRevokeAllHappenBetweenTwoChecks() {
         AtomicReference<EffectivePermissions> rights = new AtomicReference<>(EffectivePermissions.NONE);
         ConnectionAuthState connection = new ConnectionAuthState(changing(rights::get), "host");
         connection.noteSubscriptionOrWait();
@@ -209,7 +209,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void keyRevocationDisconnectsAMonitorClientDespitePendingAuthAttempts() throws IOException {
+    void revokingApiKeyDisconnectsClientInMonitorModeEvenIfItKeepsSendingAuth() throws IOException {
         AccountWriter.CreatedKey key = key("", "admin", "*");
         try (RespClient client = redis(key.secret())) {
             assertThat(client.call("MONITOR")).isEqualTo("OK");
@@ -237,7 +237,7 @@ final class NarrowGrantTest {
     }
 
     @Test
-    void changeFeedHidesUnreadableRoomNamesInRenames() throws IOException {
+    void renameEventInChangeFeedOmitsStreamNameThatClientMayNotRead() throws IOException {
         String key = reader("kv:hidden*", "stream:shown*");
         try (SynapClient client = client(() -> key);
                 RespClient owner = redis(ADMIN_KEY)) {

@@ -221,7 +221,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void aclCheckCmdDeniesSpublishToAForbiddenRoom() throws IOException {
+    void luaAclCheckReturnsFalseForPublishingToAStreamWithoutWritePermission() throws IOException {
         try (RespClient client = client("publisher")) {
             String check = "return redis.acl_check_cmd('spublish', unpack(ARGV)) and 1 or 0";
             assertThat(client.call("EVAL", check, "0", "closed", "message")).isEqualTo(1L);
@@ -240,7 +240,7 @@ class RedisPermissionTest {
         "other, SPUBLISH mine message, NOPERM",
         "publisher, SPUBLISH closed event data, NOPERM"
     })
-    void queuingAForbiddenOrOversizedKeyAbortsTheTransaction(String user, String line, String error)
+    void commandWithForbiddenOrOversizedKeyInsideMultiCausesExecabort(String user, String line, String error)
             throws IOException {
         String[] request =
                 line.replace("LONG", "x".repeat(EncodedOperation.KEY_BYTES_MAX)).split(" ", -1);
@@ -255,7 +255,7 @@ class RedisPermissionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"DEL guarded", "UNLINK absent guarded"})
-    void aMissingPermissionOnARoomLeavesATransactionWithoutEffect(String removal) throws Exception {
+    void transactionChangesNothingIfItDeletesAStreamWithoutPermission(String removal) throws Exception {
         try (RespClient admin = client("admin");
                 RespClient client = client("keys");
                 TestHttpClient http = new TestHttpClient()) {
@@ -315,7 +315,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void fastPathEnforcesKeyPermissions() throws IOException {
+    void fastPathForGetSetAndXaddStillChecksKeyPermissions() throws IOException {
         try (RespClient client = new RespClient(server.respPort())) {
             assertThat(client.call("AUTH", key)).isEqualTo("OK");
             assertThat(client.call("SET", "other1", "v")).isEqualTo("OK");
@@ -351,7 +351,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void helloAuthenticates() throws IOException {
+    void helloWithAuthOptionAuthenticatesTheConnection() throws IOException {
         try (RespClient client = new RespClient(server.respPort())) {
             assertThat(client.call("HELLO", "2")).asString().contains("NOAUTH HELLO must be called");
             assertThat(client.call("HELLO", "2", "AUTH", "right", "wrong"))
@@ -428,7 +428,7 @@ class RedisPermissionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"resp.host=0.0.0.0", "http.host=0.0.0.0", "http.trusted_proxies=127.0.0.1"})
-    void remotelyReachableServerRequiresAnAccount(String setting) {
+    void remotelyReachableServerRefusesToStartWithoutAnyUserAccount(String setting) {
         SynapConfig exposed = SynapConfig.load(
                 null, Map.of(), List.of("persistence.enabled=false", "http.port=0", "resp.port=0", setting));
         assertThatThrownBy(() -> SynapServer.start(exposed))
@@ -507,7 +507,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void kvPermissionsDoNotGrantAccessToRooms() throws IOException {
+    void keyValuePermissionsDoNotGrantAccessToStreams() throws IOException {
         try (RespClient admin = client("admin");
                 RespClient keys = client("keys")) {
             admin.call("SELECT", "8");

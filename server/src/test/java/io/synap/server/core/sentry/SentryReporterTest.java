@@ -103,7 +103,7 @@ class SentryReporterTest {
     }
 
     @Test
-    void nothingIsSentUntilARateLimitEnds() {
+    void noEventIsSentAfterHttp429UntilRetryAfterHasElapsed() {
         service.status = 429;
         service.headers = Map.of("Retry-After", "30");
         alerts(1, "firing", null);

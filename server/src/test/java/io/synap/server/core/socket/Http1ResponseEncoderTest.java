@@ -29,7 +29,7 @@ final class Http1ResponseEncoderTest {
             new Http1ResponseEncoder.Shared(tasks::add));
 
     @Test
-    void defaultHeadersApplyToOneResponseAndDoNotOverrideItsHeaders() {
+    void defaultHeadersAreAddedOnlyToTheNextResponseAndNeverOverrideExplicitHeaders() {
         encoder.setDefaultHeaders(
                 List.of(AsciiString.of("vary"), "origin", "etag", new AsciiString("x\"1\"").subSequence(1, 4, false)));
         HttpResponse first = full();
@@ -67,14 +67,14 @@ final class Http1ResponseEncoderTest {
     }
 
     @Test
-    void aQueuedResponseIsSentBeforeTheProtocolChanges() {
+    void bufferedResponseIsFlushedBeforeAProtocolUpgrade() {
         write(full());
         channel.pipeline().remove(encoder);
         assertThat(sent()).isEqualTo(OK + "\r\n");
     }
 
     @Test
-    void aChunkedResponseToHeadHasNoLastChunk() {
+    void chunkedResponseToHeadRequestOmitsTheTerminatingChunk() {
         String head = OK + "transfer-encoding: chunked\r\n\r\n";
         for (boolean isHead : List.of(true, false)) {
             encoder.beginRequest(isHead);

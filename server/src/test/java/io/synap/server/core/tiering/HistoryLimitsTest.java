@@ -68,7 +68,7 @@ class HistoryLimitsTest {
     }
 
     @Test
-    void spillingToDiskLetsScriptsTransactionsAndTopicsAppendMoreThanFitsInMemory() throws IOException {
+    void appendsViaScriptTransactionOrTopicSpillToDiskWhenMemoryIsFull() throws IOException {
         try (HistoryServer server = new HistoryServer(data, "memory.max=16mb", "memory.messages_percent_max=10")) {
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
             var topics = server.http.client().topics().blocking();
@@ -102,7 +102,7 @@ class HistoryLimitsTest {
      */
     @ParameterizedTest
     @CsvSource({"1, 64mb", "1000000000, 16mb"})
-    void appendsWaitWhileTheHistoryFileWriterHangs(long memoryBytes, String memoryMax) throws Exception {
+    void streamAppendsBlockWhileSpillingToDiskIsStalled(long memoryBytes, String memoryMax) throws Exception {
         try (HistoryServer server =
                 new HistoryServer(data, "memory.max=" + memoryMax, "persistence.history.read_timeout_millis=600000")) {
             server.rooms().create("r", RoomSettings.unchanged(), memoryBytes);
@@ -133,7 +133,7 @@ class HistoryLimitsTest {
 
     @Test
     @Tag("nightly")
-    void transactionsStayAtomicWhileTheHistoryFileWriterHangs() throws Exception {
+    void transactionsStayAtomicWhileSpillingToDiskIsStalled() throws Exception {
         try (HistoryServer server =
                 new HistoryServer(data, "memory.max=16mb", "persistence.history.read_timeout_millis=600000")) {
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
@@ -163,7 +163,7 @@ class HistoryLimitsTest {
 
     @Test
     @Tag("nightly")
-    void scriptWhoseXaddWaitsForHungDiskDoesNotRepeatItsEarlierPublish() throws Exception {
+    void scriptPublishesOnlyOnceEvenIfItsLaterXaddMustWaitForTheDisk() throws Exception {
         try (HistoryServer server =
                         new HistoryServer(data, "memory.max=16mb", "persistence.history.read_timeout_millis=600000");
                 RespClient subscriber = new RespClient(server.http.server().respPort());
@@ -273,7 +273,7 @@ class HistoryLimitsTest {
     }
 
     @Test
-    void diskTieredLogStreamOverMemoryBudgetSpillsToDiskInsteadOfBeingTrimmed() throws IOException {
+    void logStreamWithTieredStorageSpillsToDiskInsteadOfBeingTrimmedAtItsMemoryBudget() throws IOException {
         try (HistoryServer server = new HistoryServer(data, "logs.stored_bytes_max=4mb")) {
             String room = "{logs}:records:shop";
             server.rooms().create(room, RoomSettings.unchanged().keepBytes(1L << 30), 1L << 30);

@@ -71,7 +71,7 @@ class HistorySettingTest {
     }
 
     @Test
-    void firstDiskTieredStreamMarksDataDirectoryAsIncompatibleWithOlderVersions() throws IOException {
+    void enablingTieredStorageOnAStreamPreventsDowngradeToOlderServerVersions() throws IOException {
         Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         try (HistoryServer server = new HistoryServer(data)) {
             JsonNode plain = server.http
@@ -92,7 +92,7 @@ class HistorySettingTest {
     }
 
     @Test
-    void invalidHistorySettingsAreRejectedWithoutEffect() throws IOException {
+    void invalidTieredStorageSettingsAreRejectedWithoutEffect() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             String both = "{\"retention\":{\"memory_bytes\":5},\"compaction\":\"key\"}";
             assertThat(server.http.send("PUT", ROOM, both).text()).contains("exclude each other");
@@ -133,7 +133,7 @@ class HistorySettingTest {
     }
 
     @Test
-    void spillingStreamToDiskInNonDefaultDatabaseDoesNotInvalidateWatch() throws IOException {
+    void execSucceedsEvenIfWatchedStreamInNonDefaultDatabaseWasSpilledToDisk() throws IOException {
         try (HistoryServer server = new HistoryServer(data)) {
             var _ = server.redis.call("SELECT", "3");
             server.append("r", 0, EVENTS_PER_MB);
@@ -154,7 +154,7 @@ class HistorySettingTest {
 
     /** The name must not change, because a backup contains the file only under that name. */
     @Test
-    void missingHistoryFileKeepsItsNameAndCanBeRestoredFromBackup(@TempDir Path backup) throws IOException {
+    void streamIsReadableAgainAfterItsMissingSegmentFileIsRestoredFromBackup(@TempDir Path backup) throws IOException {
         Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no repair finds that a file is lost");
         try (HistoryServer server = new HistoryServer(data)) {
             server.append("r", 0, EVENTS_PER_MB);

@@ -108,7 +108,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void withoutABootClockASuspendIsTreatedAsAWallClockStep() {
+    void systemSuspendDoesNotCountAsElapsedTimeIfOsProvidesNoBootTimeClock() {
         machine.boot = "";
         NodeClock clock = start(0);
         machine.sleep(HOUR);
@@ -183,7 +183,7 @@ final class NodeClockTest {
 
     @ParameterizedTest
     @ValueSource(longs = {40, -40})
-    void aFailoverBetweenSynchronizedClocksShiftsNoDeadline(long skew) {
+    void clusterTimeDoesNotJumpOnFailoverBetweenNodesWithSynchronizedClocks(long skew) {
         Machine other = new Machine();
         other.wall += skew;
         NodeClock first = member(machine, PersistedClock.NONE);
@@ -228,7 +228,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void followerAllowsForResponseDelayWhenAdoptingLeaderTime() {
+    void followerCompensatesForNetworkDelayWhenSyncingItsClockToTheLeader() {
         NodeClock first = member(machine, PersistedClock.NONE);
         first.follow(new ClusterTime(NOON - 50, 0, 0), 100);
         assertTime(first, NOON, 0);
@@ -239,7 +239,7 @@ final class NodeClockTest {
     }
 
     @Test
-    void leaderAppliesAWallClockCorrectionFrom1970Immediately() {
+    void leaderAdoptsNewWallTimeImmediatelyWhenSystemClockJumpsFrom1970ToPresent() {
         machine.wall = 60_000;
         NodeClock first = member(machine, PersistedClock.NONE);
         first.lead(0);

@@ -122,7 +122,7 @@ class WallClockTimestampsTest {
     @ParameterizedTest
     @ValueSource(longs = {HOUR, -HOUR})
     @EnabledOnOs(value = OS.LINUX, disabledReason = "elsewhere nothing tells that the machine was not started again")
-    void wallClockStepDuringDowntimeExpiresNothing(long step) throws Exception {
+    void keyKeepsItsTtlIfSystemClockIsChangedWhileServerIsDown(long step) throws Exception {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority the server has the time of a cluster");
         SynapConfig config = SynapConfig.load(
                 null, Map.of(), List.of("persistence.dir=" + folder.resolve("down"), "http.port=0", "resp.port=0"));

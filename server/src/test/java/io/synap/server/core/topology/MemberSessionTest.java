@@ -69,7 +69,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void memberForwardsAgainOnlyAfterLeaderHasClosedItsAbandonedConnection() {
+    void nodeResumesForwardingOnlyAfterLeaderConfirmsThatTheLostConnectionIsClosed() {
         Ticket lost = connect(member);
         connect(member);
         closing = new CompletableFuture<>();
@@ -84,7 +84,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void replyToEarlierHeartbeatDoesNotConfirmFencingOfConnectionAbandonedLater() {
+    void nodeThatLostTwoConnectionsGetsNoNewFencingTokenWhileLeaderHasClosedOnlyOne() {
         Ticket first = connect(member);
         Ticket second = connect(member);
         CompletableFuture<Void> firstClosing = new CompletableFuture<>();
@@ -135,7 +135,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void leaderProcessPauseExpiresNoSession() {
+    void sessionsDoNotExpireJustBecauseTheLeaderProcessWasPaused() {
         connect(member);
 
         nanos += TimeUnit.MINUTES.toNanos(1);
@@ -145,7 +145,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void memberRestartEndsItsSessionOnLeaderAndDelayedHeartbeatDoesNotReviveIt() {
+    void delayedHeartbeatFromBeforeANodeRestartDoesNotReviveItsOldSession() {
         Ticket before = connect(member);
         Ticket late = ticket(member).resultNow();
         advanceSeconds(1);
@@ -168,7 +168,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void heartbeatFromLeaderWithHigherTermClosesForwardingConnectionsOfDeposedLeader() {
+    void remoteShardGroupClosesOldLeadersConnectionsWhenNewLeaderAnnouncesHigherTerm() {
         member.setLeadingTerm(4);
         Ticket inFlight = connect(member);
         MemberSessionClient successor = start("n2");
@@ -207,7 +207,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void forwardingToLeaderWithoutFencingSupportIsAllowedOnlyUntilClusterIsUpgraded() {
+    void upgradedClusterRefusesToForwardRequestsToALeaderWithoutFencingSupport() {
         member.useHttp((_, _) -> CompletableFuture.completedFuture(MemberSessionClient.NO_EPOCH));
 
         assertThat(member.requestTicket(LEADER, 1, false)).isCompletedWithValue(Ticket.NONE);
@@ -215,7 +215,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void memberNeverFallsBackToUnfencedForwardingOnceLeaderHasOpenedASession() {
+    void nodeRefusesToForwardWithoutFencingTokenOnceLeaderIsKnownToSupportFencing() {
         Ticket lost = connect(member);
         partitioned = true;
         lost.revoke();

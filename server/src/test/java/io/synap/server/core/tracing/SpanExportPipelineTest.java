@@ -98,7 +98,7 @@ class SpanExportPipelineTest {
 
     /** The length matters because the trace context is stored in each message of a request. */
     @Test
-    void traceparentOfAFutureVersionIsTruncatedToKnownFields() {
+    void traceparentHeaderWithNewerVersionIsAcceptedWithoutItsExtraFields() {
         String known = "01-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
         assertThat(RequestTracer.validTraceparent(known + "-" + "x".repeat(10_000)))
                 .isEqualTo(known);

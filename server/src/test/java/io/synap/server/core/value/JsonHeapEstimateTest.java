@@ -15,7 +15,7 @@ class JsonHeapEstimateTest {
     private static final String LONG_LIST = "[" + "1,".repeat(100_000) + "1]";
 
     @Test
-    void estimateCountsOverheadPerNodeAndStringsByLength() {
+    void heapEstimateGrowsWithJsonNodeCountAndStringLength() {
         assertThat(JsonHeapEstimate.bytesOf(utf8("[" + "{},".repeat(999) + "{}]")))
                 .isBetween(100_000L, 250_000L);
         assertThat(JsonHeapEstimate.bytesOf(utf8("{\"value\":\"" + "{[,:\\\"".repeat(1_000) + "\"}")))
@@ -44,7 +44,7 @@ class JsonHeapEstimateTest {
     }
 
     @Test
-    void elementLimitAppliesToArgumentListsButNotToUserJson() {
+    void batchSizeLimitAppliesToCommandArgumentsButNotToArraysInsideUserValues() {
         refuses(1, "{\"queue\":\"q\",\"messages\":" + LONG_LIST + "}", "messages");
         refuses(2, "{\"payload\":{\"keys\":" + LONG_LIST + "}}", "keys");
         refuses(1, "{\"pairs\":{" + "\"k\":1,".repeat(100_000) + "\"k\":1}}", "pairs");

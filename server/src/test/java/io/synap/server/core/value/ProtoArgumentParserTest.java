@@ -61,7 +61,7 @@ final class ProtoArgumentParserTest {
     }
 
     @Test
-    void heapEstimateIncludesRequestsAfterAMalformedRequest() {
+    void heapEstimateOfFrameStillCountsValidRequestsThatFollowAMalformedRequest() {
         Value large =
                 Value.newBuilder().setJson("[" + "{},".repeat(999) + "{}]").build();
         ByteString valid = ClientFrame.newBuilder()

@@ -110,7 +110,7 @@ final class ProtoResultEncoderTest {
     }
 
     @Test
-    void lengthPrefixesIncludeLargeValueThatIsWrittenOutsideTheEncoderBuffer() {
+    void responseDecodesCorrectlyWhenALargeValueBypassesTheEncoderBuffer() {
         byte[] large = new byte[100_000];
         out.begin(3).beginObject().name("before").number(1).name("inner").beginObject();
         out.name("value")
@@ -130,7 +130,7 @@ final class ProtoResultEncoderTest {
     }
 
     @Test
-    void truncateDiscardsElementsWrittenAfterTheMark() {
+    void truncatingOutputToAnEarlierSizeDiscardsElementsWrittenSince() {
         out.begin(1).beginObject().name("keys").beginArray().text("kept");
         int size = out.size();
         out.beginObject().name("a").text("b".repeat(300)).endObject();
@@ -140,7 +140,7 @@ final class ProtoResultEncoderTest {
     }
 
     @Test
-    void binaryFieldNamesHaveNoBase64Suffix() {
+    void fieldWithBinaryValueKeepsItsNameInsteadOfGettingABase64Suffix() {
         NativeByteString bytes = new NativeByteString().set(new byte[] {(byte) 0xff, 0});
         out.begin(1).beginObject();
         ValueJsonCodec.writeField(out, "value", bytes.address(), bytes.length());

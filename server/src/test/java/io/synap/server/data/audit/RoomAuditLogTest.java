@@ -70,7 +70,7 @@ final class RoomAuditLogTest {
     }
 
     @Test
-    void auditEventsUseABoundedReserveWhenMemoryIsFull() {
+    void auditEventsAreStillStoredAtMaxmemoryUntilASmallReserveIsUsedUp() {
         node.budget().change(1, EvictionPolicy.NOEVICTION);
         try (RoomAuditLog log = new RoomAuditLog(node, "audit", 100, HOUR_MILLIS)) {
             log.record("share.revoked", "ann", "10.0.0.1", Map.of());

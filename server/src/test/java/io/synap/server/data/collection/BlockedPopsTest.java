@@ -102,7 +102,7 @@ class BlockedPopsTest {
     }
 
     @Test
-    void blockedClientsAreServedFifoBeforeTheNextCommand() throws IOException {
+    void pushServesBlockedClientsInFifoOrderBeforeTheNextCommandRuns() throws IOException {
         List<RawRespConnection> line = List.of(
                 blocked("BLPOP l 0"),
                 blocked("BRPOP l 0"),

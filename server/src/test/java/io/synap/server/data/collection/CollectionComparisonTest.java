@@ -24,7 +24,7 @@ class CollectionComparisonTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void scriptedCommandRepliesMatchRedis(int version) throws IOException {
+    void repliesToFixedSequencesOfHashSetAndListCommandsMatchRedis(int version) throws IOException {
         for (String family : List.of("hashes", "sets", "lists")) {
             try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
                 peers.play("/resp/comparison-" + family + ".txt");

@@ -74,7 +74,7 @@ class LargeCollectionsTest {
     }
 
     @Test
-    void lrangeReplyAboveTheOutputLimitIsAPointInTimeSnapshot() throws IOException {
+    void largeLrangeReplyIsUnaffectedByWritesMadeWhileItIsBeingSent() throws IOException {
         List<String> elements =
                 numbers(0, 10_000).stream().map(each -> each + "x".repeat(1000)).toList();
         add("RPUSH", "l", elements);

@@ -94,7 +94,7 @@ class SlicedWritesTest {
     }
 
     @Test
-    void walReplayRestoresIncrementallyBuiltCollections() throws IOException {
+    void largeCollectionsWrittenInSeveralStepsAreIdenticalAfterRestart() throws IOException {
         client.call(words("SADD {a}set", SOME, "m#"));
         client.call(words("RPUSH {a}list", SOME, "#" + "x".repeat(500)));
         client.call(words("ZADD {a}sorted", SOME, "#.5 m#"));
@@ -130,7 +130,7 @@ class SlicedWritesTest {
     }
 
     @Test
-    void largeDestinationKeyAppearsAtomicallyWithoutBlockingOtherClients() throws IOException {
+    void copyOfLargeSortedSetAppearsAtomicallyAndDoesNotBlockOtherClients() throws IOException {
         client.call(words("ZADD {a}z", SIZE, "# m#"));
         for (String command : List.of("COPY {a}z {b}z", "ZRANGESTORE {b}z {a}z 0 -1", "ZUNIONSTORE {b}z 1 {a}z")) {
             TimingRetries.untilOnePasses(_ -> {
@@ -222,7 +222,7 @@ class SlicedWritesTest {
     }
 
     @Test
-    void xclaimAndXpendingHandleHugePendingListAndDelconsumerDoesNotBlockOtherClients() throws IOException {
+    void deletingConsumerWithHugePendingListDoesNotBlockOtherClients() throws IOException {
         addEvents();
         List<String> ids =
                 IntStream.rangeClosed(1, SIZE).mapToObj(i -> "1-" + i).toList();

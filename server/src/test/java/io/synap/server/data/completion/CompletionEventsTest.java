@@ -72,7 +72,7 @@ class CompletionEventsTest {
     }
 
     @Test
-    void subscribeCreatesRequestAndUserStreamsWithRetentionThatMarksThemForAutoCleanup() throws Exception {
+    void completionEventStreamCreatedBySubscribingIsMarkedForAutomaticCleanup() throws Exception {
         try (JsonWebSocketClient socket = new JsonWebSocketClient(client, server.httpPort(), "/ws", null)) {
             for (String room : List.of("user_events", "request_log")) {
                 socket.ask("stream.subscribe", "{'room':'" + room + "','create':true}");
@@ -121,7 +121,7 @@ class CompletionEventsTest {
     }
 
     @Test
-    void asyncSnapshotWithoutARequestIdPublishesToTheRoomInTheResponse() throws Exception {
+    void asyncSnapshotResponseNamesTheStreamThatReceivesItsCompletionEvent() throws Exception {
         HttpResponse<String> started = send("POST /snapshot", "", "prefer", "wait=1, respond-async");
         assertThat(started.statusCode()).isEqualTo(202);
         String room = MAPPER.readTree(started.body()).get("room").asText();
@@ -134,7 +134,7 @@ class CompletionEventsTest {
     }
 
     @Test
-    void redrivePublishesACompletionEvent() throws Exception {
+    void redrivingDeadLettersPublishesACompletionEvent() throws Exception {
         send("PUT /api/v1/queues/jobs", "{'max_deliveries':1}");
         for (int i = 0; i < 30; i++) {
             send("POST /api/v1/queues/jobs/messages", "{'payload':'x'}");

@@ -83,7 +83,7 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void eventsAreAppendedToBoundedRequestAndUserRooms() throws InterruptedException {
+    void completionEventsAreAppendedToCappedStreamsPerRequestAndPerUser() throws InterruptedException {
         for (int i = 0; i < 5; i++) {
             tell("q" + i, "u");
         }
@@ -100,7 +100,7 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void sweepDeletesEmptyIdleRoomsWithoutSubscribers() throws InterruptedException {
+    void cleanupDeletesAutoCreatedStreamOnlyIfEmptyIdleAndWithoutSubscribers() throws InterruptedException {
         tell("q", "u");
         run(new StreamOperation.Configure(Bytes.utf8("user_mine"), Mode.CREATE, SETTINGS_OF_OTHERS));
         run(new StreamOperation.Configure(Bytes.utf8("other"), Mode.CREATE, CompletionRoomSettings.ROOM_SETTINGS));
@@ -118,7 +118,7 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void trimmingRemovesServerCompletionEventsButKeepsOtherEventsInSameRoom() throws InterruptedException {
+    void trimmingOldCompletionEventsKeepsApplicationEventsInTheSameStream() throws InterruptedException {
         tell("", "events");
         InternalRoomWriter other = new InternalRoomWriter(new StreamService(node.newAccess(), 1024));
         for (int i = 0; i < 5; i++) {
@@ -137,7 +137,7 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void clientCreatedRoomIsExemptFromTrimmingOfCompletionEvents() throws InterruptedException {
+    void completionEventsAreNotTrimmedFromAStreamThatAClientCreated() throws InterruptedException {
         run(new StreamOperation.Configure(Bytes.utf8("user_audit"), Mode.CREATE, SETTINGS_OF_OTHERS));
         for (int i = 0; i < 5; i++) {
             tell("", "audit");
@@ -148,7 +148,7 @@ final class CompletionRoomWriterTest {
     }
 
     @Test
-    void cleanupDeletesIdleAutoCreatedRoomsOfCurrentAndOlderVersions() throws InterruptedException {
+    void cleanupAlsoDeletesIdleStreamsAutoCreatedByOlderServerVersions() throws InterruptedException {
         run(new StreamOperation.Configure(Bytes.utf8("request_a"), Mode.CREATE, CompletionRoomSettings.ROOM_SETTINGS));
         run(new StreamOperation.Configure(
                 Bytes.utf8("request_b"), Mode.CREATE, new StreamOperation.Settings(3L, null, 10_000L, null)));

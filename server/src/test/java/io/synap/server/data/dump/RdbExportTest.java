@@ -72,7 +72,7 @@ final class RdbExportTest extends RedisMigrationFixture {
 
     @Test
     @Tag("nightly")
-    void exportAndImportReportAMissingShardGroup() throws IOException {
+    void exportAndImportFailIfSomeHashSlotsAreUnavailable() throws IOException {
         ShardGroupCluster groups = startShardGroups();
         assertThat(export()).endsWith("skipped 0 [0]");
         assertThat(groups.post(1, "/backups?name=part", "")).startsWith("200");
@@ -122,7 +122,7 @@ final class RdbExportTest extends RedisMigrationFixture {
     }
 
     @Test
-    void exportDuringALiveImportKeepsTheSourceTtls() throws IOException {
+    void exportWritesOriginalTtlsEvenWhileARunningImportHasSuspendedExpiry() throws IOException {
         RedisSampleData source = startRedis("valkey-server");
         String deadline = " PXAT " + RedisSampleData.DEADLINE;
         source.run("SET text 1" + deadline, "HSETEX hash" + deadline + " FIELDS 1 f 1", "HSET hash lasting 1");
@@ -192,7 +192,7 @@ final class RdbExportTest extends RedisMigrationFixture {
 
     @Test
     @Tag("nightly")
-    void collectionsAboveTheLimitOfDumpAreReadInPages() throws IOException {
+    void collectionsTooLargeForTheDumpCommandAreStillExported() throws IOException {
         startSynap("memory.max=4gb");
         int items = (int) (Runtime.getRuntime().maxMemory() / 5 / 100_000);
         String padding = "x".repeat(100_000);

@@ -99,7 +99,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
     }
 
     @Test
-    void keysDoNotExpireEarlyDuringReplicationLagAndPartialResyncAppliesNoDuplicates() throws IOException {
+    void liveImportMatchesSourceDespiteReplicationLagAndPartialResyncs() throws IOException {
         RedisSampleData redis = startRedis("valkey-server");
         startSynap();
         FaultProxy proxy = keep(new FaultProxy(theirs.port()));
@@ -187,7 +187,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
     @ParameterizedTest
     @Tag("nightly")
     @CsvSource({"redis-server", "valkey-server"})
-    void importResumesAfterASourceRestartOnlyWithoutDataLoss(String program) throws IOException {
+    void importResumesAfterSourceRestartOnlyIfSourceLostNoWrites(String program) throws IOException {
         RedisSampleData redis = startRedis(program, "--repl-ping-replica-period", "3600");
         startSynap();
         FaultProxy address = keep(new FaultProxy(theirs.port()));
@@ -229,7 +229,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
     @ParameterizedTest
     @Tag("nightly")
     @CsvSource({"redis-server", "valkey-server"})
-    void importResumesAfterASourceFailoverOnlyWithoutDataLoss(String program) throws IOException {
+    void importResumesAfterSourceFailoverOnlyIfNewPrimaryLostNoWrites(String program) throws IOException {
         startRedis(program, "--repl-ping-replica-period", "3600");
         startSynap();
         FaultProxy address = keep(new FaultProxy(theirs.port()));
@@ -254,7 +254,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
     }
 
     @Test
-    void demotedSourceEndsTheImport() throws IOException {
+    void importFailsWhenSourceRedisBecomesAReplica() throws IOException {
         RedisSampleData redis = startRedis("valkey-server");
         startSynap();
         Running follow = following(url(""));
@@ -306,7 +306,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
 
     @Test
     @Tag("nightly")
-    void evictionInSynapEndsTheImport() throws IOException {
+    void importFailsWhenTargetServerEvictsKeys() throws IOException {
         startRedis("redis-server");
         startSynap("memory.max=16mb", "memory.policy=allkeys-lru");
         theirs.call("EVAL", "for i = 1, 200 do redis.call('SETRANGE', 'text:' .. i, 100000, 'x') end", "0");
@@ -316,7 +316,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
 
     @Test
     @Tag("nightly")
-    void sourceWritesBlockCutoverButExpirationsDoNot() throws IOException {
+    void cutoverIsReportedSafeOnlyOnceSourceWritesStopEvenIfKeysKeepExpiring() throws IOException {
         startRedis("valkey-server");
         startSynap();
         Running writing = following(url(""));
@@ -385,7 +385,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
 
     @Test
     @Tag("nightly")
-    void eachSourceClusterPrimaryIsReplicatedIntoShardGroups() throws IOException {
+    void allPrimariesOfARedisClusterAreReplicatedIntoAShardedTarget() throws IOException {
         List<RawRespConnection> nodes = new ArrayList<>();
         String bus = "";
         for (String slots : List.of("0 8191", "8192 16383")) {

@@ -201,7 +201,7 @@ final class RedisImportTest extends RedisMigrationFixture {
 
     @Test
     @Tag("ci")
-    void importContinuesAfterTheServerHasStopped() throws IOException {
+    void rerunningImportResumesWhereItWasInterruptedByTargetServerShutdown() throws IOException {
         byte[] file = fileWithLists();
         startSynap();
 
@@ -244,7 +244,7 @@ final class RedisImportTest extends RedisMigrationFixture {
 
     @Test
     @Tag("ci")
-    void liveImportResumesAfterOomAndWarnsThatSourceReceivedWritesMeanwhile() throws IOException {
+    void importResumedAfterOomWarnsIfSourceHasChangedMeanwhile() throws IOException {
         var _ = fileWithLists();
         startSynap("memory.max=16mb");
         theirs.call("EVAL", "for i = 1, 80 do redis.call('SETRANGE', 'text:' .. i, 250000, 'x') end", "0");

@@ -112,7 +112,7 @@ final class StreamRestoreMemoryTest {
     }
 
     @Test
-    void noKeyIsEvictedForAStreamThatTheUserMayNotWrite() throws IOException {
+    void restoreOfStreamEvictsNoKeysIfPermissionIsDenied() throws IOException {
         try (AccountFixture accounts = AccountFixture.withAdministrator();
                 RespTestServer guarded = RespTestServer.with(new AccessControl(accounts.accounts, List.of()));
                 RawRespConnection user = new RawRespConnection(guarded.port())) {
@@ -131,7 +131,7 @@ final class StreamRestoreMemoryTest {
     }
 
     @Test
-    void aStreamCanUseTheMemoryOfTheKeyThatItReplaces() throws IOException {
+    void restoreReplaceSucceedsNearMaxmemoryIfTheReplacedKeyFreesEnoughMemory() throws IOException {
         leaveFree(200_000);
 
         assertThat(redis.call("RESTORE", "ballast", "0", dump(500, 20, 1, 500), "REPLACE"))

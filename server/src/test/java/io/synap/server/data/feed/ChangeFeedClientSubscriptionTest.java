@@ -177,7 +177,7 @@ final class ChangeFeedClientSubscriptionTest {
     }
 
     @Test
-    void watchResumesAfterFromVersion() {
+    void watchingKeyFromAGivenVersionDeliversOnlyLaterChanges() {
         node.set("k", "1");
         node.set("k", "2");
         node.set("k", "3");

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** The weight of a change, which limits the heap of a slow subscriber and of a page. */
 final class ChangeFeedEntryTest {
     @Test
-    void estimatedEntrySizeIncludesRenamedKeyNameAndConsumerGroupName() {
+    void sizeEstimateOfChangeCountsTheOtherKeyOfARenameAndTheConsumerGroupName() {
         Bytes name = Bytes.utf8("n".repeat(60_000));
         List<Detail> details = List.of(
                 new Detail.RenamedTo(name), new Detail.RenamedFrom(name, new Detail.None()), new Detail.InGroup(name));

@@ -163,7 +163,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void incrEventIncludesResultingValueIfKeyHasNotChangedSince() throws IOException {
+    void incrEventContainsTheNewValueIfKeyWasNotModifiedAgain() throws IOException {
         try (ChangeFeedFixture node = open()) {
             ChangeFeedPosition start = node.feed.latest();
             node.write(new KvOperation.Increment(Bytes.utf8("n"), 5));
@@ -280,7 +280,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void cursorSurvivesACrashUnlessItCoversLostWrites() throws IOException {
+    void cursorStaysValidAfterCrashUnlessItPointsPastTheLastRecoveredWrite() throws IOException {
         Path copy = folder.resolve("copy");
         String early;
         String late;
@@ -335,7 +335,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void slowSubscriberGetsAGapForTrimmedChanges() throws IOException {
+    void slowSubscriberIsNotifiedOfMissedChangesWhenTheWalIsTrimmed() throws IOException {
         try (ChangeFeedFixture node = open(new ChangeFeedLimits(10, 2, 64 << 10))) {
             Taker slow = new Taker();
             ChangeFeedSubscription slowly = node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, slow);
@@ -432,7 +432,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void feedRevealsThatAValueWasOverwrittenOnlyAfterTheOverwriteIsFsynced() throws IOException {
+    void readingAnOlderChangeOfAKeyWaitsUntilItsLatestWriteIsFsynced() throws IOException {
         BlockingFsyncFileStore files = new BlockingFsyncFileStore();
         try (ChangeFeedFixture node =
                 new ChangeFeedFixture(folder, files, FsyncPolicy.ALWAYS, ChangeFeedLimits.DEFAULTS)) {
@@ -468,9 +468,10 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void everyDataOperationTypeHasAFeedName() throws IllegalAccessException {
+    void everyTypeOfDataWriteHasAReadableOperationNameInTheChangeFeed() throws IllegalAccessException {
         for (var field : OperationType.class.getFields()) {
-            if (field.get(null) instanceof Byte type && OperationType.isOperation(type)
+            if (field.get(null) instanceof Byte type
+                    && OperationType.isOperation(type)
                     && !OperationType.isSystemRecordType(type)
                     && !OperationType.isMigrationType(type)) {
                 assertThat(ChangeOperationNames.of(type)).as(field.getName()).doesNotStartWith("operation_");

@@ -70,7 +70,7 @@ final class CommittedChangeFeedTest {
     }
 
     @Test
-    void feedRevealsThatAValueWasOverwrittenOnlyAfterTheOverwriteCommits() {
+    void readingAnOlderChangeOfAKeyWaitsUntilItsLatestWriteIsCommitted() {
         CompletableFuture<ChangeFeedPage> page = readBeforeCommit(() -> {});
 
         assertThat(page.join().changes())
@@ -79,7 +79,7 @@ final class CommittedChangeFeedTest {
     }
 
     @Test
-    void formerLeaderDoesNotRevealAnUncommittedOverwrite() {
+    void feedReadWaitingForAnUncommittedWriteReturnsNoDataIfLeaderStepsDown() {
         CompletableFuture<ChangeFeedPage> page = readBeforeCommit(majority::depose);
 
         feed.close();

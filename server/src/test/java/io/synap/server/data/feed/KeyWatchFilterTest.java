@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Which changes a watch on keys receives. */
 final class KeyWatchFilterTest {
     @Test
-    void keyWatchReportsSwapdbInvolvingDatabaseZeroInEitherArgumentOrder(@TempDir Path folder) throws IOException {
+    void keyWatcherIsNotifiedOfSwapdbOnlyIfItInvolvesDatabaseZero(@TempDir Path folder) throws IOException {
         try (ChangeFeedFixture fixture =
                 new ChangeFeedFixture(folder, new DiskFileStore(), FsyncPolicy.OS, ChangeFeedLimits.DEFAULTS)) {
             ChangeFeedPosition start = fixture.feed.latest();

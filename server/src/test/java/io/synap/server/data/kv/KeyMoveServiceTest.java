@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 final class KeyMoveServiceTest {
     @Test
-    void incrementalCopyFailsAfterTheNodeStepsDown() throws IOException {
+    void copyOfLargeKeyFailsIfPrimaryStepsDownMidway() throws IOException {
         TestServer server = TestServer.start("persistence.enabled=false");
         try (RespClient redis = new RespClient(server.respPort())) {
             Stream<String> members = IntStream.range(0, 10_000).mapToObj(Integer::toString);

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KeySpaceTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void scriptedCommandRepliesMatchRedis(int version) throws IOException {
+    void repliesToAFixedSequenceOfKeyspaceCommandsMatchRedis(int version) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
             peers.play("/resp/keyspace.txt");
         }
@@ -126,7 +126,7 @@ class KeySpaceTest {
     }
 
     @Test
-    void scanReturnsAllStableStreamsWhileOtherKeysAreAddedAndDeleted() throws IOException {
+    void scanMissesNoExistingStreamWhileOtherKeysAreAddedAndDeleted() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             RawRespConnection ours = peers.ours();
             Set<String> missing = new HashSet<>();
@@ -197,7 +197,7 @@ class KeySpaceTest {
     }
 
     @Test
-    void streamAboveTransactionSizeLimitCanBeRenamedOnlyWithinItsShardAndNotCopied() throws IOException {
+    void copyOrCrossShardRenameFailsForStreamLargerThanTransactionSizeLimit() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection ours = new RawRespConnection(server.port())) {
             server.node().setTransactionLimit(new TransactionSizeLimit(2 << 20));

@@ -54,7 +54,7 @@ final class RateLimitTest {
 
     /** Times in milliseconds: now, quantity -> allowed, remaining, retry after, reset after. */
     @Test
-    void resultsMatchRedisCell() {
+    void throttleResultsMatchThoseOfTheRedisCellModule() {
         long start = now;
         RateLimit limit = RateLimit.of(5, 1, 1000);
         List<String> wrong = new ArrayList<>();
@@ -147,7 +147,7 @@ final class RateLimitTest {
 
     /** Such state occurs after a limit change, or when it comes from a machine whose clock is ahead. */
     @Test
-    void retryDelayNeverExceedsThatOfAnEmptyBucket() {
+    void retryDelayFollowsTheNewRateAfterTheRateLimitIsRaised() {
         assertThat(take(RateLimit.of(1, 1, 365 * 86_400_000L), 1).allowed()).isTrue();
         AcquireResult taken = take(RateLimit.of(10, 10, 1000), 1);
         assertThat(taken.allowed()).isFalse();

@@ -53,7 +53,7 @@ final class RateLimiterTest {
     }
 
     @Test
-    void transportsShareALimiterThatSurvivesARestart() throws Exception {
+    void rateLimiterStateIsSharedByRespAndJavaClientsAndSurvivesRestart() throws Exception {
         TestServer first = TestServer.start(config());
         try (Closeable _ = first::close;
                 RespClient redis = new RespClient(first.respPort());

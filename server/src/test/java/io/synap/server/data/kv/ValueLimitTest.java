@@ -27,7 +27,7 @@ final class ValueLimitTest {
     }
 
     @Test
-    void movingValueLargerThanALoweredSizeLimitFailsWithoutLosingIt() throws IOException {
+    void movingKeyFailsWithoutDataLossIfSizeLimitWasLoweredBelowItsValue() throws IOException {
         try (LogServerFixture server = start("auto");
                 RespClient redis = new RespClient(server.server().respPort())) {
             assertThat(redis.call("MSET", "renamed", LARGE, "moved", LARGE, "copied", LARGE))

@@ -90,7 +90,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void aLeaderWithAFullHeapRefusesTheJoinsOfOtherNodes() {
+    void leaderWithFullHeapRejectsPresenceJoinOfClientConnectedToAFollower() {
         PresenceService.Registration hold = nodes.get(1).join(ROOM, "late", Bytes.EMPTY);
         try (FakeHeap heap = new FakeHeap()) {
             heap.collected(62, 0);
@@ -137,7 +137,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void joinsAndWatchesEndIfANewLeaderHasNoHeapForThem() {
+    void presenceSubscriptionsEndWithAnErrorIfNewLeadersHeapIsFull() {
         List<List<String>> refusals = List.of(refusals(join(2, "a")), refusalsOfAWatcher(0));
         cluster.elect(1);
         withHeap(70, () -> cluster.link(0, 2));
@@ -149,7 +149,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void followerWithAFullHeapEndsSubscriptionsAndResyncsTheRoomLater() {
+    void followerEndsPresenceSubscriptionsOnFullHeapAndReloadsMembersForNextSubscriber() {
         List<List<String>> refusals = List.of(refusals(join(1, "a")), refusalsOfAWatcher(1));
         nodes.getFirst().join(ROOM, "b", Bytes.EMPTY);
         withHeap(70, cluster::deliver);
@@ -163,7 +163,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void followerThatDroppedRoomPresenceOnFullHeapRejectsJoinsWhileOldClientsRemain() {
+    void followerRejectsNewPresenceJoinsAfterAFullHeapMadeItDropTheMemberList() {
         join(1, "a");
         nodes.getFirst().join(ROOM, "b", Bytes.EMPTY);
         withHeap(70, cluster::deliver);
@@ -173,7 +173,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void followerWithAFullHeapAcceptsUpdatesOfExistingMembers() {
+    void followerWithFullHeapStillAcceptsInfoUpdateOfAUserWhoIsAlreadyPresent() {
         join(0, "a");
         List<String> refusals = refusalsOfAWatcher(1);
         nodes.getFirst().join(ROOM, "a", Bytes.utf8("{}"));
@@ -184,7 +184,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void memberListLargerThanSendQueueReplicatesToFollowerDespiteConcurrentChanges() {
+    void largePresenceListReachesFollowerIntactDespiteConcurrentJoinsAndLeaves() {
         cluster.close();
         cluster = new SteppedMemberLinks();
         nodes.clear();
@@ -226,7 +226,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void leaderChangeEmitsNoEventsIfNodesReregisterWithinTheGracePeriod() {
+    void failoverCausesNoJoinOrLeaveEventsIfNodesReconnectWithinGracePeriod() {
         IntStream.range(0, 3).forEach(node -> join(node, "m" + node));
         List<List<String>> watchers = List.of(watch(0), watch(1), watch(2));
         cluster.elect(1);
@@ -264,7 +264,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void followerDiscardsItsCopyOfRoomPresenceWhenItsLastClientLeaves() {
+    void followerDropsCachedPresenceListWhenLastLocalClientLeavesTheRoom() {
         join(0, "a");
         join(1, "b").close();
         cluster.deliver();

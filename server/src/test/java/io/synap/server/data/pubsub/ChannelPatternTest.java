@@ -63,7 +63,7 @@ class ChannelPatternTest {
     }
 
     @Test
-    void nonTrailingMultiLevelWildcardAndTooManyLevelsAreRejected() {
+    void patternIsRejectedIfItHasTooManyLevelsOrItsMultiLevelWildcardIsNotLast() {
         assertThatThrownBy(() -> ChannelPattern.levels("a.>.b")).isInstanceOf(SynapException.class);
         assertThatThrownBy(() -> ChannelPattern.levels("#.b")).isInstanceOf(SynapException.class);
         String many = ".".repeat(ChannelPattern.LEVELS_MAX - 2);

@@ -152,7 +152,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void leaderRelaysOneCopyPerNodeButCountsEverySubscriber() {
+    void publishSendsOneCopyPerNodeButReturnsTheTotalSubscriberCount() {
         List<Reader> readers = List.of(
                 new Reader(0), new Reader(1), new Reader(1), new Reader(1, "*", null), new Reader(1, "news", "g"));
         cluster.deliver();
@@ -181,7 +181,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void leaderWithAFullHeapRejectsRemoteSubscriptionsMidRegistration() {
+    void subscribeOnFollowerFailsWhileLeadersHeapIsFull() {
         IntStream.range(0, 4_000).forEach(i -> new Reader(1, "channel-" + i, null));
         CompletionStage<Integer> takenAtRefusal = Objects.requireNonNull(new Worker(1).subscription.ready())
                 .handle((_, refusal) -> {
@@ -199,7 +199,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void leaderWithFullHeapStillAcceptsFollowerSubscribersToAlreadySubscribedChannel() {
+    void leaderWithFullHeapStillAcceptsSubscriberIfItsNodeAlreadyReceivesThatChannel() {
         Reader first = new Reader(1);
         cluster.deliver();
         Reader second = new Reader(1);
@@ -235,7 +235,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void subscriptionsEndIfANewLeaderHasNoHeapForThem() {
+    void subscriptionsEndWithAnErrorIfNewLeadersHeapIsFull() {
         List<Worker> workers = List.of(new Worker(2), new Worker(2, "news", ""), new Worker(2, "news.*", ""));
         workers.forEach(each -> each.subscription.resume());
         Worker unconfirmed = new Worker(2, "news", "");
@@ -273,7 +273,7 @@ class PubSubRelayTest {
     }
 
     @Test
-    void subscribersOfAQueueGroupGetEqualSharesOnAllMembers() {
+    void queueGroupSpreadsMessagesEvenlyOverSubscribersOnDifferentNodes() {
         List<Reader> readers = IntStream.of(0, 1, 1, 2)
                 .mapToObj(member -> new Reader(member, "news", "g"))
                 .toList();

@@ -157,7 +157,7 @@ class PubSubTranscriptTest {
     }
 
     @Test
-    void oversizedChannelOrMessageIsRejectedAfterEarlierChannelsAreSubscribed() throws IOException {
+    void oversizedChannelNameOrMessageIsRejected() throws IOException {
         try (RawRespConnection client = connect()) {
             String tooLong = "x".repeat(1025);
             client.send(RawRespConnection.encode(List.of("SUBSCRIBE", "a", tooLong)));

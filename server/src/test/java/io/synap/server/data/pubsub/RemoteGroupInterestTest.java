@@ -122,7 +122,7 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void bufferedMessageIsNotForwardedToALaterSubscription() throws Exception {
+    void messageIsNotForwardedToRemoteSubscriberThatSubscribedAfterItWasPublished() throws Exception {
         assertThat(forwardedChannels(false, "news")).isEmpty();
         // A stalled thread makes the estimate of the subscription's time earlier.
         Eventually.holds(() -> {
@@ -151,7 +151,7 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void remoteLeaderChangeRefreshesCachedSubscriptionsEvenIfVersionNumberIsEqual() throws Exception {
+    void cachedSubscriptionsOfRemoteShardGroupAreReloadedWhenItsLeaderChanges() throws Exception {
         subscribe("before");
         assertThat(forwardedChannels(false, "before", "after")).containsExactly("before");
 
@@ -162,7 +162,7 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void subscriptionReregisteredAfterAnElectionGetsBufferedMessages() throws Exception {
+    void subscriberRestoredAfterRemoteLeaderElectionGetsMessagesPublishedMeanwhile() throws Exception {
         assertThat(forwardedChannels(false, "news")).isEmpty();
         ForwardedPubSubMessage waiting = message("news", false);
         Eventually.until(() -> System.nanoTime() - waiting.createdNanos() > 20_000_000);
@@ -197,7 +197,7 @@ class RemoteGroupInterestTest {
     }
 
     @Test
-    void allMessagesAreForwardedToOlderLeaderThatCannotReportItsSubscriptions() throws Exception {
+    void allMessagesAreForwardedIfRemoteServerVersionCannotListItsSubscriptions() throws Exception {
         assertThat(forwardedChannels(false, "news")).isEmpty();
 
         failure = ErrorCode.NOT_SUPPORTED;

@@ -82,7 +82,7 @@ final class QueueServiceTest {
     }
 
     @Test
-    void serviceCallsProduceTheSameStateAsCodecEncodedOperations() {
+    void queueApiCallsYieldSameStateAsApplyingTheEquivalentWalOperationsDirectly() {
         queueService.configure(name, Mode.CREATE, Map.of(QueueSetting.MAX_DELIVERIES, 2L));
         QueueMessageOptions options = new QueueMessageOptions();
         queueService.beginPublish(name);
@@ -130,7 +130,7 @@ final class QueueServiceTest {
     }
 
     @Test
-    void consumerErrorMessagesAreStoredTruncatedWhenMemoryIsFarOverLimit() {
+    void failureReasonReportedByConsumerIsTruncatedWhenMaxmemoryIsFarExceeded() {
         int batches = 30;
         queueService.configure(name, Mode.CREATE, Map.of());
         for (int batch = 0; batch < batches; batch++) {
@@ -290,7 +290,7 @@ final class QueueServiceTest {
     }
 
     @Test
-    void retainedLargePayloadStaysReadableAfterTheReceive() {
+    void handleToLargePayloadStaysReadableAfterItsMessageIsRemovedFromTheQueue() {
         queueService.configure(name, Mode.CREATE, Map.of());
         queueService.beginPublish(name);
         NativeByteString payload = text("x".repeat(50_000));

@@ -185,7 +185,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void ackNackAndPurgeEachFreePrefetchSlotsWithoutExceedingTheLimit() {
+    void subscriberAtPrefetchLimitGetsNextMessageAfterAckNackOrPurge() {
         publish(0, 10);
         RecordingSubscriptionSink client = loops.getFirst().client(100);
         SubscriptionHandle subscription =
@@ -302,7 +302,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void closeDuringAScriptRequeuesMessagesAfterTheScriptEnds() {
+    void unackedMessagesOfSubscriptionClosedDuringALuaScriptAreRequeuedOnceItEnds() {
         publish("a");
         Loop loop = loops.getFirst();
         RecordingSubscriptionSink client = loop.client(100);

@@ -20,7 +20,7 @@ final class LuaPatternMatcherTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"string.match", "string.find", "own.gmatch", "own.gsub"})
-    void capturesAreCopiedOnlyUntilTheMemoryLimitIsExceeded(String function) {
+    void patternMatchWithHugeCapturesAbortsAsSoonAsScriptMemoryLimitIsExceeded(String function) {
         LuaInterpreter interpreter = new LuaInterpreter();
         ScriptExecutionControl control = interpreter.control();
         LuaStackFrame frame = new LuaStackFrame(control);

@@ -73,7 +73,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void scriptUsesOnlyItsDeclaredKeysAndTheirHashTags() throws IOException {
+    void scriptMayAccessOnlyDeclaredKeysAndKeysWithTheSameHashTag() throws IOException {
         assertThat(first.call("EVAL", "return redis.call('incr', '{a}:count')", "1", "a"))
                 .isEqualTo(":1\r\n");
         assertThat(first.call("EVAL", "return redis.call('publish', 'news', redis.call('time')[1])", "0"))
@@ -88,7 +88,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void declaredKeyRestrictionDoesNotApplyToLaterTransactionCommands() throws IOException {
+    void commandAfterEvalInMultiMayUseKeysThatTheScriptDidNotDeclare() throws IOException {
         first.call("MULTI");
         first.call("EVAL", "return redis.call('incr', 'b')", "1", "a");
         first.call("INCR", "b");
@@ -152,7 +152,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void scriptDeletingStreamRemovesItsConsumerGroupInOtherShardButCannotAccessKeysThere() throws IOException {
+    void deletingStreamInScriptAlsoDeletesItsConsumerGroupStoredInAnotherShard() throws IOException {
         createRoomWithGroup("a", "b");
 
         assertThat(first.call("EVAL", "return redis.call('incr', 'b')", "1", "a"))
@@ -165,7 +165,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void transactionDeletingStreamWaitsWhileScriptLocksShardOfItsConsumerGroup() throws IOException {
+    void deletingStreamInMultiWaitsForScriptThatLocksItsConsumerGroupsShard() throws IOException {
         createRoomWithGroup("a", "b");
         second.send(RawRespConnection.encode(List.of("EVAL", LONG, "1", "b", "go")));
         Eventually.until(server.node().longScriptLocks()::isAnyHeld);

@@ -135,7 +135,8 @@ final class RefusalBeforeChangeTest {
         stream.publish  | 'room':'room','event':'e','data':'LONG'                      | MESSAGE_TOO_LARGE
         queue.mpublish  | 'queue':'q','messages':[{'payload':'a'},{'payload':'b'}]     | QUEUE_FULL
         """)
-    void jsonCommandOverALimitAbortsTheWholeTransaction(String command, String fields, String code) throws IOException {
+    void httpTransactionIsAbortedEntirelyIfOneCommandExceedsALimit(String command, String fields, String code)
+            throws IOException {
         assertThat(post("{'command':'list.lpop','payload':{'key':'jobs'}},{'command':'" + command + "','payload':{"
                         + fields.replace("LONG", "x".repeat(2000)) + "}}"))
                 .contains(code);
@@ -220,7 +221,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void limitPrecheckOfTransactionCausesNoDuplicateEffectsAndKeepsWrongtypeErrors() throws IOException {
+    void checkingLimitsBeforeExecDoesNotRunAnyCommandTwice() throws IOException {
         try (RespClient subscriber = new RespClient(server.server().respPort())) {
             subscriber.call("SUBSCRIBE", "news");
             assertThat(exec("XADD large * f v;APPEND text ab;PUBLISH news once;SELECT 1;APPEND large a;SELECT 0"))
@@ -239,7 +240,7 @@ final class RefusalBeforeChangeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"'q'", "ARGV[1]"})
-    void lpopThenEnqueueScriptMayOverfillQueueOnceThenFailsWithoutPoppingTheList(String queue) throws IOException {
+    void scriptMovingListElementsIntoAFullQueueLosesNoElement(String queue) throws IOException {
         String move = "return redis.call('QPUBLISH', " + queue + ", redis.call('LPOP', 'jobs'))";
         redis.call("RPUSH", "jobs", "b", "c", "d");
         assertThat(eval(move, "q")).containsOnlyDigits();
@@ -257,7 +258,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void scriptThatHasOverfilledAQueueCanDrainItIntoAnother() throws IOException {
+    void scriptCanStillMoveMessagesOutOfAQueueThatItFilledBeyondMaxLength() throws IOException {
         String move =
                 "redis.call('INCR', 'n') return redis.call('QPUBLISH', ARGV[2], redis.call('QRECEIVE', ARGV[1], 'c',"
                         + " 'NOACK')[1][2])";
@@ -269,7 +270,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void transactionThatReceivesThenPublishesMayOverfillAQueueOnce() throws IOException {
+    void receiveAndPublishTransactionMayExceedQueueMaxLengthButIsRejectedIfRepeated() throws IOException {
         String commands = "QRECEIVE q c NOACK;QPUBLISH q a;QPUBLISH q b;QPUBLISH q c";
         assertThat(exec(commands)).doesNotContain("ErrorReply");
         assertThat(exec(commands)).contains("EXECABORT");
@@ -300,7 +301,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void scriptWritesAllowedBeyondQueueAndValueLimitsSurviveRestart(@TempDir Path folder) throws IOException {
+    void dataThatAScriptWroteBeyondQueueAndValueSizeLimitsSurvivesRestart(@TempDir Path folder) throws IOException {
         String[] settings = {"persistence.segment_bytes=4mb", "limits.value_bytes_max=1kb"};
         try (var first = TestServer.restarting(folder, settings);
                 RespClient client = new RespClient(first.respPort())) {
@@ -322,7 +323,7 @@ final class RefusalBeforeChangeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"CONSUME PUBLISH", "PUBLISH CONSUME"})
-    void consumerScriptThatHasOverfilledItsQueueCanStillDrainIt(String order) throws IOException {
+    void scriptCanStillConsumeFromAQueueThatItFilledBeyondMaxLength(String order) throws IOException {
         String worker = "redis.call('INCR', 'n') "
                 + order.replace("PUBLISH", "for i = 1, ARGV[1] do redis.call('QPUBLISH', 'q', 'child') end")
                         .replace("CONSUME", "redis.call('QRECEIVE', 'q', 'c', 'NOACK')")
@@ -332,7 +333,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void batchOfOversizedMessagesKeepsItsByteLimit() throws IOException {
+    void batchReceiveRespectsItsByteLimitEvenIfMessagesExceedMaxMessageSize() throws IOException {
         redis.call("QCREATE", "oversized");
         for (int i = 0; i < 8; i++) {
             eval("redis.call('INCR', 'n') redis.call('QPUBLISH', 'oversized', string.rep('x', 2000000))");

@@ -108,7 +108,7 @@ class ScriptLimitsTest {
                 "local t = {('x'):rep(1000)} for i = 1, 60 do t = {t, t} end return cjson.encode(t)",
                 "local t = {('x'):rep(1000)} for i = 1, 14 do t = {t, t, t, t} end return cmsgpack.pack(t)"
             })
-    void growingScriptEndsAtTheMemoryLimitAndKeepsItsWrite(String script) throws IOException {
+    void scriptExceedingMemoryLimitIsAbortedWithoutRollingBackItsEarlierWrite(String script) throws IOException {
         assertThat(eval("redis.call('incr', KEYS[1]) " + script)).startsWith("-ERR Script exceeded the memory limit");
         assertThat(client.call("GET", KEY)).isEqualTo("$1\r\n1\r\n");
     }
@@ -150,7 +150,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void luaGlobalServerIsAnAliasOfRedis() throws IOException {
+    void scriptsCanUseServerCallAsAnAliasOfRedisCall() throws IOException {
         assertThat(eval("return server.call('incr', KEYS[1])")).isEqualTo(":1\r\n");
         String library = "#!lua name=valkey\n"
                 + "server.register_function('count', function(keys) return server.call('incr', keys[1]) end)";
@@ -237,7 +237,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void longScriptThatHasWrittenIsUnkillableRunsOnceAndDoesNotBlockOtherShards() throws IOException {
+    void scriptKillIsRefusedAfterScriptHasWrittenButOtherShardsStayAvailable() throws IOException {
         start(
                 "EVAL",
                 "redis.call('incr', KEYS[1]) while redis.call('pubsub', 'numsub', 'go')[2] == 0 do for i = 1, 1e4 do"
@@ -328,7 +328,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void scriptWritesMoreThanHalfAMillionTimes() throws IOException {
+    void scriptWithOverHalfAMillionWritesCompletesSuccessfully() throws IOException {
         assertThat(eval("for i = 1, 520000 do redis.call('incr', KEYS[1]) end return redis.call('get', KEYS[1])"))
                 .isEqualTo("$6\r\n520000\r\n");
     }
@@ -355,7 +355,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void functionLoadCannotUseRedisCallOrKeysLeftOverFromPreviousScript() throws IOException {
+    void libraryCodeCannotAccessRedisCallOrKeysTableDuringFunctionLoad() throws IOException {
         eval("return 1");
         assertThat(other.call("FUNCTION", "LOAD", "#!lua name=x\nloadstring('redis.call(\"ping\")')()"))
                 .contains("while a library is loaded");
@@ -378,7 +378,7 @@ class ScriptLimitsTest {
     }
 
     @Test
-    void fullScriptCacheEvictsEvalScriptsBeforeScriptLoadScripts() throws IOException {
+    void fullScriptCacheEvictsScriptsCachedByEvalButKeepsExplicitlyLoadedScripts() throws IOException {
         String loaded = client.call("SCRIPT", "LOAD", "return 'kept'").substring(5, 45);
         String first = eval("return redis.sha1hex('return 0')").substring(5, 45);
         eval("return 0");

@@ -79,7 +79,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void blockedXreadReceivesOnDiskEventsOfStreamRenamedToItsKey() throws IOException {
+    void blockedXreadIsServedWhenAnOnDiskStreamIsRenamedToTheAwaitedKey() throws IOException {
         RespClient reader = server.send("XREAD COUNT 3 BLOCK 0 STREAMS none next 0 0");
         Eventually.until(() -> server.node().waiters().count(TestCluster.shardOf("next")) > 0);
         server.call("RENAME r next");
@@ -190,7 +190,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void corruptHistoryFileFailsReadsWithTheFileName() throws Exception {
+    void readingCorruptSegmentFileReturnsAnErrorThatNamesTheFile() throws Exception {
         for (Path file : server.files()) {
             byte[] content = Files.readAllBytes(file);
             for (int at = content.length / 8; at < content.length / 8 * 7; at += 100) {
@@ -202,7 +202,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void missingHistoryFileFailsReadsWithTheFileName() throws Exception {
+    void readingMissingSegmentFileReturnsAnErrorThatNamesTheFile() throws Exception {
         for (Path file : server.files()) {
             Files.delete(file);
         }

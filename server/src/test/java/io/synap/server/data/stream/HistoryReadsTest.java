@@ -68,7 +68,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void transactionReadingOnDiskEventsOfJustRenamedStreamFailsFastAndRejectsLaterDel() throws IOException {
+    void xrangeOfOnDiskStreamRenamedInSameTransactionFailsInsteadOfWaitingForDisk() throws IOException {
         try (var _ = server.stall()) {
             assertThat(exec("RENAME r s", "XRANGE s - +", "DEL s").subList(1, 3))
                     .allMatch(reply -> error(reply).contains("cannot wait"));
@@ -158,7 +158,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void scriptThatCaughtDiskReadErrorMayStillLpushButNotXtrim() throws IOException {
+    void scriptCannotTrimAStreamAfterFailingToReadItFromDisk() throws IOException {
         server.call("XGROUP CREATE r g 0");
         server.call("RPUSH jobs job");
         try (var _ = server.stall()) {
@@ -252,7 +252,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void roomIsDumpedCopiedRenamedAndMovedWithItsHistory() throws IOException {
+    void dumpCopyRenameAndMovePreserveOnDiskEventsOfAStream() throws IOException {
         assertThat((Long) server.call("MEMORY USAGE r")).isLessThan(EVENTS * 1000L / 2);
         try (var raw = new RawRespConnection(server.server.respPort())) {
             String dump = raw.call("DUMP", "r");
@@ -267,7 +267,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void spillingEventsToDiskTriggersNoWatchAbortKeyspaceEventOrChangeFeedEntry() throws Exception {
+    void spillingToDiskIsInvisibleToWatchKeyspaceNotificationsAndChangeFeed() throws Exception {
         UncachedHistoryServer.append(server.connect(), "late", 0, 600);
 
         // First, because a change of the configuration replaces the reserve that delays the seal.
@@ -301,7 +301,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void readerContinuesWhileItsFilesAreReplacedAndDeleted() throws Exception {
+    void xrangeStaysCorrectWhileCompactionReplacesSegmentFiles() throws Exception {
         RespClient reader = server.connect();
         int removed = 8;
         CompletableFuture<Void> reseals = inBackground(() -> {
@@ -319,7 +319,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
-    void roomGrantAllowsReadingOnlyTheHistoryOfThatRoom(@TempDir Path folder) throws IOException {
+    void readingOnDiskEventsRequiresPermissionOnTheirStream(@TempDir Path folder) throws IOException {
         try (var own = new UncachedHistoryServer(folder)) {
             own.fill("mine", EVENTS);
             own.fill("theirs", EVENTS);

@@ -123,7 +123,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void keysAreEvictedForPendingEvents() throws IOException {
+    void xreadgroupAtMaxmemoryEvictsKeysToStoreNewPendingEntries() throws IOException {
         createGroups();
         budget().change(budget().usedBytes(), EvictionPolicy.ALLKEYS_RANDOM);
 
@@ -168,7 +168,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void transactionWhoseXreadgroupHitsMaxmemoryRunsXackButNotXtrimOrDel() throws IOException {
+    void afterXreadgroupFailsAtMaxmemoryTheSameTransactionMayAckButNotDeleteEntries() throws IOException {
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);
         for (String command : List.of(
@@ -190,7 +190,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void deadLettersCountTowardsCapOnNewPendingEntriesAtMaxmemory() throws Exception {
+    void atMaxmemoryDeadLettersReduceHowManyNewEventsAConsumerGroupMayReceive() throws Exception {
         exceedMemoryBy(2 * MIB);
         read("c COUNT 1");
         http("POST /streams/room/groups/g/reject {\"receipts\":[\"0\"]}");
@@ -199,7 +199,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void capOnNewPendingEntriesResetsEachTimeMaxmemoryIsExceededAgain() throws IOException {
+    void consumerGroupGetsAFreshAllowanceOfDeliveriesEachTimeMemoryBecomesFull() throws IOException {
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);
         exceedMemoryBy(0);
@@ -229,7 +229,7 @@ final class PendingEventMemoryTest {
     }
 
     @Test
-    void scriptWhoseXreadgroupHitMaxmemoryCannotTrimTheUnreadEventsViaXadd() throws IOException {
+    void xaddMaxlenKeepsUnreadEventsIfXreadgroupInSameScriptFailedAtMaxmemory() throws IOException {
         call("XADD results * f old");
         exceedMemoryBy(2 * MIB);
         assertThat(read("c")).hasSize(16);

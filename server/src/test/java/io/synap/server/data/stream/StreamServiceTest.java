@@ -183,7 +183,7 @@ final class StreamServiceTest {
     }
 
     @Test
-    void groupLimitAppliesAcrossAllRooms() {
+    void maximumConsumerGroupCountAppliesToAllStreamsCombined() {
         create("a", "one");
         create("b", "two");
         assertRefused(ErrorCode.LIMIT_REACHED, () -> create("c", "three"));

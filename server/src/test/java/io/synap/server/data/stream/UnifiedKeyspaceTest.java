@@ -76,7 +76,9 @@ class UnifiedKeyspaceTest {
     private static List<Long> state() {
         List<Long> state = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            if (index == HashSlots.shardOf("synap-audit".getBytes(StandardCharsets.UTF_8))) { continue; }
+            if (index == HashSlots.shardOf("synap-audit".getBytes(StandardCharsets.UTF_8))) {
+                continue;
+            }
             Shard shard = server.node().engine().shard(index);
             shard.lock();
             try {
@@ -114,7 +116,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void aKeyAndARoomWithOneNameAreBothReachable() throws Exception {
+    void stringKeyAndStreamWithTheSameNameAreBothAccessible() throws Exception {
         call("XADD both 1-1 f v");
         http("PUT /kv/both text");
         assertThat(List.of(
@@ -133,7 +135,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void keyCommandsDoNotAffectTopicPartitionsOrInternalRooms() throws Exception {
+    void redisKeyCommandsDoNotAffectTopicPartitionsOrInternalStreams() throws Exception {
         http("POST /topics/trades {\"num_partitions\":2}");
         call("XADD trades/1 1-1 f v");
         call("XADD {logs}:other 1-1 f v");
@@ -168,7 +170,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void aStringThatReplacesARoomCanKeepItsTtl() throws Exception {
+    void overwritingStreamWithSetKeepttlPreservesTheTtl() throws Exception {
         call("SELECT 3");
         for (String replacement :
                 List.of("SET room v", "MSETEX 1 room v", "MSETEX 3 room first other 1 room v", "MSETEX 1 room v XX")) {
@@ -187,7 +189,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void rejectedXautoclaimPreventsDelconsumerInTheSameTransaction() throws Exception {
+    void delconsumerDropsNoPendingEntriesIfXautoclaimInSameTransactionWasRejected() throws Exception {
         call("XADD claimed 1-1 f v");
         call("XGROUP CREATE claimed g 0");
         call("XREADGROUP GROUP g old STREAMS claimed >");
@@ -246,7 +248,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void groupAtPendingMaxReportsTheLimitAndRecoversAfterTrimAndLeaseExpiry() throws Exception {
+    void groupAtPendingLimitCanReadAgainOnceLeaseOfATrimmedPendingEntryExpires() throws Exception {
         call("XADD full 1-1 f v");
         call("XADD full 2-1 f v");
         http("PUT /streams/full/groups/g"
@@ -281,7 +283,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void multiStreamXreadgroupReportsPendingLimitOnlyIfNoStreamCanDeliver() throws Exception {
+    void multiStreamXreadgroupSkipsStreamAtItsPendingLimitAndFailsOnlyIfNoOtherDelivers() throws Exception {
         for (String room : List.of("full", "free")) {
             call("XADD " + room + " 1-1 f first");
             call("XADD " + room + " 2-1 f " + room);
@@ -309,7 +311,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void roomCopyKeepsLargeEventsCorrelationIdsAndDeadLetters() throws Exception {
+    void copyingAStreamPreservesItsEventsCorrelationIdsAndDeadLetters() throws Exception {
         for (int i = 1; i <= 600; i++) {
             call("XADD source " + i + "-1 correlation_id c data " + "x".repeat(i == 7 ? 100_000 : 1));
         }
@@ -361,7 +363,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void keysSetWithAPastExpiryAreNotCounted() throws Exception {
+    void dbsizeAndInfoDoNotCountKeysSetWithAnExpiryInThePast() throws Exception {
         call("SET stays v EX 100000");
         // The expiry thread cannot remove keys within a transaction.
         for (String each : List.of(
@@ -395,7 +397,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void bitcountRangeDefaultsToBitsOnCompatibilityRouteAndToBytesOnRestRoute() throws Exception {
+    void defaultUnitOfBitcountRangeIsBytesInRestApiButBitsInCompatibilityApi() throws Exception {
         call("SETBIT days 4 1");
         call("SETBIT days 20 1");
         assertThat(http("GET /bitmap/days/bitcount?end=9").path("count").asInt())
@@ -417,7 +419,8 @@ class UnifiedKeyspaceTest {
 
     @ParameterizedTest
     @CsvSource({"XTRIM full MAXLEN 0, 2", "DEL full, 2", "XADD full MAXLEN 1 * f v, 3"})
-    void multiRoomReadThatSkipsAFullGroupLosesNoEvent(String removal, String length) throws Exception {
+    void transactionCannotDeleteEventsThatItsXreadgroupSkippedBecauseOfPendingLimit(String removal, String length)
+            throws Exception {
         createFreeAndFullRooms();
         for (String command :
                 List.of("MULTI", "XREADGROUP GROUP g c STREAMS free full > >", "XACK full g 1-1", removal, "EXEC")) {
@@ -427,7 +430,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void multiRoomReadThatFailsInItsFirstRoomProtectsTheOthers() throws Exception {
+    void scriptCannotTrimUnreadEventsOfSecondStreamAfterXreadgroupFailedOnFirstStream() throws Exception {
         createFreeAndFullRooms();
         for (int i = 0; i < RetainedHeapLimit.CONSUMERS_MIN; i++) {
             call("XGROUP CREATECONSUMER full g c" + i);

@@ -42,7 +42,7 @@ class TopicMetricsTest {
     }
 
     @Test
-    void seriesBeyondTheCardinalityLimitAreSummedAsOther() {
+    void seriesBeyondCardinalityLimitAreSummedIntoOneOverflowSeries() {
         List<String> lines = scrape(1);
         assertThat(lines)
                 .contains(

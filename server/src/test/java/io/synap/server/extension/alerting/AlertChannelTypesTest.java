@@ -105,7 +105,7 @@ class AlertChannelTypesTest {
     }
 
     @Test
-    void discordGetsOneCodeBlockAndAllowsNoMention() {
+    void discordAlertIsSentAsACodeBlockWithMentionsDisabled() {
         JsonNode message = messageOfManyAlerts("discord");
 
         assertThat(calls.getFirst().path()).isEqualTo("/hook?thread_id=7&wait=true");
@@ -114,7 +114,7 @@ class AlertChannelTypesTest {
     }
 
     @Test
-    void teamsCardHasNoMarkdownAndIsRetriedAfterAnErrorWithStatus200() {
+    void teamsAlertIsRetriedWhenAnHttp200ResponseContainsAnErrorMessage() {
         replies.put(0, new Reply(200, "", "Microsoft Teams endpoint returned HTTP error 429"));
         JsonNode message = messageOfManyAlerts("teams");
 
@@ -127,7 +127,7 @@ class AlertChannelTypesTest {
     }
 
     @Test
-    void pagerDutyResolvesEveryAlertAndRepeatsOnlyTheEventThatFailed() {
+    void pagerDutyGetsTriggerAndResolveEventPerAlertAndOnlyFailedEventsAreResent() {
         channel("pagerduty", "/v2/enqueue", ",'routing_key':'" + KEY + "'");
         replies.put(3, new Reply(429, "", ""));
         fire(22);
@@ -191,7 +191,7 @@ class AlertChannelTypesTest {
 
     @Test
     @Tag("nightly")
-    void retryAfterPausesTheWholeChannelUntilItIsChanged() {
+    void retryAfterHeaderPausesAllDeliveriesOfAChannelButEditingTheChannelResumesThem() {
         channel("slack", "/hook", "");
         replies.put(0, new Reply(429, "600", "rate_limited"));
         fire(1);

@@ -75,7 +75,7 @@ class AlertChannelsTest {
     }
 
     @Test
-    void webhookIsSignedAndItsSecretsAreShownOnce() throws GeneralSecurityException {
+    void webhookRequestIsSignedWithASecretThatIsShownOnlyAtChannelCreation() throws GeneralSecurityException {
         String key = webhook().path("secret").asText().substring("whsec_".length());
         long before = CLOCK.instant().getEpochSecond();
         fire("<img src=x> \u001b[31m\"café\"");
@@ -138,7 +138,7 @@ class AlertChannelsTest {
     }
 
     @Test
-    void webhookAnsweredWithRedirectIsRetriedThenDeadLetteredAndRedrivenWithSameId() {
+    void webhookRedirectIsNotFollowedAndAlertIsDeadLetteredAfterRetries() {
         status = 307;
         webhook();
         fire("failed");
@@ -186,7 +186,7 @@ class AlertChannelsTest {
 
     @Test
     @Tag("nightly")
-    void thousandFiringRulesCapHungWebhooksQueueAndDeadLetterTheOverflow() {
+    void alertsAreDeadLetteredOnceTheQueueOfAnUnresponsiveWebhookIsFull() {
         storm(1000);
 
         assertThat(project.post("/rules", "{'id':'r','type':'absence'}").code()).isEqualTo("LIMIT_REACHED");
@@ -217,7 +217,7 @@ class AlertChannelsTest {
     }
 
     @Test
-    void channelUsedByARuleIsDeletedOnlyWithItsProject() {
+    void channelUsedByAnAlertRuleCannotBeDeletedExceptByDeletingItsProject() {
         AlertFixture other = new AlertFixture();
         other.rule("'type':'absence','window_ms':1000");
         other.pass(10);

@@ -43,7 +43,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void rateFiresOnceForEachGroupAboveItsThresholdAndIsResolved() {
+    void logRateAlertFiresOnlyForHostAboveThresholdAndResolvesWhenRateDrops() {
         project.rule("'type':'rate','level':'error','threshold':2,'window_ms':60000,'group_by':['host']");
         project.send(error("a"), error("a"), error("a"), error("b"), error("b"), "level=info host=b msg=paid");
         project.pass(60);
@@ -121,7 +121,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void ruleOnALogPatternFiresForMatchingLinesAfterThatPatternIsMergedWithAnother() {
+    void alertRuleOnALogPatternAlsoFiresForLinesOfAPatternMergedWithIt() {
         project.send("the cache is cold", "no route to the bank today");
         String patterns = "/api/v1/projects/" + project.id + "/patterns";
         List<String> ids = SERVER.get(patterns + "?order_by=template").ok().findValuesAsText("id");
@@ -139,7 +139,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void absenceRuleFiresOnlyForTheGroupWithoutLogs() {
+    void missingLogsAlertFiresOnlyForTheHostThatStoppedLogging() {
         project.rule("'type':'absence','window_ms':25000,'group_by':['host']");
         project.send(error("a"), error("b"));
         project.pass(20);
@@ -263,7 +263,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void anomalyFiresForABurst() {
+    void anomalyAlertFiresForABurstOfErrorLogLines() {
         List<String> lines = new ArrayList<>();
         for (int seconds = 3600; seconds > 0; seconds -= 10) {
             lines.addAll(Collections.nCopies(
@@ -320,7 +320,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void disablingOrDeletingARuleResolvesAlertsAndSkipsLinesWhileDisabled() {
+    void disablingOrDeletingARuleResolvesItsFiringAlerts() {
         project.rule(ERRORS + ",'cooldown_ms':0");
         project.send(error("a"));
         project.pass(10);
@@ -341,7 +341,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void newLeaderSendsTheOutboxNotificationWithoutDuplicates() {
+    void newLeaderSendsNotificationLeftUnsentByOldLeaderExactlyOnce() {
         project.rule("'type':'rate','threshold':1,'window_ms':600000");
         project.send(error("a"));
         project.pass(60);
@@ -377,7 +377,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void alertStormSendsOneNotificationWithAnOmittedCount() {
+    void alertStormSendsOneNotificationThatStatesHowManyAlertsWereLeftOut() {
         project.rule(ERRORS + ",'group_by':['host']");
         project.send(IntStream.range(0, 10_000)
                 .mapToObj(i -> error("é".repeat(60) + i))

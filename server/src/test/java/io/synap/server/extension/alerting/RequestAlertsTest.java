@@ -27,7 +27,7 @@ class RequestAlertsTest {
     }
 
     @Test
-    void anErrorRateFiresForEachEndpointWithEnoughRequestsAndIsResolved() {
+    void errorRateAlertFiresOnlyForEndpointsWithTheMinimumRequestCount() {
         project.rule("'type':'requests','metric':'error_rate','threshold':0.1,'window_ms':60000,'min_count':5,"
                 + "'group_by':['endpoint'],'filters':{'endpoint__ne':'/ignored'},'for_ms':10000");
         traffic.send(8, "/bad", 200, 1);
@@ -46,7 +46,7 @@ class RequestAlertsTest {
     }
 
     @Test
-    void errorSpikesMissedWhileAlertingIsDownFireOnceAfterItRestarts() {
+    void errorSpikeDuringAlertServiceDowntimeFiresOneAlertAfterRestart() {
         project.rule("'type':'requests','metric':'error_rate','threshold':0.1,'window_ms':60000,"
                 + "'group_by':['endpoint'],'cooldown_ms':0");
         project.pass(10);
@@ -107,7 +107,7 @@ class RequestAlertsTest {
     }
 
     @Test
-    void expiredMinuteWindowsAreNotTreatedAsZeroTraffic() {
+    void lowTrafficAlertDoesNotFireJustBecausePerMinuteStatisticsHaveExpired() {
         traffic.at(40 * ApiTrafficFixture.MINUTE);
         traffic.send(1, "/a", 200, 1);
         traffic.at(3 * ApiTrafficFixture.DAY + 30 * ApiTrafficFixture.MINUTE);
@@ -136,7 +136,7 @@ class RequestAlertsTest {
     }
 
     @Test
-    void renamingARuleStoredWithoutAMetricFieldDoesNotResetItsMatchCount() {
+    void renamingAlertRuleStoredInOlderFormatKeepsItsCountOfMatchedLines() {
         project.rule("'type':'rate','threshold':1");
         ProjectMetadataStore.Kind<ObjectNode> kind = new ProjectMetadataStore.Kind<>("rule", ObjectNode.class);
         ProjectMetadataStore raw = new ProjectMetadataStore(SERVER.client());

@@ -58,7 +58,7 @@ class JobsTest {
     }
 
     @Test
-    void jobHistoryRecordsAttemptsAndCompletionFromPlainQueueNackAndAck() {
+    void jobHistoryIsUpdatedEvenIfWorkerUsesOnlyQueueAckAndNack() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         String id = SERVER.post(
                         "/api/v1/jobs/" + jobs.type + "/run", "{\"payload\":{\"to\":\"\"}}", "x-request-id", jobs.type)
@@ -101,7 +101,7 @@ class JobsTest {
     }
 
     @Test
-    void jobDeadLetteredByLeaseExpiryCompletesOnItsSecondAttemptAfterRedrive() {
+    void jobDeadLetteredAfterATimeoutCanBeRedrivenAndCompleted() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER + ",'attempts_max':1,'timeout_ms':100");
         String id = SERVER.post("/api/v1/jobs/" + jobs.type + "/run", "", "x-request-id", jobs.type)
                 .ok()
@@ -150,7 +150,7 @@ class JobsTest {
     }
 
     @Test
-    void progressReportAddsAJobHistoryEntryForAMessagePublishedDirectlyToTheQueue() {
+    void messagePublishedDirectlyToJobQueueAppearsInJobHistoryOnceWorkerReportsProgress() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         jobs.queues.publish(jobs.name, "plain", PublishOptions.none().header("correlation_id", jobs.type));
         Delivery<String> delivery = jobs.receive();
@@ -188,7 +188,7 @@ class JobsTest {
     }
 
     @Test
-    void queueAndHistoryAreBoundedAndAPurgedJobIsCancelled() {
+    void fullJobQueueRejectsNewJobsAndPurgingItMarksItsJobsCancelled() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
         List<String> ids = Stream.of("a", "b", "a", "c", "d")
                 .map(key -> jobs.run("{'key':'" + key + "'}"))
@@ -207,7 +207,8 @@ class JobsTest {
     }
 
     @Test
-    void webhookIsSignedRetriedAndCalledOnlyForServerCreatedJobs() throws IOException, GeneralSecurityException {
+    void signedWebhookIsCalledForSubmittedJobsButNotForMessagesPublishedDirectlyToQueue()
+            throws IOException, GeneralSecurityException {
         List<List<String>> calls = new CopyOnWriteArrayList<>();
         MockHttpServer receiver = new MockHttpServer(exchange -> {
             Headers headers = exchange.getRequestHeaders();

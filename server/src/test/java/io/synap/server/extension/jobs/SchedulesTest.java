@@ -87,7 +87,7 @@ class SchedulesTest {
 
     @ParameterizedTest
     @CsvSource({"skip,0", "one,1", "all,3"})
-    void cronRunsMissedInAnOutageFollowTheMisfirePolicyAndSlightlyLateRunsAreEnqueued(String policy, int kept) {
+    void misfirePolicyDecidesHowManyCronRunsMissedDuringAnOutageAreEnqueued(String policy, int kept) {
         create("'cron':'* * * * * *','missed':'" + policy + "','missed_max':3,'late_ms_max':2000");
         long outage = Duration.ofDays(400).toSeconds();
         pass(Duration.ofSeconds(outage));
@@ -98,7 +98,7 @@ class SchedulesTest {
     }
 
     @Test
-    void scheduledJobRejectedByAFullQueueIsRecordedAsCancelled() {
+    void scheduledJobIsMarkedCancelledIfItExceedsTheByteLimitOfItsQueue() {
         create("'cron':'* * * * * *'");
         jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(1));
         pass(Duration.ofSeconds(1));
@@ -174,7 +174,7 @@ class SchedulesTest {
     }
 
     @Test
-    void scheduledJobsAreDeferredWhileTheQueueIsFull() {
+    void scheduledJobsAreDeferredWhileTheMaximumNumberOfJobsIsWaiting() {
         create("'cron':'* * * * * *','missed':'all'");
         jump(Duration.ofSeconds(72));
         Eventually.untilAskingRarely(
@@ -261,7 +261,7 @@ class SchedulesTest {
 
     @Test
     @Tag("ci")
-    void healthCheckJobReportsFailingLogSourcesAndStoresNothingOnAnUnusedServer() {
+    void scheduledHealthCheckJobReportsFailingLogSources() {
         SteppedClock clock = new SteppedClock();
         try (LogServerFixture idle = LogServerFixture.start(clock, "jobs.defaults_paused=false")) {
             assertThat(idle.get("/api/v1/jobs/schedules").ok().path("data")).hasSize(3);

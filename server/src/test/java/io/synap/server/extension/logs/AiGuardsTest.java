@@ -191,7 +191,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void openCircuitBreakerIgnoresALateSuccessAndAllowsAnotherProbeAfterACancelledProbe() throws Exception {
+    void openCircuitBreakerClosesOnSuccessfulProbeButNotOnLateSuccessOfAnEarlierCall() throws Exception {
         CompletableFuture<Boolean> release = hold();
         FutureTask<AiGateway.Answer> earlier = begin("earlier", () -> false);
         open();
@@ -232,7 +232,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void runningAndCancelledCallsAreChargedTheirMaximumTokens() {
+    void unfinishedLlmCallCountsItsMaximumTokensAgainstDailyLimitEvenIfCancelled() {
         limitDailyTokens(100);
         network.answer = _ -> new CompletableFuture<>();
         AtomicBoolean isGone = new AtomicBoolean();
@@ -285,7 +285,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void certificateErrorIsNotRetriedAndRequestsDisableCompression() {
+    void llmCallIsNotRetriedAfterATlsCertificateError() {
         SSLException refused = new SSLException("wrong name", new CertificateException());
         network.answer = _ -> CompletableFuture.failedFuture(refused);
         fails("certificate is not accepted (wrong name)");
@@ -342,7 +342,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void specialPurposeIpAddressesAreRejectedUnlessConfigured() throws IOException {
+    void providerHostResolvingToLoopbackOrReservedIpIsRejectedUnlessAllowlisted() throws IOException {
         for (String address : List.of("127.0.0.1", "169.254.7.7", "::1", "fe80::7", "100.64.0.7")) {
             network.addresses = List.of(address);
             fails("logs.ai.special_addresses must have such a special address");
@@ -413,7 +413,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void removedProviderFailsWithTheListOfAvailableProviders() {
+    void usingAProviderThatIsNoLongerConfiguredFailsAndListsTheAvailableProviders() {
         FakeAiProvider.choose(server, project, "compatible");
         fails("the server has no provider with this name; choose among [ai");
         assertThat(network.sent).isEmpty();

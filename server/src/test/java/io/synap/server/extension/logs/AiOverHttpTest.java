@@ -49,7 +49,7 @@ class AiOverHttpTest {
     }
 
     @Test
-    void repeatedRequestsOfEveryKindAreServedFromTheCache() {
+    void repeatedExplainAndChatRequestsAreServedFromCacheWithoutCallingTheLlm() {
         AssistantFixture shop = AssistantFixture.about(LogServerFixture.shared(), AssistantTest.LOG);
         FakeAiProvider.Model model = shop.newModel("openai");
         String pattern = shop.pattern("space");

@@ -150,7 +150,7 @@ class AiProvidersTest {
 
     @ParameterizedTest
     @FieldSource(TYPES)
-    void partlyDeliveredBrokenStreamFailsWithoutRetryOrCaching(String type) {
+    void llmStreamThatBreaksAfterTextReachedTheClientIsNeitherRetriedNorCached(String type) {
         Model first = FakeAiProvider.newModel();
         Model second = FakeAiProvider.newModel();
         choose(type + ":" + first.name(), "openai:" + second.name()).ok();
@@ -253,7 +253,7 @@ class AiProvidersTest {
     }
 
     @Test
-    void streamEndingWithAnEmptyFinishReasonIsIncomplete() {
+    void llmStreamEndingWithEmptyFinishReasonFailsAsIncomplete() {
         use("compatible").fail(200, AiStreamEventSamples.chunk("{'content':'Half'}", "''"));
         fails(ErrorCode.AI_FAILED, "ended before the answer");
     }

@@ -113,7 +113,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void cachedFileResultIsInvalidatedByPatternEditsAndTrimsButNotOtherUploads() {
+    void cachedAnalysisOfAFileSurvivesOtherUploadsButNotPatternEditsOrLogTrimming() {
         JsonNode first = analyses.of(LOG);
         String request = "{'file':'" + first.path("file").asText() + "'}";
         analyses.of("another file\n");
@@ -148,7 +148,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void largeRoomAnalysisCompletesInTheBackground() {
+    void analysisOfALargeStreamCompletesInTheBackground() {
         String room = "large-" + analyses.project();
         BlockingRooms<String> rooms = server.client().rooms().blocking();
         rooms.create(room);
@@ -163,7 +163,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void roomEventsAreAnalyzedAsLogLines() {
+    void eventsOfAnOrdinaryStreamCanBeAnalyzedAsLogLines() {
         String room = "orders-" + analyses.project();
         server.client().rooms().blocking().create(room);
         server.client()
@@ -279,7 +279,7 @@ class AnalysisApiTest {
 
     /** Without a worker, the analyses of a file wait. */
     @Test
-    void waitingAnalysesAreBoundedCanBeCancelledAndSurviveARestart(@TempDir Path data) throws Exception {
+    void queuedAnalysesResumeAfterRestartUnlessTheyWereCancelled(@TempDir Path data) throws Exception {
         String[] settings = {
             "persistence.enabled=true", "persistence.dir=" + data, "logs.analyses_max=101", "logs.worker_threads=0"
         };

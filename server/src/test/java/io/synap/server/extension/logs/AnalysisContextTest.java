@@ -47,7 +47,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void fullDetailContextPaginatesThousandsOfLogPatternsWithoutDuplicates() {
+    void pagingThroughFullDetailLlmContextListsNoLogPatternTwice() {
         List<JsonNode> pages = pages(cursor -> context(LargeProjectFixtures.many(), "full", cursor));
         System.out.printf(
                 "real tokens for 50,000 lines: full %d pages of at most %d%n",
@@ -88,7 +88,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void pageCursorKeepsReadingItsOriginalAnalysisAndIsRejectedForAnotherDetailLevel() {
+    void pageCursorStaysOnItsOriginalAnalysisAfterANewerAnalysisCompletes() {
         AnalysisFixture analyses = AnalysisFixture.of(server);
         String log = AnalysisFixture.log(20, i -> "ERROR " + "disk ".repeat(i) + "failed");
         String earlier = analyses.of(log).path("id").asText();
@@ -111,7 +111,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void contextWithoutAnAnalysisListsPatternsAndSuggestsRunningAnAnalysis() {
+    void llmContextForUnanalyzedLogsListsPatternsAndSuggestsRunningAnAnalysis() {
         AnalysisFixture analyses = AnalysisFixture.of(server);
         assertThat(context(analyses.project(), "minimal", null).path("advice").asText())
                 .contains("no records");
@@ -127,7 +127,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void truncatedExampleDoesNotLeakAPartialSecret() {
+    void truncatingASampleLogLineDoesNotLeakPartOfASecret() {
         AnalysisFixture analyses = AnalysisFixture.of(server);
         analyses.of("ERROR " + "x".repeat(470) + " db://app:s3cr3t-s3cr3t-s3cr3t@db refused\n");
 
@@ -137,7 +137,7 @@ class AnalysisContextTest {
     }
 
     @Test
-    void invalidDetailLevelAnalysisIdProjectOrCursorIsRejected() {
+    void llmContextRequestWithInvalidParametersIsRejected() {
         String project = server.newProject();
 
         assertThat(get(project, "tier=huge").text()).contains("minimal, standard or full");

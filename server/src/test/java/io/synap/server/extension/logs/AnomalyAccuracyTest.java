@@ -49,7 +49,7 @@ class AnomalyAccuracyTest {
     private String path = "";
 
     @Test
-    void detectorHasAHigherF1OnTheBglDatasetThanFlaggingEachFirstOccurrenceOfAPattern() throws IOException {
+    void anomalyDetectorHasHigherF1ScoreThanNaivelyFlaggingEveryNewLogPattern() throws IOException {
         List<String> lines = Files.readAllLines(Loghub.folder().resolve("BGL/BGL_2k.log"));
         LogServerFixture server = LogServerFixture.shared();
         String project = server.newProject();

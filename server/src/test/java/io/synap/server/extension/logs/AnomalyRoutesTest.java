@@ -47,7 +47,7 @@ class AnomalyRoutesTest {
     }
 
     @Test
-    void recordsBeforeTheRequestedRangeFormTheBaseline() {
+    void anomalyDetectionUsesLogsBeforeTheRequestedTimeRangeAsItsBaseline() {
         uploadOrders(START);
 
         JsonNode answer = server.post(path + "/anomalies", "{\"from\":\"2026-03-02T10:55:00Z\"}")
@@ -86,7 +86,7 @@ class AnomalyRoutesTest {
     }
 
     @Test
-    void newErrorPatternInTheLastTenMinutesIsDetectedFromStoredPatternCounts() {
+    void errorPatternFirstSeenInTheLastTenMinutesIsReportedAsAnAnomaly() {
         uploadOrders(Instant.now().minus(1, ChronoUnit.HOURS));
 
         List<AnomalyFinding> found = RecentAnomalyDetector.detect(
@@ -130,7 +130,7 @@ class AnomalyRoutesTest {
     }
 
     @Test
-    void clockSkewIsCorrectedOnlyOnRequest() {
+    void mergedTimelineCorrectsClockSkewBetweenLogFilesOnlyIfRequested() {
         String request = "{\"reference\":\"" + uploadTwoLogs(project) + "\"";
 
         JsonNode logged = server.post(path + "/multi-log", request + "}").ok();

@@ -184,7 +184,7 @@ final class AssistantTest {
     }
 
     @Test
-    void promptFitsAnyTokenBudgetAtOrAboveTheMinimumNamedInTheErrorMessage() {
+    void longChatPromptIsShortenedToFitTheRequestedTokenBudget() {
         List<Map<String, String>> messages = new ArrayList<>();
         IntStream.range(0, 20)
                 .forEach(i -> messages.add(said(i % 2 == 0 ? "user" : "assistant", i + " \"long\"\n".repeat(200))));
@@ -236,7 +236,7 @@ final class AssistantTest {
     }
 
     @Test
-    void providerFailureFallsBackToRulesUnlessAiIsRequired() {
+    void llmFailureFallsBackToRuleBasedAnswerUnlessRequestRequiresAi() {
         AssistantFixture shop = AssistantFixture.about(SERVER, LOG);
         String unknown = "{\"error\":{\"message\":\"no such model\"}}";
         FakeAiProvider.Model model = shop.newModel("openai");

@@ -62,7 +62,7 @@ class BulkAndGelfTest {
     }
 
     @Test
-    void levelInTheMessageOverridesTheContainerStdoutOrStderrLevel() {
+    void logLevelInMessageTextOverridesLevelInferredFromStdoutOrStderr() {
         server.post(path(project) + "/gelf", """
             {"_container_id":"ab","level":6,"short_message":"{\\"level\\":\\"error\\",\\"msg\\":\\"failed\\"}"}
             {"_container_id":"ab","level":3,"short_message":"INFO started"}

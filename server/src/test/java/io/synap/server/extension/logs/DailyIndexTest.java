@@ -223,7 +223,7 @@ class DailyIndexTest {
 
     @Test
     @Tag("nightly")
-    void lostIndexPartitionsAreRebuiltNewestFirstAndOnlySearchesOfThoseDaysArePartial() throws IOException {
+    void searchOfDayWithLostIndexIsMarkedPartialAndNewestDaysAreReindexedFirst() throws IOException {
         SearchFixture first = start("0");
         try (var _ = first.server()) {
             fill(first);

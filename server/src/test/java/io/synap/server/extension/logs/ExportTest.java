@@ -220,7 +220,7 @@ class ExportTest {
     }
 
     @Test
-    void exportFiltersMatchListAndSearchFilters() {
+    void exportSupportsTheSameFiltersAsLogListingAndSearch() {
         upload(LOG);
         assertThat(get("/export/json?level=error").ok().findValues("id"))
                 .hasSize(3)

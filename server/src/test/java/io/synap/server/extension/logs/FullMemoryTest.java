@@ -76,7 +76,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void analysesFilesJobTypesAndProjectsCanBeDeletedAtMaxmemory() {
+    void deletingAnAnalysisOrFileOrJobTypeOrProjectStillWorksAtMaxmemory() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
             String project = "/api/v1/projects/" + server.newProject();
             String file = server.post(project + "/files?wait=true", LogsBudgetTest.lines(20))
@@ -144,7 +144,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void anAlertIsNotifiedWhileKeysFillTheMemory() throws IOException {
+    void alertWebhookIsStillSentWhenMemoryIsFull() throws IOException {
         CompletableFuture<String> notification = new CompletableFuture<>();
         MockHttpServer receiver = new MockHttpServer(exchange -> {
             notification.complete(MockHttpServer.readBody(exchange));
@@ -215,7 +215,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void testAlertReportsWaitingAtMaxmemoryAndIsDeliveredOnceMemoryIsFree() {
+    void manuallyTriggeredAlertIsQueuedAtMaxmemoryAndDeliveredOnceMemoryIsFree() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
             sendAll(server, "201", """
                 POST /projects {'id':'p'}
@@ -234,7 +234,7 @@ class FullMemoryTest {
     }
 
     @Test
-    void alertChannelWithoutItsDeliveryQueueDoesNotBlockStartupAndCanBeDeleted() {
+    void missingDeliveryQueueOfAnAlertChannelDoesNotPreventStartupAtMaxmemory() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
             String channels = "/api/v1/projects/shop/alerts/channels";
             server.post("/api/v1/projects", "{\"id\":\"shop\"}").ok();

@@ -50,7 +50,7 @@ class IncidentReportTest {
     }
 
     @Test
-    void incidentMonitorDetectsANewErrorFromPatternCountsWhenItsRecordScanTimesOut() {
+    void incidentMonitorStillDetectsANewErrorPatternWhenItsLogScanTimesOut() {
         String project = server.newProject();
         LiveIncidentMonitor monitor = new LiveIncidentMonitor(server.store(), Duration.ZERO);
         Duration window = Duration.ofMinutes(5);
@@ -78,7 +78,7 @@ class IncidentReportTest {
     }
 
     @Test
-    void newExceptionIsReportedFirstEvenIfItsFirstLineIsAKnownPattern() {
+    void newExceptionTypeTopsTheReportEvenIfItsLogMessageHasBeenSeenBefore() {
         String trace = "ERROR Exception on /cart password=hunter2x\n"
                 + "Traceback (most recent call last):\n"
                 + "  File \"shop.py\", line 12, in add\n"

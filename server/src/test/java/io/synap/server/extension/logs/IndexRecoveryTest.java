@@ -79,7 +79,7 @@ class IndexRecoveryTest {
     }
 
     @Test
-    void indexResumesAfterRestartAndRollsBackToARestoredBackup() throws IOException {
+    void searchIndexMatchesStoredLogsAfterRestartAndAfterRestoringAnOlderBackup() throws IOException {
         String id;
         try (LogServerFixture server = start("data", "0")) {
             SearchFixture project = SearchFixture.ofNewProject(server);
@@ -123,7 +123,7 @@ class IndexRecoveryTest {
 
     @Test
     @Tag("nightly")
-    void restoringABackupReindexesOnlyRecordsThatExpiredAfterTheBackupWasTaken() throws IOException {
+    void restoringABackupReindexesOnlyRecordsMissingFromTheSearchIndex() throws IOException {
         String id;
         try (LogServerFixture server = start("data", "0")) {
             SearchFixture project = SearchFixture.ofNewProject(server);

@@ -64,7 +64,7 @@ class KnowledgeAccuracyTest {
     }
 
     @Test
-    void rewordedMessagesMatchTheirEntriesWithFewFalsePositives() {
+    void rewordedErrorMessagesFindTheRightKnowledgeBaseEntryWithFewFalsePositives() {
         Figures figures = measure(LogServerFixture.shared());
         assertThat(figures.first()).isGreaterThanOrEqualTo(22);
         assertThat(figures.unrelatedWithSuggestion()).isLessThanOrEqualTo(3);
@@ -73,7 +73,7 @@ class KnowledgeAccuracyTest {
 
     @Test
     @Tag("nightly")
-    void embeddingModelMatchesRewordedMessagesToTheirEntries() {
+    void embeddingModelFindsTheRightKnowledgeBaseEntryForRewordedErrorMessages() {
         String folder = System.getProperty("synap.model", "");
         assumeTrue(!folder.isEmpty(), "The embedding model is missing: name its folder with -Dsynap.model");
         try (LogServerFixture server = LogServerFixture.start("logs.model_folder=" + folder)) {

@@ -35,7 +35,7 @@ class KnowledgeServersTest {
     }
 
     @Test
-    void permissionsAreEnforcedAndVotesAndVersionsSurviveARestart() throws IOException {
+    void knowledgeBaseEnforcesPermissionsAndKeepsUserRatingsAndEditHistoryAcrossRestart() throws IOException {
         String[] settings = {
             "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), ADMIN),
             "persistence.enabled=true",
@@ -127,7 +127,7 @@ class KnowledgeServersTest {
 
     @Test
     @Tag("nightly")
-    void entriesAndVersionsSurviveSuccessiveLeaderChanges() throws IOException {
+    void knowledgeBaseEntriesAndTheirEditHistorySurviveRepeatedFailovers() throws IOException {
         List<LogServerFixture> members = LogServerFixture.cluster(folder, 3);
         try {
             KnowledgeBaseFixture base = new KnowledgeBaseFixture(members.getFirst(), "shop", "");

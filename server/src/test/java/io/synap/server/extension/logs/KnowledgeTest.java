@@ -38,7 +38,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void entryLinkedToALogPatternIsSuggestedForThePatternItWasMergedInto() {
+    void knowledgeBaseEntryIsStillSuggestedAfterItsLogPatternIsMergedIntoAnother() {
         String first = mine(base, "ledger 7 is out of balance");
         String second = mine(base, "the accounts of branch 12 do not add up at all");
         assertThat(base.add("'title':'Rounding','pattern_ids':['" + first + "']")
@@ -77,7 +77,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void entriesAreStillSuggestedAfterThePatternTemplateGeneralizes() {
+    void knowledgeBaseEntryIsStillSuggestedAfterItsLogPatternGainsAWildcard() {
         String line = "could not renew the lease of tenant %s within the grace period\n";
         String id = mine(base, line.formatted("alpha"));
         base.add("'id':'a','title':'A','pattern_ids':['" + id + "']");
@@ -98,7 +98,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void textMatchesEntriesByTemplateKeywordsAndSemanticSimilarity() {
+    void knowledgeBaseEntryIsFoundByLogTemplateOrByKeywordsOrBySemanticSimilarity() {
         base.add(DISK);
         assertThat(kinds(base.suggest("text", "10:00:01 ERROR  no space left on device sda1")))
                 .startsWith("template");
@@ -113,7 +113,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void nonErrorPatternNeedsHigherSimilarityForASuggestion() {
+    void looselySimilarKnowledgeBaseEntryIsSuggestedForErrorLinesButNotForNormalLines() {
         base.add("'title':'Wrong password','template':'Failed password for <*> from <*> port <*>'");
         assertThat(base.suggest("pattern_id", mine(base, "Accepted password for ann from 10.0.0.1 port 22")))
                 .isEmpty();
@@ -174,7 +174,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void aDeletedEntryIsHiddenUntilItIsRestoredOrRemoved() {
+    void softDeletedKnowledgeBaseEntryIsHiddenButCanBeRestored() {
         base.add(DISK);
         base.ask("DELETE /knowledge/disk", "").ok();
         assertThat(listed("")).isEmpty();

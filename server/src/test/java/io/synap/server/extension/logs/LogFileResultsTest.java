@@ -35,7 +35,7 @@ class LogFileResultsTest {
     }
 
     @Test
-    void jsonAndCsvLogExportsAreParsedOnUploadAndPush() {
+    void jsonAndCsvLogFilesAreParsedByBothTheUploadAndTheIngestEndpoint() {
         String entry = "{\"timestamp\":1772359200000,\"level\":\"error\",\"message\":\"a; b\"}";
         for (String file : List.of(
                 "[" + entry + "]",
@@ -62,7 +62,7 @@ class LogFileResultsTest {
     }
 
     @Test
-    void fileTrimmedByRetentionMakesAnalysesPartialUntilDeleted() {
+    void analysisIsMarkedPartialWhileItIncludesAFileTruncatedByRetention() {
         server.send("PUT", path(project), "{\"retention_bytes\":100000}").ok();
         JsonNode large = upload(
                 "large.log",

@@ -151,7 +151,7 @@ class LogHistoryTest {
     }
 
     @Test
-    void uploadGets507WhenProjectsTooSmallToSpillToDiskFillTheMemoryBudget() {
+    void uploadGetsHttp507WhenMemoryBudgetIsFullAndNoProjectIsLargeEnoughToSpillToDisk() {
         try (LogServerFixture server = start("logs.stored_bytes_max=4mb")) {
             List<String> projects =
                     Stream.generate(server::newProject).limit(16).toList();
@@ -167,7 +167,7 @@ class LogHistoryTest {
     }
 
     @Test
-    void projectRejectedByTheStorageBudgetLeavesNoOrphanRoom() {
+    void projectCreationRejectedForLackOfStorageLeavesNoOrphanedStream() {
         try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
             String refused = IntStream.range(0, 1000)
                     .mapToObj(i -> "p" + i)
@@ -219,7 +219,7 @@ class LogHistoryTest {
     }
 
     @Test
-    void historyQuotaTrimsTheLargestProjectAndReportsTheEviction() {
+    void exceedingDiskQuotaTrimsLogsOfTheLargestProjectAndReportsTheEviction() {
         try (LogServerFixture server = start("logs.history_bytes_max=1mb");
                 LogHistoryQuota quota = new LogHistoryQuota(server.store())) {
             String small = PROJECTS + "/" + server.newProject();

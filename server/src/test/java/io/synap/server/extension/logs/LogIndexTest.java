@@ -53,7 +53,7 @@ class LogIndexTest {
     }
 
     @Test
-    void indexerDoesNotLogAnInternalStreamStartMarkerAsAnUnreadableEvent() {
+    void indexerSkipsInternalMarkerEventWithoutLoggingAWarning() {
         Logger logger = (Logger) LoggerFactory.getLogger("io.synap.logs.query.index.ProjectLogIndexer");
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();

@@ -190,7 +190,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void portIsBoundOnlyWhileSourceAndProjectAreActive() throws IOException {
+    void syslogPortIsReleasedWhenItsLogSourceIsStoppedOrItsProjectIsDeleted() throws IOException {
         int port = listen("syslog");
         assertThat(create("'type':'gelf','port':" + port).text()).contains("SOURCE_REFUSED", "in use");
         try (Socket sender = new Socket(LOOPBACK, port)) {
@@ -271,7 +271,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void commandSourceHasAMinimalEnvironmentAndStopKillsItsChildren() throws IOException {
+    void logSourceProcessGetsMinimalEnvironmentAndItsChildProcessesAreKilledOnStop() throws IOException {
         Files.writeString(server.folder().resolve("script.sh"), """
             sleep 60 &
             echo $!

@@ -124,7 +124,7 @@ class LogTailTest {
     }
 
     @Test
-    void backpressuredSubscriberGetsAGapEventAndResumesWhenUnreadLinesAreTrimmed() throws Exception {
+    void slowSubscriberIsNotifiedOfLinesLostToTrimmingAndThenReceivesTheRest() throws Exception {
         Socket socket = new Socket("/ws");
         socket.ask("logs.subscribe", "{'project':'" + project + "','subscription':'t','credit':0}");
         assertThat(socket.next().path("success").asBoolean()).isTrue();
@@ -144,7 +144,7 @@ class LogTailTest {
     }
 
     @Test
-    void deletingAProjectEndsItsTails() throws Exception {
+    void deletingAProjectClosesItsLiveTailSubscriptions() throws Exception {
         Socket socket = new Socket(path + "/logs/stream?body__ne=first");
         socket.next();
         send("first", "second");

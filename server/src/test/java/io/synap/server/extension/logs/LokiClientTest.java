@@ -63,7 +63,7 @@ class LokiClientTest {
     }
 
     @Test
-    void logcliReadsSeriesStatsInstantQueriesAndDetectedFields() throws Exception {
+    void logcliCommandsForMetadataAndInstantQueriesReturnExpectedResults() throws Exception {
         assertThat(run("series", TILL)).contains("{app=\"till\", service_name=\"till\"}");
         assertThat(run("stats", TILL)).contains("entries: 25");
         assertThat(run("instant-query", "sum(count_over_time(" + TILL + "[1h]))"))

@@ -119,7 +119,7 @@ class LokiLimitsTest {
     }
 
     @Test
-    void lineScanAndCountQueriesStopWithAPartialResultOnceTheTimeoutExpires() {
+    void logQueriesStopWithAPartialResultWhenTheyTimeOut() {
         LogQlLineSource.Scan scan =
                 new LogQlLineSource.Scan(LogStreamSelector.parse(TILL), SHOP.start, SHOP.start + 50, List.of());
         assertStopsWhenLate((lines, work) -> lines.read(scan, LogQlLineSource.Order.ANY, _ -> {
@@ -146,7 +146,7 @@ class LokiLimitsTest {
     }
 
     @Test
-    void rangeQueryOf11000StepsIsAcceptedWhenItsStartIsNotStepAligned() {
+    void rangeQueryWithMaximumStepCountIsAcceptedEvenIfStartIsNotStepAligned() {
         JsonNode answer = SHOP.get(
                 "query_range",
                 "query",

@@ -85,7 +85,7 @@ class LokiPushTest {
     }
 
     @Test
-    void stackTraceIsJoinedOnlyWithinItsStream() {
+    void stackTraceLineIsJoinedToPrecedingLineOnlyWithinTheSameLokiStream() {
         Answer answer = server.post(path(project) + PUSH, """
             {"streams": [{"stream": {"pod": "a"}, "values": [["0", "failed"], ["0", "\\tat A.run(A.java:1)"]]},
                          {"stream": {"pod": "b"}, "values": [["0", "\\tat B.run(B.java:1)"]]}]}

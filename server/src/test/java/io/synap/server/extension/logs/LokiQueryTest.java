@@ -54,7 +54,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void grafanaHealthCheckQueryEvaluatesToTwo() {
+    void grafanaHealthCheckQueryOfOnePlusOneReturnsTwo() {
         JsonNode data = SHOP.get("query", "direction", "backward", "query", "vector(1)+vector(1)", "time", "4000000000")
                 .path("data");
 
@@ -251,7 +251,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void statsAndVolumesCountTheBytesOfLines() {
+    void statsAndVolumeEndpointsReportTheByteSizeOfMatchingLines() {
         int till = PAID_7.length() + PAID_8.length() + FAILED.length();
         JsonNode stats = SHOP.get("index/stats", "query", TILL);
         JsonNode volume = SHOP.get("index/volume", "query", "{service_name=~`.+`}", "end", SHOP.at(90 * SECOND));
@@ -294,7 +294,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void detectedPatternsMatchRawLinesThatDifferFromTheirTemplates() {
+    void detectedPatternUsedAsAFilterAlsoMatchesJsonAndAccessLogLines() {
         List<String> sent = List.of(
                 "the bank is closed ",
                 "{\"queue\":\"mail\",\"depth\":200}",
@@ -312,7 +312,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void metadataLevelStaysVerbatimWhileDetectedLevelIsNormalized() {
+    void pushedLevelLabelIsKeptVerbatimWhileDetectedLevelLabelIsNormalized() {
         LokiFixture project = new LokiFixture();
         project.push(Map.of("app", "till"), List.of(project.entry(0, "slow", Map.of("level", "WARNING"))));
         project.await(1);
@@ -416,7 +416,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void unpackStageSanitizesLabelNamesAndJsonStageExtractsANestedObjectAsValidJson() {
+    void logqlUnpackSanitizesLabelNamesAndLogqlJsonExtractsNestedObjectsIntact() {
         LokiFixture project = new LokiFixture();
         project.push(
                 Map.of("app", "till"),

@@ -83,7 +83,7 @@ class LostLogHistoryTest {
     }
 
     @Test
-    void newRecordsAreIndexedAndSearchesAreMarkedPartial() {
+    void afterSegmentFilesAreLostNewLogsAreSearchableButResultsAreMarkedPartial() {
         SearchFixture project = ingest("indexed", "afterwards");
 
         // Each search waits five seconds for the lost records, so both checks use one response.
@@ -117,7 +117,7 @@ class LostLogHistoryTest {
     }
 
     @Test
-    void uploadExportAndFileListingStillWorkAfterSegmentFilesAreLost() {
+    void uploadingExportingAndListingFilesStillWorkAfterSegmentFilesAreLost() {
         SearchFixture project = new SearchFixture(server, "uploaded");
 
         String file = project.upload("afterwards");

@@ -57,7 +57,7 @@ class NativeBatchIngestTest {
     }
 
     @Test
-    void ndjsonLineWithAnEventsArrayIsNotUnwrapped() {
+    void ndjsonLineContainingAnEventsArrayIsStoredAsOneRecordInsteadOfBeingSplit() {
         String line = "{\"user\":\"ann\",\"events\":[{\"id\":1}]}";
 
         server.post(logs, line + "\n" + line, "Content-Type", "application/x-ndjson")

@@ -92,7 +92,7 @@ class OtlpGrpcTest {
     }
 
     @Test
-    void plainAndCompressedMessagesReachTheProjectOfTheHeader() throws IOException {
+    void plainAndGzippedLogsAreStoredInTheProjectNamedInTheRequestHeader() throws IOException {
         assertThat(call(LOGS, "identity", frame(0, EXPORT)).body()).isEqualTo(frame(0, new byte[0]));
         assertThat(call(LOGS, "gzip", frame(1, gzip(EXPORT))).status()).isEqualTo("0 ");
         assertThat(call(LOGS, "gzip", frame(0, EXPORT)).status()).isEqualTo("0 ");

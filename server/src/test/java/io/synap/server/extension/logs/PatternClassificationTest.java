@@ -86,7 +86,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void patternDetailsIncludeClassificationEvidence() {
+    void logPatternDetailsShowWhichTextDeterminedItsCategory() {
         JsonNode cart = details(id("cart"));
 
         assertThat(cart.path("severity").asText()).isEqualTo("error");
@@ -164,7 +164,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void overridingTheCategoryOfAMergedPatternReplacesItsInheritedOverride() {
+    void manualCategorySetAfterMergingLogPatternsReplacesCategorySetBeforeTheMerge() {
         String cart = id("cart");
         String refused = id("refused");
         var _ = correct(refused, "{\"category\":\"external\"}").ok();
@@ -189,7 +189,7 @@ class PatternClassificationTest {
     }
 
     @Test
-    void rulesAndCorrectionsAreRemovedWithTheirProject() {
+    void hardDeletingAProjectRemovesItsManualClassificationOverrides() {
         var _ = correct(id("cart"), "{\"severity\":\"low\"}").ok();
 
         var _ = server.delete(base + "?hard=true").ok();

@@ -40,7 +40,7 @@ class ProjectLogFormatsTest {
     }
 
     @Test
-    void formatAppliesToUploadsShippersAndSourcesOfItsProject() throws IOException {
+    void customLogFormatAppliesToEveryIngestMethodButOnlyWithinItsProject() throws IOException {
         server.send("PUT", till, FORMAT).ok();
         Path file = Files.writeString(server.folder().resolve(project + ".log"), ENTRY);
 
@@ -96,7 +96,7 @@ class ProjectLogFormatsTest {
     }
 
     @Test
-    void previewAndInvalidFormatsStoreNothing() {
+    void logFormatIsNotSavedIfItIsInvalidOrOnlyPreviewed() {
         ObjectNode draft = SnakeCaseJson.read(FORMAT.getBytes(UTF_8), ObjectNode.class)
                 .put("name", "till")
                 .put("sample", ENTRY.repeat(300));
@@ -118,7 +118,7 @@ class ProjectLogFormatsTest {
 
     @Test
     @Tag("ci")
-    void formatSurvivesARestartAndAppliesToTheBacklog(@TempDir Path folder) {
+    void customLogFormatSurvivesRestartAndAppliesToLinesQueuedBeforeIt(@TempDir Path folder) {
         try (LogServerFixture first = LogServerFixture.start(
                 "persistence.enabled=true", "persistence.dir=" + folder, "logs.worker_threads=0")) {
             first.post("/api/v1/projects", "{\"id\":\"" + project + "\"}").ok();

@@ -125,7 +125,7 @@ final class PromptInjectionCorpusTest {
     }
 
     @Test
-    void rareValueAnomalyDoesNotLeakASecret() {
+    void anomalyReportAboutARareFieldValueDoesNotRevealAPassword() {
         AssistantFixture logins = AssistantFixture.about(
                 SERVER,
                 AnalysisFixture.log(

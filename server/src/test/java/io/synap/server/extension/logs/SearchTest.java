@@ -32,7 +32,7 @@ class SearchTest {
     }
 
     @Test
-    void searchFiltersMatchListFiltersAndSortByTimestamp() {
+    void filteredSearchReturnsSameRecordsAsLogListingSortedByTimestamp() {
         Random random = new Random(TestSeed.get());
         int[] number = {0};
         for (int file = 1; file <= 2; file++) {
@@ -78,7 +78,7 @@ class SearchTest {
     }
 
     @Test
-    void histogramCountsRecordsPerTimeBucketAndTopValuesCountsThemPerFieldValue() {
+    void aggregationsCountRecordsPerTimeBucketAndPerFieldValue() {
         project.upload(
                 "time=" + line(1, "level=info msg=a user=ann"),
                 "time=" + line(59, "level=error msg=b user=ann"),
@@ -103,7 +103,7 @@ class SearchTest {
     }
 
     @Test
-    void histogramCountsAreExactAcrossRecordBlocks() {
+    void histogramCountsAreExactForTenThousandRecords() {
         // The index has blocks of 4,096 records. Some are within a step, and others are not.
         project.upload(IntStream.range(0, 10_000)
                 .mapToObj(i -> line(i / 10, i % 4 == 0 ? "WARN a" : "INFO a"))
@@ -117,7 +117,7 @@ class SearchTest {
     }
 
     @Test
-    void topValuesCardinalityLimitIsLowerForLongValues() {
+    void groupingByFieldAllowsFewerDistinctValuesWhenValuesAreLongThanWhenShort() {
         project.upload(IntStream.range(0, 16_000)
                 .mapToObj(i -> "level=info msg=a path=" + "x".repeat(251) + (10_000 + i))
                 .toArray(String[]::new));

@@ -45,7 +45,7 @@ class SharingRecoveryTest {
 
     @Test
     @Tag("nightly")
-    void viewLimitHoldsAcrossMembersAndLeaderChanges() throws IOException {
+    void shareLinkViewLimitIsEnforcedAcrossNodesAndAfterFailover() throws IOException {
         List<LogServerFixture> members = LogServerFixture.cluster(folder, 3);
         try {
             LogServerFixture any = members.getFirst();

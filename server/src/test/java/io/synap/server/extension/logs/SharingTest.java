@@ -229,7 +229,7 @@ class SharingTest {
     }
 
     @Test
-    void linkLifecycleIsAuditedWithoutItsToken() {
+    void auditLogRecordsShareLinkActivityWithoutRevealingTheSecretToken() {
         Link link = shares.create("");
 
         assertThat(server.get(link.path(), FOR, "192.0.2.1").status()).isEqualTo(200);
@@ -315,7 +315,7 @@ class SharingTest {
 
     @Test
     @Tag("ci")
-    void projectLinkLimitEvictsOnlyInactiveLinks() {
+    void atShareLinkLimitNewLinkIsRejectedUnlessAnInactiveLinkCanBeEvicted() {
         ShareLinkFixture own = ShareLinkFixture.of(AnalysisFixture.of(server));
         Link first = own.create("");
         for (int i = 1; i < 1000; i++) {

@@ -57,7 +57,7 @@ class ShipperRefusalsTest {
     }
 
     @Test
-    void keyWritesOnlyToItsProjectWithBasicOrBearer() {
+    void apiKeyCanIngestOnlyIntoItsOwnProjectWithBasicOrBearerAuth() {
         String own = server.newProject();
         String key = key("\"write\"", own);
         String basic = "Basic " + Base64.getEncoder().encodeToString(("default:" + key).getBytes(UTF_8));

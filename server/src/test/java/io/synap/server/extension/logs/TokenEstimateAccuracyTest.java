@@ -97,7 +97,7 @@ class TokenEstimateAccuracyTest {
     }
 
     @Test
-    void truncatedTextFitsTokenLimitAndEndsWithOmittedCharCount() {
+    void truncatedTextFitsTheTokenLimitAndStatesHowManyCharactersWereCut() {
         texts(2000).forEach((kind, text) -> {
             String cut = LlmTokenEstimator.truncate(text, 50);
             String start = cut.substring(0, cut.lastIndexOf("[+"));

@@ -124,7 +124,7 @@ class UploadTest {
     }
 
     @Test
-    void pdfEmptyOrBrotliUploadIsRejectedAndCreatesNoFile() {
+    void uploadIsRejectedIfItIsEmptyOrAPdfOrBrotliCompressed() {
         assertThat(server.post(files, "%PDF-1.7").status()).isEqualTo(415);
         assertThat(server.post(files, "").status()).isEqualTo(400);
         assertThat(server.post(files, "one", "Content-Encoding", "br").status()).isEqualTo(415);
@@ -133,7 +133,7 @@ class UploadTest {
     }
 
     @Test
-    void softDeleteHidesTheRecordsAndHardDeleteRemovesThem() {
+    void softDeletingAFileHidesItsLogLinesAndHardDeletingItRemovesThem() {
         String file =
                 files + "/" + server.post(files, "one\ntwo").ok().get("id").asText();
         server.post(files + "?wait=true", "three").ok();

@@ -142,7 +142,7 @@ class ReplayTest {
     }
 
     @Test
-    void requestCaptureDoesNotFailIngestWhenProjectMetadataIsUnreadable() {
+    void capturingHttpRequestsThrowsNoExceptionWhenProjectMetadataIsUnreadable() {
         SynapClient closed = SynapClient.connect("http://127.0.0.1:" + lab.server.port());
         closed.close();
         LogProjectStore store = lab.server.store();
@@ -227,7 +227,7 @@ class ReplayTest {
     }
 
     @Test
-    void replaySendsTheCapturedRequestWithOverridesAndDiffsAgainstTheRecordedResponse() {
+    void replayResendsAnEditedHttpRequestAndReportsHowTheResponseDiffersFromTheOriginal() {
         String id = store(LOGIN);
         lab.script = (call, exchange) -> RequestReplayFixture.answer(
                 exchange,
@@ -262,7 +262,7 @@ class ReplayTest {
     }
 
     @Test
-    void redactionPlaceholdersAreReplayedOnlyWhenExplicitlyAllowed() {
+    void requestWithRedactedSecretsIsReplayedOnlyIfTheCallerChoosesToSendOrOmitThePlaceholders() {
         String id = store(LOGIN);
 
         assertThat(replay(id, "").toString()).contains("409", "/query/token, /headers/authorization, /body");
@@ -279,7 +279,7 @@ class ReplayTest {
     }
 
     @Test
-    void loneSurrogateInAHeaderNameDoesNotBreakSearchOfCapturedRequests() {
+    void capturedRequestIsStillSearchableIfAHeaderNameIsInvalidUtf16() {
         String id = store(record("GET", "/", 200, 1, "'headers':{'a\\ud800b':'c'},'body':'stock'"));
 
         assertThat(list("&search=stock", "id")).containsExactly(id);
@@ -304,7 +304,7 @@ class ReplayTest {
     }
 
     @Test
-    void truncatedOrBinaryBodyMustBeOverriddenForReplay() {
+    void requestWithATruncatedOrBinaryBodyIsReplayedOnlyIfTheCallerSuppliesANewBody() {
         String cut = store(record("PUT", "/", 200, 1, "'body':'" + "a ".repeat(513) + "'"));
         assertThat(list("&truncated=true", "id")).containsExactly(cut);
         for (String id : List.of(

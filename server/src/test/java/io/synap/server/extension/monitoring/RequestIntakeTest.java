@@ -75,7 +75,7 @@ class RequestIntakeTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"[R,R]", "{\"requests\":[R,\nR]}", "{\n\"requests\": [\nR,\nR\n]\n}\n", "R\r\n\r\nR\r\n", "R R"})
-    void batchIsAcceptedAsArrayWrapperObjectOrNdjson(String form) {
+    void batchIsAcceptedAsAJsonArrayOrAsAJsonObjectOrAsNdjson(String form) {
         assertThat(push(form.replace("R", GOOD))).isEqualTo(json("{\"accepted\":2,\"rejected\":0,\"errors\":[]}"));
     }
 
@@ -107,7 +107,7 @@ class RequestIntakeTest {
     }
 
     @Test
-    void secretsInThePathAndTheUserAreNotStored() {
+    void jwtInThePathOrUserFieldIsRedactedBeforeTheRequestIsStored() {
         String jwt = "eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiIxIn0.c2ln";
         push(with("\"path\":\"/reset/%s\",\"endpoint\":\"/reset/%1$s\",\"user\":\"%1$s\"".formatted(jwt))
                 + with("\"path\":\"/a/" + "b/".repeat(1000)
@@ -119,14 +119,14 @@ class RequestIntakeTest {
     }
 
     @Test
-    void recordWith200HeadersIsStoredAndFoundByCountry() {
+    void countryHeaderIsStillRecognizedInARequestWith200OtherHeaders() {
         push(with("\"headers\":{\"cf-ipcountry\":\"NZ\"" + ",\"a\":\"b\"".repeat(200) + "}"));
 
         assertThat(list("country=NZ").path("data")).hasSize(1);
     }
 
     @Test
-    void durationsAreComparedAsNumbers() {
+    void filteringRequestsByDurationComparesNumbersRatherThanStrings() {
         push(with("\"duration_ms\":20") + with("\"duration_ms\":20000000"));
 
         assertThat(list("duration_ms=20").path("data")).hasSize(1);
@@ -145,7 +145,7 @@ class RequestIntakeTest {
     }
 
     @Test
-    void filteredPaginationSpansStoredBatches() {
+    void pagingThroughAFilteredListOf1500RequestsReturnsEveryMatchOnce() {
         push(IntStream.range(0, 1500)
                 .mapToObj(i ->
                         with("\"id\":%d,\"duration_ms\":%d,\"path\":\"/%s\"".formatted(i, i % 500, "a".repeat(100))))
@@ -234,7 +234,7 @@ class RequestIntakeTest {
     }
 
     @Test
-    void otlpJsonAcceptsLegacySpanAttributesAndReportsPartialSuccess() {
+    void otlpJsonIngestAcceptsLegacyHttpAttributeNamesAndReportsTheNumberOfRejectedSpans() {
         long now = System.currentTimeMillis();
         String span = """
             {"kind":2,"startTimeUnixNano":"%d000000","endTimeUnixNano":"%d000000","status":{"code":2},"attributes":[

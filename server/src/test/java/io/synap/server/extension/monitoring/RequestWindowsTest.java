@@ -74,7 +74,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void endpointMetricsAreRolledUpWithoutAScheduledJob() {
+    void ingestedRequestsAreAutomaticallyAggregatedIntoPerEndpointMetrics() {
         traffic.recordStore.append(List.of(
                 request(now(), "/a", 200, 100, "shop", "DE"),
                 request(now(), "/a", 404, 300, "shop", "DE"),
@@ -104,7 +104,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void aLateRecordCountsInItsOwnMinuteHourAndDay() {
+    void lateRecordIsCountedInTheTimeWindowsOfItsTimestampRatherThanOfItsArrival() {
         traffic.at(DAY - MINUTE);
         traffic.send(1, "/a", 200, 1);
         traffic.at(DAY + 5 * MINUTE);
@@ -132,7 +132,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void temporaryForwardClockJumpDoesNotMarkLaterRecordsLate() {
+    void newRecordsAreNotDroppedAsLateAfterTheClockJumpsForwardAndBack() {
         traffic.send(1, "/a", 200, 1);
         AlertFixture.CLOCK.advance(Duration.ofDays(1));
         traffic.process();
@@ -143,7 +143,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void laggingRollupStillAggregatesOldRecordsAndCountsTrimmedBatchesAsLost() {
+    void restartedAggregatorProcessesItsBacklogAndReportsBatchesDeletedMeanwhileAsLost() {
         ApiTrafficFixture.rollupWorker().stop();
         for (int hour = 0; hour < 5; hour++) {
             traffic.at(hour * HOUR);
@@ -160,7 +160,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void queryRangeIsRoundedToWholeHoursOnlyWhereMinuteRollupsHaveExpired() {
+    void queryFallsBackToHourlyMetricsOnlyWherePerMinuteMetricsHaveExpired() {
         for (long time : List.of(HOUR + 10 * MINUTE, HOUR + 50 * MINUTE, 5 * HOUR, DAY + HOUR, 2 * DAY + MINUTE)) {
             traffic.at(time);
             traffic.send(1, "/a", 200, 1);
@@ -187,7 +187,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void floodOf404PathsDoesNotDisplaceRealEndpoints() {
+    void realEndpointStillGetsItsOwnMetricsAfterAFloodOfRequestsToUnknownPaths() {
         traffic.send(IntStream.range(0, 700)
                 .mapToObj(i -> request(now(), "/scan" + i, 404, 1))
                 .toList());
@@ -200,7 +200,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void metricListsFilterAndSortByDecimalFields() {
+    void endpointMetricsCanBeFilteredAndSortedByLatency() {
         traffic.send(request(now(), "/a", 200, 9), request(now(), "/b", 500, 80), request(now(), "/c", 200, 700));
 
         assertThat(rows(traffic.get("endpoints", "order_by=p95Latency&order=desc"), "endpoint"))
@@ -238,7 +238,7 @@ class RequestWindowsTest {
 
     /** A leader change can leave two consumers running without a shared lock. */
     @Test
-    void severalConsumersCountEachRecordOnce() throws Exception {
+    void twoConcurrentAggregatorsDoNotCountAnyRequestTwice() throws Exception {
         RequestRollupWorker other = new RequestRollupWorker(
                 SERVER.store(),
                 SERVER.component(ApiMonitorSettings.class).windows(),
@@ -276,7 +276,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void recreatedProjectStartsWithoutOldWindows() {
+    void recreatedProjectDoesNotInheritTheMetricsOfTheDeletedProject() {
         traffic.send(1, "/a", 200, 1);
         traffic.at(2 * DAY);
         traffic.process();
@@ -342,7 +342,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void crossProjectLogTailPicksUpNewProjectsAndSurvivesProjectDeletion() throws Exception {
+    void tailingLogsOfSeveralProjectsContinuesWhenAProjectIsDeletedOrCreated() throws Exception {
         // A tail starts at a time, so its clock must run.
         LogServerFixture server = LogServerFixture.shared();
         String first = server.newProject();

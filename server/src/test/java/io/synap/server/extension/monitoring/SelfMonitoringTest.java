@@ -100,7 +100,7 @@ class SelfMonitoringTest {
 
     @Test
     @Tag("ci")
-    void requestsAreDroppedAndCountedWhileTheyCannotBeStored() {
+    void accessLogEntriesThatCannotBeStoredAreDroppedAndCountedInAMetric() {
         try (LogServerFixture server = LogServerFixture.start("monitor.paths=[/health]")) {
             AccessRecordSink edge = Objects.requireNonNull(server.extensions().newAccessRecordSink());
             RequestIngestCounters counters = server.component(RequestIngestCounters.class);
@@ -125,8 +125,7 @@ class SelfMonitoringTest {
 
     @Test
     @Tag("ci")
-    void leaderLogsForwardedRequestsOnceAndFollowersDropAccessRecordsOfLocalRequests(@TempDir Path folder)
-            throws IOException {
+    void onlyTheLeaderStoresAccessLogEntriesAndAForwardedRequestIsLoggedOnce(@TempDir Path folder) throws IOException {
         List<LogServerFixture> members = LogServerFixture.cluster(folder, 3, "monitor.paths=[/api/v1/kv/*, /health]");
         try {
             untilAskingRarely(

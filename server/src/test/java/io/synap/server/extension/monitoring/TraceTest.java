@@ -105,7 +105,7 @@ final class TraceTest {
     }
 
     @Test
-    void sameTraceTreeIsFoundByCorrelationTraceOrRequestId() {
+    void lookupsByCorrelationIdByTraceIdAndByRequestIdReturnTheSameTrace() {
         storeChain();
         Eventually.until(() -> trace(project, "").path("count").asInt() == 12);
         for (String id : List.of(project, traceId.toUpperCase(Locale.ROOT), project + "-r")) {
@@ -180,7 +180,7 @@ final class TraceTest {
     }
 
     @Test
-    void oldRequestIsFoundAcrossManyPagesUnlessTrimmed() {
+    void traceLookupFindsAnOldRequestButNotARequestTrimmedFromStorage() {
         send(request(0, "removed", "'correlation_id':'@é'"));
         send(request(0, "old", "'correlation_id':'@é'"));
         for (int i = 0; i < 17; i++) {
@@ -198,7 +198,7 @@ final class TraceTest {
 
     /** A batch stores only the part of an id that differs from the one before. */
     @Test
-    void requestWithPrefixCompressedCorrelationIdIsFound() {
+    void traceLookupFindsARequestWhoseCorrelationIdSharesAPrefixWithThePreviousId() {
         send(request(0, "first", "'correlation_id':'@-1'"), request(1, "second", "'correlation_id':'@-2'"));
 
         assertThat(lines(trace(project + "-2", ""))).containsExactly("request GET /second");

@@ -51,13 +51,13 @@ class WindowAccuracyTest {
     }
 
     @Test
-    void percentilesAreWithinOnePercentAtAllLevels() {
+    void latencyPercentilesAreWithinOnePercentForEveryWindowSize() {
         assertPercentiles(300);
     }
 
     @Test
     @Tag("nightly")
-    void percentilesAreWithinOnePercentAtAllLevelsWithManyRecords() {
+    void latencyPercentilesAreWithinOnePercentAt10000RequestsPerMinute() {
         assertPercentiles(10_000);
     }
 

@@ -51,7 +51,7 @@ class WindowRecoveryTest {
 
     /** Stream offsets have a gap after the process is killed. */
     @Test
-    void eachRecordCountsOnceAfterAKill() {
+    void trafficMetricsCountEachRequestExactlyOnceAfterAServerCrash() {
         try (TestHttpClient http = new TestHttpClient()) {
             for (int life = 0; life < 2; life++) {
                 try (ServerProcess server = ServerProcess.start(folder)) {
@@ -77,7 +77,7 @@ class WindowRecoveryTest {
 
     @Test
     @Tag("nightly")
-    void eachRecordCountsOnceAcrossChangesOfTheLeader() throws IOException {
+    void trafficMetricsCountEachRequestExactlyOnceAcrossLeaderChanges() throws IOException {
         List<LogServerFixture> members = LogServerFixture.cluster(folder, 3);
         try {
             LogServerFixture any = members.getFirst();

@@ -39,7 +39,7 @@ class FeatureLevelTest {
     }
 
     @Test
-    void unsupportedFeatureLevelStopsTheServerAndPreventsRestart() throws IOException {
+    void serverStopsAndRefusesToRestartIfItsDataFormatIsNewerThanItSupports() throws IOException {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         TestServer server = start();
         FeatureLevel level = server.node().featureLevel();
@@ -66,7 +66,7 @@ class FeatureLevelTest {
     }
 
     @Test
-    void creatingAConsumerGroupOverHttpRaisesTheDataFormatFeatureLevel() throws IOException, InterruptedException {
+    void creatingAConsumerGroupOverHttpRaisesTheDataFormatVersion() throws IOException, InterruptedException {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
         TestServer server = start();
         try (Jedis client = new Jedis("127.0.0.1", server.respPort(), 60_000);

@@ -87,7 +87,7 @@ class ReleaseCompatibilityTest {
 
     @ParameterizedTest
     @MethodSource("versions")
-    void releasedVersionDataLoadsAndItsApiNamesStillExist(Path version) throws Exception {
+    void currentBuildLoadsTheDataAndKeepsTheApiOfEveryEarlierRelease(Path version) throws Exception {
         List<String> broken = new ArrayList<>();
         for (String data : List.of("data-closed", "data-killed")) {
             TestServer server = open(version, data);
@@ -126,13 +126,13 @@ class ReleaseCompatibilityTest {
     /** With -Dsynap.release=NAME, the recorded fixture is saved as that of a released version. */
     @Test
     @Tag("ci")
-    void dataAndApiNamesRecordedFromTheCurrentBuildPassTheCompatibilityCheck() throws Exception {
+    void currentBuildPassesTheCompatibilityCheckAgainstItsOwnDataAndApi() throws Exception {
         String name = System.getProperty("synap.release");
         Path version = Files.createDirectory(
                 name == null ? folder.resolve("record") : Path.of("src/test/resources/released", name));
         record(version);
 
-        releasedVersionDataLoadsAndItsApiNamesStillExist(version);
+        currentBuildLoadsTheDataAndKeepsTheApiOfEveryEarlierRelease(version);
     }
 
     private void record(Path version) throws Exception {

@@ -17,7 +17,7 @@ class ExtensionHeapReservationTest {
     }
 
     @Test
-    void largeRequestIsRejectedWhenLogPatternsJobsAndOtherRequestsUseUpTheHeapBudget() {
+    void largeRequestIsRejectedWhileTheHeapBudgetForLogAnalysisIsExhausted() {
         ExtensionHeapReservation first = admitted(4 * MB);
         admitted(4 * MB).close();
         counters.memoryBytes.set(20 * MB);

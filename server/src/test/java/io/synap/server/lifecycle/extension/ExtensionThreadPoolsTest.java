@@ -20,7 +20,7 @@ class ExtensionThreadPoolsTest {
     private static final int THREADS = 4;
 
     @Test
-    void stalledExportsLeaveThreadsForOtherProjects() throws Exception {
+    void stalledLogExportsOfTwoProjectsDoNotBlockTheExportOfAThirdProject() throws Exception {
         CommandSpec export = READ.renamed("logs.export").with(CommandTrait.STREAMS, CommandTrait.WAITS);
         ExtensionThreadPools pools = new ExtensionThreadPools(1, 0);
         Callable<String> stalled = () -> {

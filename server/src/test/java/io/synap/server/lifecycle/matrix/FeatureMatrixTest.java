@@ -320,7 +320,7 @@ class FeatureMatrixTest {
     /** Keys are evicted, and nothing else. */
     @Test
     @Tag("nightly")
-    void evictionRemovesOnlyKeysAndOtherFeaturesKeepWorking() throws Exception {
+    void maxmemoryEvictionRemovesNoDataOtherThanKeyValueEntries() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.EVICTION);
                 TestServer server = start("data", "memory.max=32mb", "memory.policy=allkeys-lru")) {
             MatrixClient client = matrix.client(server);
@@ -349,7 +349,7 @@ class FeatureMatrixTest {
 
     /** All columns use the narrow grants of a row. The same grants on another name allow none of its steps. */
     @Test
-    void everyFeatureIsDeniedWithGrantsForAnotherResource() throws Exception {
+    void everyFeatureRejectsAUserWhoOnlyHasPermissionsForAnotherResource() throws Exception {
         try (FeatureMatrix matrix = new FeatureMatrix(Column.GRANT);
                 TestServer server = start("data")) {
             MatrixClient client = matrix.client(server);

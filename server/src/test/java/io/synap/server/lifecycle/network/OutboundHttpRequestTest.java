@@ -66,7 +66,7 @@ class OutboundHttpRequestTest {
     }
 
     @Test
-    void proxyReceivesValidatedIpForHttpAndHostnameForHttps() {
+    void proxyIsSentTheResolvedIpForHttpUrlsButTheHostnameForHttpsUrls() {
         String proxy = "http://ada:p%40ss@127.0.0.1:" + port;
         assertThat(get("http://my_app:" + port + "/a?b", Map.of("http_proxy", proxy), "127.0.0.1"))
                 .isEqualTo(403);
@@ -80,7 +80,7 @@ class OutboundHttpRequestTest {
     }
 
     @Test
-    void noProxyExemptsDomainsPortsAndNetworks() {
+    void hostsMatchingTheNoProxyEnvironmentVariableAreContactedDirectly() {
         ProxyEnvironment proxies = new ProxyEnvironment(
                 Map.of("HTTPS_PROXY", "my_proxy:3128", "NO_PROXY", "a.test, .b.test,c.test:8443,10.0.0.0/8,fd00::/8,"));
         Predicate<String> isDirect = host ->

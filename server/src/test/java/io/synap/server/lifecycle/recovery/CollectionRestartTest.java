@@ -30,7 +30,7 @@ class CollectionRestartTest {
         + "{'command':'list.rpush','payload':{'key':'l','values':['a','b']}},{'command':'kv.incr','payload':{'key':'n'}}]}";
 
     @Test
-    void retriedTransactionIsOneLogRecordAndRunsOnceAcrossRestarts(@TempDir Path folder) throws IOException {
+    void transactionRetriedAfterARestartIsNotExecutedAgain(@TempDir Path folder) throws IOException {
         SynapConfig config = config(folder);
         // The second start reads the log, and the third a snapshot.
         for (int start = 1; start <= 3; start++) {

@@ -146,7 +146,7 @@ class ClusterAccountsTest {
     }
 
     @Test
-    void forwardedConnectionThatAuthenticatesStaysOpenAfterFirstUserIsCreated(@TempDir Path folder) throws Exception {
+    void clientOfAFollowerCanLogInWithoutReconnectingAfterTheFirstUserIsCreated(@TempDir Path folder) throws Exception {
         try (ClusterProcesses members = new ClusterProcesses(folder)) {
             int leader = members.write("a", "1");
             try (RespClient client = members.connect((leader + 1) % ClusterProcesses.COUNT, 20_000)) {

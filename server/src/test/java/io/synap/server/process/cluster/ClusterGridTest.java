@@ -42,7 +42,7 @@ class ClusterGridTest {
     }
 
     @Test
-    void nodesDiscoverPeersByMulticastAndWritesContinueWhileAPartitionFormsAndHeals() throws Exception {
+    void clusterUsingMulticastDiscoveryKeepsAcceptingWritesDuringANetworkPartition() throws Exception {
         try (NetworkNamespaces hosts = new NetworkNamespaces(ClusterProcesses.COUNT);
                 ClusterProcesses members =
                         ClusterProcesses.on(hosts, folder, "grid.enabled=true", "grid.multicast=239.255.15.80:15801")) {

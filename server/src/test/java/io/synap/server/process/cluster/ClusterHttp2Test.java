@@ -79,7 +79,7 @@ class ClusterHttp2Test {
     }
 
     @Test
-    void readIsRetriedOnNewLeaderAndWriteGetsAResponseWhenLeaderHangs() throws Exception {
+    void followerStillRespondsToForwardedReadsAndWritesWhenTheLeaderHangs() throws Exception {
         members.get(leader).pause();
         try {
             CompletableFuture<HttpResponse<String>> write =
@@ -143,7 +143,7 @@ class ClusterHttp2Test {
     }
 
     @Test
-    void forwardedResponseStreamFailsWhenLeaderIsKilled() throws Exception {
+    void clientStreamingThroughAFollowerGetsAnErrorWhenTheLeaderIsKilled() throws Exception {
         try (InputStream events = http.send(requestTo("logs/stream"), BodyHandlers.ofInputStream())
                 .body()) {
             members.get(leader).kill();

@@ -22,7 +22,7 @@ class ClusterKeepDataTest {
     Path folder;
 
     @Test
-    void clusterBootstrapsFromStandaloneDataOnlyWithKeepData() throws IOException {
+    void standaloneDataCanSeedANewClusterOnlyIfTheKeepDataSettingIsOn() throws IOException {
         try (ServerProcess alone = ServerProcess.start(folder.resolve("n0"))) {
             try (RespClient client = new RespClient(alone.respPort())) {
                 assertThat(client.call("SET", "before", "1")).isEqualTo("OK");

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class ClusterLargeWritesTest {
     @Test
-    void largeWritesBySetRenameAndLuaScriptSurviveAFailover(@TempDir Path folder) throws IOException {
+    void veryLargeWritesSurviveALeaderFailover(@TempDir Path folder) throws IOException {
         try (ClusterProcesses members = new ClusterProcesses(folder, "memory.max=1gb")) {
             members.awaitVoters();
             int leader = members.awaitLeader();

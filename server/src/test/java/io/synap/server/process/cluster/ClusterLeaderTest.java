@@ -54,7 +54,7 @@ class ClusterLeaderTest {
     }
 
     @Test
-    void followerForwardsMultiExecButRedirectsReadonlyClients() throws IOException {
+    void followerForwardsAWriteTransactionToTheLeaderButRepliesMovedInReadonlyMode() throws IOException {
         int follower = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         try (RespClient client = members.connect(follower, 0);
                 RespClient clusterAware = members.connect(follower, 0)) {

@@ -124,7 +124,7 @@ class ClusterLostFolderTest {
     }
 
     @Test
-    void dataDirectoryRollbackIsDetectedEvenIfPeersAreUnreachableAtStartup() throws Exception {
+    void memberDetectsItsDataIsAnOutdatedCopyEvenIfPeersAreUnreachableAtStartup() throws Exception {
         members.get(complete).kill();
         putBack();
         members.start(behind);

@@ -110,7 +110,7 @@ class ClusterMembersTest {
     }
 
     @Test
-    void leadershipTransferDoesNotReloadData() {
+    void noMemberReloadsItsDataFromDiskDuringALeadershipTransfer() {
         int first = members.write("a", "1");
         try (LeaderWriter writer = new LeaderWriter(members, "number")) {
             writer.settle(CONFIRMED);

@@ -87,7 +87,7 @@ class ClusterRepairTest {
 
     @Test
     @Tag("nightly")
-    void corruptInitialFullSyncIsRepeated() throws IOException {
+    void memberRepeatsItsInitialFullSyncIfTheReceivedCopyIsCorrupt() throws IOException {
         members.wipe(AWAY);
         Files.createFile(
                 Files.createDirectories(members.data(AWAY).resolve("incoming")).resolve("COMPLETE"));
@@ -99,7 +99,7 @@ class ClusterRepairTest {
     }
 
     @Test
-    void corruptDataIsLeftUntouchedWhilePeersAreDown() throws IOException {
+    void memberWithACorruptWalRefusesToStartAndKeepsItsFilesIfAllPeersAreDown() throws IOException {
         members.get(AWAY + 1).kill();
         members.get(AWAY + 2).kill();
         members.damage(AWAY, "log-", 3_000);
@@ -151,7 +151,7 @@ class ClusterRepairTest {
 
     @Test
     @Tag("nightly")
-    void onlyTheMemberWithDataFromAnotherClusterExits() throws Exception {
+    void memberWithDataFromAnotherClusterExitsWhileTheOthersKeepServing() throws Exception {
         members.close();
         Path earlier = Files.move(members.data(AWAY), folder.resolve("earlier"));
         members.wipe(AWAY + 1);

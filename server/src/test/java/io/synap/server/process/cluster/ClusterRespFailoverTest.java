@@ -78,7 +78,7 @@ class ClusterRespFailoverTest {
     }
 
     @Test
-    void failoverKeepsClientsConnectedUnlessAnOutcomeIsUnknownOrTheOldLeaderHeldTheirState() throws Exception {
+    void clientsOfFollowersSurviveFailoverUnlessTheyHadWritesInFlightOrStateOnTheOldLeader() throws Exception {
         RespClient admin = connect(0);
         Eventually.holds(() -> "OK".equals(admin.call("SET", "key", "value")));
         String info = String.valueOf(admin.call("INFO", "server"));

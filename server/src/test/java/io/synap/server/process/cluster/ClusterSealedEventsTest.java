@@ -65,7 +65,7 @@ class ClusterSealedEventsTest {
     }
 
     @Test
-    void joiningNodeFetchesAllStreamSegmentFilesBeforeVotingAndServesThemAsLeader() throws IOException {
+    void joiningNodeFetchesAllStreamSegmentFilesBeforeItBecomesAVoter() throws IOException {
         start("replication.bytes_per_second_max=100kb");
         // The source of the full sync lacks a file, and cannot repair it.
         Path lost = SealedRoom.file(members.data(leader), files.getFirst());
@@ -119,7 +119,7 @@ class ClusterSealedEventsTest {
     }
 
     @Test
-    void oldLeaderServesCommittedEventsInsteadOfItsUncommittedStreamSegmentFile() throws Exception {
+    void rejoinedOldLeaderDoesNotServeUncommittedEventsThatItHadWrittenToDisk() throws Exception {
         start();
         try (RespClient client = members.connect(leader, 0)) {
             followers().forEach(member -> members.get(member).kill());

@@ -124,7 +124,7 @@ class ClusterSpareTest {
     }
 
     @Test
-    void sixthNodeStaysASpareUntilAVoterIsRemoved() throws IOException {
+    void sixthNodeStaysOnStandbyUntilOneOfTheFiveVotersIsRemoved() throws IOException {
         members.close();
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             members.wipe(i);

@@ -124,7 +124,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void configShowIsAnsweredLocallyByAFollower() {
+    void configShowCommandOnAFollowerReturnsTheFollowersOwnSettings() {
         int other = (members.write("a", "1") + 1) % ClusterProcesses.COUNT;
         CommandLineDriver synap = new CommandLineDriver(members.get(other).httpPort());
 
@@ -145,7 +145,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void followersServeRespPubSubAndHttpRequests() throws Exception {
+    void clientsCanUseRedisPubSubAndHttpThroughFollowers() throws Exception {
         int leader = members.write("a", "1");
         int first = (leader + 1) % ClusterProcesses.COUNT;
         int second = (leader + 2) % ClusterProcesses.COUNT;
@@ -226,7 +226,7 @@ class ClusterTest {
 
     @Test
     @Tag("ci")
-    void forwardedResponseLacksFinalChunkWhenLeaderIsKilled() throws IOException {
+    void followerDoesNotMarkAChunkedResponseAsCompleteIfTheLeaderDiesWhileSendingIt() throws IOException {
         int leader = members.write("a", "1");
         String request = "GET /api/v1/logs/stream HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
         try (Socket socket = send(follower(leader).httpPort(), request)) {

@@ -52,7 +52,7 @@ class ClusterUpgradeTest {
     }
 
     @Test
-    void featureLevelRisesOnlyAfterAllMembersAreUpgraded() throws Exception {
+    void newFeaturesAreEnabledOnlyAfterAllMembersAreUpgraded() throws Exception {
         members.write("a", "1");
         upgrade(0);
         upgrade(1);
@@ -106,7 +106,7 @@ class ClusterUpgradeTest {
 
     @Test
     @Tag("nightly")
-    void followerWithLowerLimitsStillReplicatesAllData() {
+    void followerReplicatesAllDataEvenIfItExceedsTheFollowersOwnSizeLimits() {
         int leader = members.write("a", "1");
         int other = (leader + 1) % ClusterProcesses.COUNT;
         members.get(other).stop();

@@ -41,7 +41,7 @@ class AlertCrashTest {
 
     @Test
     @Tag("nightly")
-    void eachAlertGroupGetsOneNotificationIdAcrossLeaderKills() throws IOException {
+    void everyAlertIsSentDespiteLeaderCrashesAndDuplicatesKeepTheSameNotificationId() throws IOException {
         try (ClusterProcesses cluster = new ClusterProcesses(folder)) {
             ServerProcess first = cluster.get(cluster.awaitLeader());
             assertThat(post(first, "", "{'id':'shop'}")).isEqualTo(201);

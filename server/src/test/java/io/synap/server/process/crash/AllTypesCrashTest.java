@@ -45,7 +45,7 @@ class AllTypesCrashTest {
     private final AtomicInteger acknowledged = new AtomicInteger();
 
     @Test
-    void writesOfAllKeyTypesSurviveKillAtomicallyAndReplicate() throws Exception {
+    void dataOfAllKeyTypesIsRecoveredAfterACrashAndThenCopiedToAReplica() throws Exception {
         int port = TestPorts.free();
         String[] settings = {"persistence.fsync=always", "persistence.segment_bytes=1mb", "replication.port=" + port};
         try (TestServer reference =

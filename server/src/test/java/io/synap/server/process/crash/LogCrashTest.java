@@ -55,7 +55,7 @@ class LogCrashTest {
 
     @Test
     @Tag("ci")
-    void serverThatIsKilledCountsEachAcceptedLineOnce() {
+    void everyAcknowledgedLogLineIsStoredExactlyOnceAfterServerCrashes() {
         int kills = Integer.getInteger("synap.kills", 2);
         for (int round = 0; round <= kills; round++) {
             try (ServerProcess server = ServerProcess.start(
@@ -74,7 +74,7 @@ class LogCrashTest {
 
     @Test
     @Tag("nightly")
-    void nextLeaderCountsEachAcceptedLineOnce() throws IOException {
+    void everyAcknowledgedLogLineIsStoredExactlyOnceAfterLeaderCrashes() throws IOException {
         try (ClusterProcesses cluster = new ClusterProcesses(folder)) {
             assertThat(post(cluster.get(cluster.awaitLeader()), "", "{\"name\":\"shop\"}"))
                     .isEqualTo(201);

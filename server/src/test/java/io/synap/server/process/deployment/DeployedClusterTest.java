@@ -214,7 +214,7 @@ class DeployedClusterTest {
     }
 
     @Test
-    void composeServicesFormAClusterAndAnAddedShardGroupJoins() throws Exception {
+    void dockerComposeServicesFormAClusterThatCanGrowByASecondShardGroup() throws Exception {
         Map<?, ?> services = map(at(yaml().load(Files.readString(DOCKER.resolve("compose.cluster.yaml"))), "services"));
         List<String> hosts = List.of("synap1", "synap2", "synap3", "synap4", "synap5", "synap6", "synap7");
         install(hosts, hosts);

@@ -86,7 +86,7 @@ final class LauncherTest {
     }
 
     @Test
-    void launcherIgnoresCdpathAndSuggestsASymlinkWhenCopied() throws Exception {
+    void launcherWorksWithCdpathSetButFailsWithAHintIfCopiedOutOfItsInstallation() throws Exception {
         Path relative = folder.relativize(installed.resolve("synap"));
         Path copy = Files.copy(installed.resolve("synap"), folder.resolve("copy"));
 
@@ -97,7 +97,7 @@ final class LauncherTest {
     }
 
     @Test
-    void backupUsesTheSynapServerEnvironmentVariable() throws Exception {
+    void backupCommandTakesTheServerAddressFromAnEnvironmentVariable() throws Exception {
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"))) {
             Path backup = folder.resolve("backup");
             assertThat(run(Map.of("SYNAP_SERVER", "127.0.0.1:" + server.httpPort()), "backup", backup.toString()))
@@ -149,7 +149,7 @@ final class LauncherTest {
     }
 
     @Test
-    void clusterAotCacheIsUsedOnlyInClusterModeAndIfUpToDate() throws Exception {
+    void jvmStartupCacheForClusterModeIsIgnoredIfOutdatedOrInStandaloneMode() throws Exception {
         simulate(16_384, 2);
         String jdk = folder.resolve("jdk").toString();
         Map<String, String> plain = Map.of("JAVA_HOME", jdk, "SYNAP_AOT", "on");
@@ -181,7 +181,7 @@ final class LauncherTest {
     }
 
     @Test
-    void aotCommandDeletesTheStaleClusterModeAotCacheFile() throws Exception {
+    void rebuildingTheJvmStartupCacheDeletesTheOutdatedCacheForClusterMode() throws Exception {
         simulate(16_384, 2);
         Files.copy(
                 Path.of("../packaging/start-up-cache.sh"),

@@ -114,7 +114,7 @@ class LocalClusterTest {
 
     @Test
     @Tag("nightly")
-    void addedShardGroupReceivesShardsAndIsIncludedAfterRestart() throws Exception {
+    void addedRaftGroupTakesOverShardsAndIsStillPartOfTheClusterAfterARestart() throws Exception {
         Process first = start(0);
         String address = await(first, "^ready http=(\\S+)");
         Process added = start(0, "cluster", "local", "--data=" + folder, "--add=g2");
@@ -157,7 +157,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void demoProcessesRedrivenDeadLettersAndCleansUpOnExit() throws Exception {
+    void demoCommandConsumesARequeuedDeadLetterAndRemovesItsFilesOnExit() throws Exception {
         Files.createFile(
                 Files.createDirectory(folder.resolve("synap-demo-killed")).resolve("synap-demo-killed.lock"));
         Process demo = start(0, "demo");

@@ -23,7 +23,7 @@ class ClusterClockTest {
     private static final int THIRD = 2;
 
     @Test
-    void leaderRebootedWithFastClockDoesNotAdvanceClusterTime(@TempDir Path folder) throws IOException {
+    void ttlsDoNotExpireEarlyWhenTheLeaderRebootsWithItsClockAnHourAhead(@TempDir Path folder) throws IOException {
         AdjustableWallClock clock = AdjustableWallClock.of(folder.resolve("n" + FAST));
         try (ClusterProcesses members = new ClusterProcesses(folder)) {
             TtlWorkload.create(members, members.write("a", "1"));

@@ -84,7 +84,7 @@ class LongPartitionTest {
     private final List<String> violations = new ArrayList<>();
 
     @Test
-    void noPartitionLosesAWriteOrExecutesARequestAfterItsReply() throws Exception {
+    void longNetworkPartitionLosesNoWriteAndNoRequestTakesEffectAfterItWasAnswered() throws Exception {
         List<Partition> selected = PARTITIONS.stream()
                 .filter(each -> each.name().matches(SELECTED))
                 .toList();

@@ -96,7 +96,7 @@ class PausePointTest {
 
     @Test
     @Tag("nightly")
-    void threadInterleavingsOfKnownRatisRacesLoseNoWrite() throws Exception {
+    void forcingKnownRaceConditionsInTheRaftLibraryLosesNoWrite() throws Exception {
         run(Stream.concat(
                         Stream.of(Fault.values()).map(Fault::firstSchedule),
                         Stream.of(PauseSchedule.of(JOINER_LOSES_LEADER)))
@@ -139,7 +139,7 @@ class PausePointTest {
     @ParameterizedTest
     @EnumSource
     @Tag("nightly")
-    void eachKnownRatisRaceReproducesWhenTheExtraRaftTermChecksAreDisabled(Fault fault) throws Exception {
+    void knownRaftLibraryBugsReproduceWhenTheirWorkaroundIsDisabled(Fault fault) throws Exception {
         List<String> violations = new ArrayList<>();
         for (PauseSchedule each : fault.schedules().limit(ATTEMPTS_MAX).toList()) {
             Path own = folder.resolve("seed" + each.seed());
@@ -163,7 +163,7 @@ class PausePointTest {
 
     @ParameterizedTest
     @EnumSource
-    void eachPausePointRefersToAnExistingMethod(PausePoint point) throws ClassNotFoundException {
+    void everyMethodInWhichTestsInjectAThreadPauseExists(PausePoint point) throws ClassNotFoundException {
         Class<?> owner =
                 Class.forName(point.owner.replace('/', '.'), false, getClass().getClassLoader());
 

@@ -79,7 +79,7 @@ class RequestObservabilityTest {
 
     @Test
     @Tag("ci")
-    void respLogLinesContainTraceAndSpanIds() throws Exception {
+    void warningLoggedForARedisConnectionContainsTraceAndSpanIds() throws Exception {
         try (MockHttpServer collector = MockHttpServer.responding(200, "");
                 ServerProcess server = ServerProcess.startTraced(collector.url(), folder.resolve("data"))) {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.respPort())) {

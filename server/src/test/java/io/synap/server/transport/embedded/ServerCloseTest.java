@@ -43,7 +43,7 @@ final class ServerCloseTest {
     }
 
     @Test
-    void secondCloseDoesNotAffectNewServerOnSameDirectory() throws Exception {
+    void closingAServerTwiceDoesNotAffectANewServerUsingTheSameDirectory() throws Exception {
         SynapServer first = server();
         try (SynapClient client = client(first)) {
             client.kv().blocking().set("first", "1");

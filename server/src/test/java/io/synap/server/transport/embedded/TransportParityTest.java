@@ -66,7 +66,7 @@ class TransportParityTest {
 
     @ParameterizedTest
     @EnumSource
-    void keyValueCommandsWorkEmbeddedAndOverTheNetwork(Way way) throws Exception {
+    void keyValueCommandsWorkForBothInProcessAndNetworkClients(Way way) throws Exception {
         TestServer server = server();
         try (SynapClient client = way.client(server)) {
             BlockingKv<String> kv = client.kv().blocking();
@@ -92,7 +92,7 @@ class TransportParityTest {
 
     @ParameterizedTest
     @EnumSource
-    void keyWatchDeliversChangesEmbeddedAndOverTheNetwork(Way way) throws Exception {
+    void keyChangeNotificationsReachBothInProcessAndNetworkClients(Way way) throws Exception {
         TestServer server = server();
         try (SynapClient client = way.client(server)) {
             Collected<WireEvent> changes = new Collected<>(3);
@@ -117,7 +117,7 @@ class TransportParityTest {
 
     @ParameterizedTest
     @EnumSource
-    void queuesAndWorkersWorkEmbeddedAndOverTheNetwork(Way way) throws Exception {
+    void queueMessagesCanBeConsumedByBothInProcessAndNetworkClients(Way way) throws Exception {
         TestServer server = server();
         try (SynapClient client = way.client(server)) {
             BlockingQueues<String> queues = client.queues().blocking();

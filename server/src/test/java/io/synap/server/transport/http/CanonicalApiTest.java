@@ -63,7 +63,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void numberArrayPayloadIsStoredAsRawBytesUnlessTheRequestSetsTypeJson() {
+    void arrayOfNumbersIsPublishedAsRawBytesUnlessTheRequestDeclaresItAsJson() {
         assertThat(published("{\"payload\":[104,105]}")).isEqualTo("hi");
         assertThat(published("{\"payload\":[104,105],\"type\":\"json\"}")).isEqualTo("[104,105]");
         assertThat(published("{\"payload\":[],\"type\":\"json\"}")).isEqualTo("[]");
@@ -76,7 +76,7 @@ final class CanonicalApiTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"[1,2,3]", "[]", "\"123\"", "\"\"", "null", "12345678901234567890123", "1.10", "{\"a\":[0]}"})
-    void jsonTypedPayloadRoundTripsUnchanged(String json) {
+    void queuePayloadDeclaredAsJsonIsReceivedUnchanged(String json) {
         server.send("PUT", queue, "{}").ok();
         server.post(queue + "/messages", "{\"type\":\"json\",\"payload\":" + json + "}")
                 .ok();
@@ -85,7 +85,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void commandEndpointStoresANumberArrayPayloadAsJsonWhenTypeIsJson() {
+    void batchPublishCommandStoresAnArrayOfNumbersAsJsonTextIfDeclaredAsJson() {
         server.send("PUT", queue, "{}").ok();
         server.post("/api/v1/command", """
             {"command":"queue.mpublish","payload":{"queue":"%s","type":"json","messages":[{"payload":[1,2,3]}]}}\
@@ -96,7 +96,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void hyperLogLogCountsAJsonTypedArrayAndItsStringFormAsTheSameElement() {
+    void addingAJsonArrayToAHyperLogLogAndThenTheSameTextAsAStringCountsOnlyOnce() {
         String path = "/api/v1/hyperloglogs/" + name;
         server.post(path, "{\"elements\":[[1,2,3],[1000]],\"type\":\"json\",\"ttl_ms\":500000}")
                 .ok();
@@ -110,7 +110,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void kvListAndStreamValuesKeepNumberArraysAsJsonByDefault() {
+    void arrayOfNumbersWrittenToAKeyOrListOrStreamIsReadBackAsJsonByDefault() {
         server.send("PUT", "/api/v1/kv/" + name, "{\"value\":[1,2,3]}", "Content-Type", "application/json")
                 .ok();
         server.post("/api/v1/lists/l" + name + "/rpush", "{\"values\":[[1,2,3]]}")
@@ -125,7 +125,7 @@ final class CanonicalApiTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 700_000})
-    void responseFieldAliasesAreNotAppliedInsideTheUsersEventPayload(int paddingChars) {
+    void serverAddsAliasFieldsToEventMetadataButLeavesTheEventPayloadUnchanged(int paddingChars) {
         String data = "{\"timestamp\":1.10,\"data\":[{\"timestamp\":2}],\"text\":\"\\\\\\\"}],\\\\"
                 + "x".repeat(paddingChars) + "\"}";
         server.send("PUT", room, "{}").ok();
@@ -137,7 +137,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void roomsAndPartitionsArePagedWithACursor() {
+    void eventsOfAStreamOrTopicPartitionArePaginatedWithACursor() {
         String events = "{\"events\":[{\"data\":1},{\"data\":2},{\"data\":3}]}";
         server.send("PUT", room, "{}").ok();
         server.post(room + "/events", events).ok();
@@ -155,7 +155,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void aRangeOfScoresIsPagedWithACursor() {
+    void sortedSetMembersInAScoreRangeArePaginatedWithACursor() {
         String members = "/api/v1/sorted-sets/" + name + "/members";
         server.post(members, "{\"members\":[\"a\",\"b\",\"c\",\"d\",\"e\"],\"scores\":[0,1,1,1,1]}")
                 .ok();
@@ -178,7 +178,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void metricRoutesAcceptSnakeCaseAliasesInRangesFiltersAndSorting() {
+    void metricQueriesAcceptSnakeCaseAliasesOfParameterAndFieldNames() {
         String project = server.newProject();
         String range = "?project=" + project + "&from_ms=1767225600000&to_ms=1767229200000";
 
@@ -201,7 +201,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void requestBodyAcceptsFromMsAsAnAliasOfFromButRejectsBothTogether() {
+    void startTimeIsAcceptedUnderItsAliasButRejectedIfGivenUnderBothNames() {
         String anomalies = "/api/v1/projects/" + server.newProject() + "/anomalies";
 
         assertThat(server.post(anomalies, "{\"from_ms\":1767225600000,\"to_ms\":1767229200000}")
@@ -226,7 +226,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void sseSubscriptionRejectsListFilters() {
+    void sseSubscriptionWithAFieldFilterInItsQueryStringGets400() {
         server.send("PUT", room, "{}").ok();
 
         assertThat(server.send("HEAD", room + "/events?time_ms__gte=1", "", "Accept", "text/event-stream")
@@ -235,7 +235,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void hotPathRoutesSkipTheResponseRewriteThatAddsFieldAliases() {
+    void responsesOfPerformanceCriticalRoutesAreNotRewrittenToAddAliasFields() {
         assertThat(
                         TestRoutes.all().stream()
                                 .filter(

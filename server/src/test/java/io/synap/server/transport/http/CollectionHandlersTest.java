@@ -79,7 +79,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void reusedSequenceNumberFailsIfTheCommandDiffersOrItsReplyIsNoLongerCached() throws IOException {
+    void retryIsRejectedIfItDiffersFromTheOriginalRequestOrTheReplyIsNoLongerCached() throws IOException {
         String large = "'" + "x".repeat(20_000) + "'";
         ask("list.rpush {'key':'l','values':[" + large + ",'b','c']}");
         assertThat(post.ask(1, 1, "list.lpop {'key':'l'}")).contains(large);
@@ -103,7 +103,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void databaseArgumentOfRedisCallAppliesToThatRequestOnly() throws IOException {
+    void databaseSelectedForOneRedisCommandOverHttpDoesNotAffectLaterRequests() throws IOException {
         String push = "redis.call {'args':['RPUSH','l','a'],'database':3}";
         assertThat(post.ask(20, 0, push)).isEqualTo("{'result':1}");
         assertThat(post.ask(20, 0, push)).isEqualTo("{'result':1}");
@@ -166,7 +166,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void redisCallReturnsRawResp2OrResp3OnRequest() throws IOException {
+    void redisCommandSentOverHttpCanReturnItsReplyEncodedAsResp2OrResp3() throws IOException {
         ask("sortedset.zadd {'key':'z','member':'m','score':'inf'}");
         assertThat(encoded("'ZSCORE','z','m'", 2)).isEqualTo("$3 inf ");
         assertThat(encoded("'ZSCORE','z','m'", 3)).isEqualTo(",inf ");
@@ -186,7 +186,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void redisCallOverHttpAllowsPingInfoAndCommandDocsButRejectsShutdown() throws IOException {
+    void redisCommandsLikePingAndInfoAreAllowedOverHttpButShutdownIsRejected() throws IOException {
         assertThat(ask("redis.call_ro {'args':['PING']}")).isEqualTo("{'result':'PONG'}");
         assertThat(ask("script.eval {'script':'return redis.call([[PING]], [[hello]])'}"))
                 .contains("'hello'");
@@ -196,7 +196,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void keysAreListedByDatabaseAndTypeWithTheirMemory() throws IOException {
+    void keyListingCanFilterByDatabaseAndTypeAndReportMemoryUsage() throws IOException {
         ask("kv.set {'key':'zero','value':'v'}");
         ask("redis.call {'args':['HSET','h','a',1,'b',2],'database':5}");
         // So many keys take several slices.
@@ -257,7 +257,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void longCommandsAreTimeSlicedAndOversizedRepliesAreRejected() throws IOException {
+    void largeSetOperationsCompleteButCommandsWithOversizedRepliesAreRejected() throws IOException {
         for (int part = 0; part < 3; part++) {
             String members = IntStream.range(part * 1000, part * 1000 + 1000)
                     .mapToObj(i -> "'m" + i + "'")
@@ -289,7 +289,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void functionLoadAndFcallWorkThroughRedisCall() throws IOException {
+    void redisFunctionCanBeLoadedAndCalledOverHttp() throws IOException {
         String load = "{'args':['FUNCTION','LOAD','#!lua name=l\\n"
                 + "redis.register_function([[one]],function() return 1 end)']}";
         assertThat(ask("transaction.run {'commands':[{'command':'redis.call','payload':" + load + "}]}"))
@@ -299,7 +299,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void multiQueuesOnlyTheWritesOfItsOwnClientId() throws IOException {
+    void openTransactionDefersOnlyTheWritesOfTheClientThatStartedIt() throws IOException {
         assertThat(ask("kv.set {'key':'k','value':'1','client_id':'c'}")).contains("'written':true");
         ask("transaction.multi {'client_id':'c'}");
         assertThat(ask("kv.incr {'key':'k','client_id':'c'}")).contains("'queued':true");
@@ -351,7 +351,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void transactionSkipsItsDeadLetterPurgeAfterAnEarlierRedriveFailsWithQueueFull() throws IOException {
+    void transactionDoesNotPurgeDeadLettersAfterFailingToMoveThemBackToAFullQueue() throws IOException {
         ask("redis.call {'args':['QCREATE','dead','MAXLEN',1]}");
         ask("redis.call {'args':['QPUBLISH','dead','first']}");
         ask("script.eval {'script':'redis.call([[QREJECT]], [[dead]], redis.call([[QRECEIVE]], [[dead]], 1)[1][1])'}");

@@ -54,7 +54,7 @@ final class CommandEnvelopeTest {
     }
 
     @Test
-    void commandResponsesMatchTheHivellmSynapFormat() {
+    void commandResponsesKeepTheJsonFormatThatExistingSdksExpect() {
         command("kv.flushall", "{}");
         talk("""
             kv.flushall {}                                            -> {'flushed':0}
@@ -115,7 +115,7 @@ final class CommandEnvelopeTest {
 
     /** An unknown field does not fail the command, but is listed in {@code ignored}. */
     @Test
-    void unknownFieldsAreListedAsIgnored() {
+    void commandWithUnknownFieldsSucceedsAndItsResponseListsThemAsIgnored() {
         String done = "200 {'success':true,'request_id':'r','payload':";
         assertThat(
                         server.ask(

@@ -147,7 +147,7 @@ class CommittedRepliesTest {
     }
 
     @Test
-    void halfCloseCancelsBlockingCallsButDeliversPendingReplyAfterCommit() throws IOException {
+    void halfClosedClientHasItsBlpopCancelledButStillGetsTheReplyToItsPendingWrite() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             client.command("list.blpop", "{'keys':['l'],'wait_ms':600000}");
             server.awaitWaiters(1);

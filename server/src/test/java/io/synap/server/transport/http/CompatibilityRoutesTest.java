@@ -44,7 +44,7 @@ final class CompatibilityRoutesTest {
         """;
 
     @Test
-    void keyValueResponsesMatchTheHivellmSynapFormat() {
+    void keyValueResponsesKeepTheJsonFormatThatExistingSdksExpect() {
         check(TRANSCRIPT.replace("{}/", "/") + UNPREFIXED);
     }
 
@@ -54,7 +54,7 @@ final class CompatibilityRoutesTest {
     }
 
     @Test
-    void statsAndRandomKeyRoutesReturnTheCompatibleFormat() {
+    void statsAndRandomKeyResponsesKeepTheJsonFormatThatExistingSdksExpect() {
         try (HttpServerFixture server = new HttpServerFixture()) {
             assertThat(server.ask("GET /key/randomkey", "")).isEqualTo("200 {'key':null}");
             assertThat(server.ask("POST /kv/set", "{'key':'a','value':1}")).startsWith("200");

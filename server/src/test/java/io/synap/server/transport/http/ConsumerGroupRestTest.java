@@ -53,7 +53,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void kafkaStyleConsumerGroupCanBeManagedThroughTheStreamGroupRoutes() {
+    void kafkaStyleConsumerGroupCanAlsoBeManagedUnderTheUrlOfItsStream() {
         makeARoomWithAnEvent("ledger");
         talk("""
             PUT    /api/v1/streams/ledger/groups/audit {'type':'exclusive','lease_ms':5}           -> 400 INVALID_ARGUMENT
@@ -158,7 +158,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void consumerGroupResponsesMatchTheHivellmSynapFormat() {
+    void consumerGroupResponsesKeepTheJsonFormatThatExistingSdksExpect() {
         talk("""
             POST   /consumer-groups/g2 {'topic':'orders','partition_count':4,'strategy':'sticky','session_timeout_secs':30} -> 200 {'success':true,'group_id':'g2','topic':'orders','partition_count':4,'strategy':'sticky','session_timeout_ms':30000}
             POST   /consumer-groups/g2/join {}                            -> 200 {'member_id':'#uuid','group_id':'g2','topic':'orders','generation':1,'session_timeout_ms':30000,'partitions':[0,1,2,3]}
@@ -234,7 +234,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void groupOnAStreamHasASinglePartition() {
+    void consumerGroupTreatsAPlainStreamAsATopicWithOnePartition() {
         talk("""
             POST /api/v1/consumer-groups/r1 {'room':'orders/3'}            -> 201 {'success':true,'group_id':'r1','room':'orders/3','partition_count':1,'strategy':'round_robin','session_timeout_ms':30000}
             POST /api/v1/consumer-groups/r1/members {'member_id':'a'}      -> 201 {'member_id':'a','group_id':'r1','room':'orders/3','generation':1,'session_timeout_ms':30000,'partitions':[0]}
@@ -243,7 +243,7 @@ final class ConsumerGroupRestTest {
     }
 
     @Test
-    void groupCommandsWorkThroughTheCommandEnvelope() {
+    void consumerGroupsCanBeManagedThroughTheJsonCommandEndpoint() {
         assertThat(transcript.command("group.create", "{'group_id':'e','topic':'orders','strategy':'range'}"))
                 .isEqualTo("{'success':true,'group_id':'e','topic':'orders','partition_count':4,'strategy':'range',"
                         + "'session_timeout_ms':30000}");

@@ -128,7 +128,8 @@ final class CrossOriginTest {
         "same-origin, image, 200, 200",
         "none, document, 200, 200"
     })
-    void requestWithoutOriginIsRestrictedBySecFetchHeaders(String site, String destination, int taking, int reading) {
+    void secFetchHeadersDecideWhetherARequestWithoutAnOriginHeaderIsAllowed(
+            String site, String destination, int taking, int reading) {
         server.send("PUT /api/v1/kv/read", "x");
         server.send("POST /queue/mail", "{}");
         server.send("POST /queue/mail/publish", "{\"payload\":\"m\"}");

@@ -44,7 +44,7 @@ class DisconnectTest {
     }
 
     @Test
-    void restDeleteDisconnectsARespClient() throws Exception {
+    void redisClientCanBeDisconnectedThroughTheRestApi() throws Exception {
         try (RespClient client = new RespClient(server.respPort())) {
             String id = String.valueOf(client.call("CLIENT", "ID"));
             assertThat(delete(id).statusCode()).isEqualTo(200);

@@ -128,7 +128,7 @@ final class DurabilityTest {
     }
 
     @Test
-    void writesWaitForLogCapacityAndNoneIsLost() throws Exception {
+    void concurrentWritesWaitWhileTheWalBufferIsFullAndNoneIsLost() throws Exception {
         StorageEngine engine = HttpServerFixture.newEngine();
         NodePersistence kept = open(FsyncPolicy.OS, engine);
         int writers = 16;

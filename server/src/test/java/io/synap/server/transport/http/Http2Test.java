@@ -124,7 +124,7 @@ class Http2Test {
     }
 
     @Test
-    void requestsOfSeveralUsersShareAConnection() {
+    void requestsOnOneConnectionCanAuthenticateAsDifferentUsers() {
         CompletableFuture<HttpResponse<String>> waiting = begin(request("POST", RECEIVE, key, WAIT));
         server.awaitWaiters(1);
         String token = "Bearer " + lab.token("anna");

@@ -79,7 +79,7 @@ class HttpClientDisconnectTest {
 
     /** The first login of a user takes time, because the password is verified. */
     @Test
-    void disconnectDuringAuthenticationReleasesBodyMemory() throws IOException {
+    void memoryReservedForARequestBodyIsFreedIfTheClientDisconnectsDuringLogin() throws IOException {
         HttpLimits oneBody = new HttpLimits(65_536, 65_536, 64, 16_384, 65_536, 10_000, 60_000, 60_000, 0);
         try (AccountFixture lab = AccountFixture.withAdministrator();
                 HttpServerFixture server =
@@ -105,7 +105,7 @@ class HttpClientDisconnectTest {
     }
 
     @Test
-    void basicAuthRequestIsServedEvenIfTheApiKeyUsedEarlierOnItsConnectionChanges() throws IOException {
+    void changingAnApiKeyDoesNotAbortAPasswordLoginOnAConnectionThatUsedTheKeyBefore() throws IOException {
         DelayedAuthenticator login = new DelayedAuthenticator();
         try (HttpServerFixture server = new HttpServerFixture(new AccessControl(login, List.of()));
                 Socket socket = server.connect()) {

@@ -98,7 +98,7 @@ final class HttpConnectionsTest {
     }
 
     @Test
-    void closeTokenInMultiValueConnectionHeaderIsHonored() throws IOException {
+    void connectionIsClosedIfTheConnectionHeaderListsCloseAmongOtherValues() throws IOException {
         String first = head("GET /health/live", "Connection: TE, close\r\n");
 
         assertThat(server.exchange(first + head("GET /health/live", CLOSE)))

@@ -39,7 +39,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void largeReadsAreRejectedWhileUnreadResponsesExhaustTheBudget() {
+    void largeReadsAreRejectedWhileResponsesToSlowClientsFillTheOutputBuffers() {
         assertThat(server.send("PUT /api/v1/kv/wide", "w".repeat(16_000)).statusCode())
                 .isEqualTo(201);
         String keys = "{\"keys\":[" + "\"wide\",".repeat(20) + "\"wide\"]}";
@@ -167,7 +167,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void contentLengthAloneReservesNoBodyMemory() throws IOException {
+    void declaringALargeContentLengthReservesNoMemoryUntilTheBodyArrives() throws IOException {
         HttpLimits limits = new HttpLimits(MIB, MIB, 10, 4096, 4096, 10_000, 10_000, 10_000, 0);
         String head = "PUT /api/v1/kv/x HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: " + MIB
                 + "\r\n\r\n";

@@ -50,7 +50,7 @@ final class HttpNodeRoleTest {
 
     /** The command catalogue marks the commands that write. */
     @Test
-    void catalogueWriteFlagMatchesTheCommandsThatActuallyWrite() {
+    void commandIsDeclaredAsAWriteIfAndOnlyIfItModifiesData() {
         Set<String> wrote = new TreeSet<>();
         Set<String> asked = new TreeSet<>();
         try (HttpServerFixture server = new HttpServerFixture()) {

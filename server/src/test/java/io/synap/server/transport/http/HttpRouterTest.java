@@ -32,7 +32,7 @@ final class HttpRouterTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"..", ".", "%2F", "a+b", "a%20b", "%FF", "%FE", "a;b", "stats"})
-    void fastPathAndRouterDecodeKeysIdentically(String key) throws IOException {
+    void optimizedGetRouteDecodesKeysInTheUrlLikeOtherRoutes(String key) throws IOException {
         assertThat(send("GET /api/v1/kv/" + key)).contains("KEY_NOT_FOUND");
         assertThat(send("POST /api/kv/" + key + "/incr")).startsWith("HTTP/1.1 200");
         assertThat(send("GET /api/v1/kv/" + key)).startsWith("HTTP/1.1 200");
@@ -48,13 +48,13 @@ final class HttpRouterTest {
                 "/api/v1/kv/k/",
                 "/api/v1/kv//ttl"
             })
-    void pathsAreNotNormalized(String path) throws IOException {
+    void nonCanonicalUrlPathGets404InsteadOfBeingNormalized(String path) throws IOException {
         assertThat(send("GET " + path)).startsWith("HTTP/1.1 404").contains("ROUTE_NOT_FOUND");
     }
 
     @ParameterizedTest
     @CsvSource({"GET /api/v1/kv/%zz/ttl, 400", "GET /api/v1/kv/k/ttl?a=%, 400", "PUT /health, 405"})
-    void errorsAreProblemDetails(String line, int status) throws IOException {
+    void routingErrorsHaveTheProblemJsonContentType(String line, int status) throws IOException {
         assertThat(send(line)).startsWith("HTTP/1.1 " + status).contains("application/problem+json");
     }
 

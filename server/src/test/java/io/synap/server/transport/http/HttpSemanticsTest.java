@@ -102,7 +102,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void repeatedPreconditionHeadersAreMergedIntoOneList() {
+    void repeatedIfMatchOrIfNoneMatchHeadersAreTreatedAsOneListOfEtags() {
         String tag = header(server.send("PUT /api/v1/kv/l", "one"), "etag");
         assertThat(status("PUT /api/v1/kv/l", "if-none-match", "\"0\"", "if-none-match", tag))
                 .isEqualTo(412);
@@ -164,7 +164,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void preconditionsAreNeverSilentlyIgnored() {
+    void conditionalRequestHeadersAreEitherEnforcedOrRejectedButNeverIgnored() {
         server.send("PUT /api/v1/kv/p", "1");
         assertThat(server.send("DELETE /api/v1/kv/p", "", "if-none-match", "*").statusCode())
                 .isEqualTo(412);
@@ -275,7 +275,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void headAnswersAsGetWithoutTheBody() {
+    void headRequestReturnsTheSameHeadersAsGetButNoBody() {
         server.send("PUT /api/v1/kv/h", "value");
         HttpResponse<byte[]> get = server.send("GET /api/v1/kv/h", "");
         HttpResponse<byte[]> head = server.send("HEAD /api/v1/kv/h", "");

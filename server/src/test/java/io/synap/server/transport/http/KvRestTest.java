@@ -197,7 +197,7 @@ final class KvRestTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"stats", "get", "set", "del", "mget", "msetnx", "randomkey"})
-    void keyNamedLikeACompatibilityRouteIsStillAccessible(String key) {
+    void keyWhoseNameCollidesWithAnApiPathSegmentIsStillAccessible(String key) {
         assertThat(server.ask("PUT /api/v1/kv/" + key, "{'value':'v'}")).startsWith("201");
         assertThat(server.ask("GET /api/v1/kv/" + key, "")).startsWith("200 {'key':'" + key + "','value':'v'");
         assertThat(server.send("DELETE /api/v1/kv/" + key, "").statusCode()).isEqualTo(204);

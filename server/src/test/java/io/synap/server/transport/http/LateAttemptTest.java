@@ -169,7 +169,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void blockedBlpopWhoseRetryWasAnsweredLeavesAPushedElementToTheNextWaiter() throws IOException {
+    void blockedBlpopNoLongerPopsAnElementOnceItsRetryHasBeenAnswered() throws IOException {
         String request = numbered();
         String pop = "list.blpop {'keys':['waited'],'wait_ms':60000}";
         try (RawWebSocketClient former = RawWebSocketClient.open(server.httpPort(), "/ws")) {
@@ -199,7 +199,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void offsetCommitRetriedAfterARebalanceReportsThatItsOriginalReplyIsUnavailable() throws IOException {
+    void retryOfASuccessfulOffsetCommitAfterARebalanceGetsAReplyNoLongerCachedError() throws IOException {
         succeed("topic.create {'topic':'t','partitions':1}; topic.publish {'topic':'t','event':'e','partition_id':0}");
         succeed("group.create {'group_id':'g','topic':'t'}");
         String request = numbered();
@@ -229,7 +229,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void rateLimitCheckAndGetexStoreNoDeduplicationStateOnTheirFirstAttempt() throws IOException {
+    void firstAttemptOfARateLimitCheckOrGetexAddsNothingToTheDeduplicationTable() throws IOException {
         var sessions = server.node()
                 .engine()
                 .shard(HashSlots.shardOf(Bytes.utf8("idle").toArray()))
@@ -274,7 +274,7 @@ final class LateAttemptTest {
     }
 
     @Test
-    void deduplicatedSetnxOnAnExistingKeyDoesNotInvalidateAWatch() throws IOException {
+    void setnxWithAnIdempotencyIdDoesNotCountAsAChangeForWatchIfTheKeyAlreadyExists() throws IOException {
         succeed("kv.set {'key':'watched','value':'v'}");
         String versions = ask("", "transaction.watch {'keys':['watched']}");
 

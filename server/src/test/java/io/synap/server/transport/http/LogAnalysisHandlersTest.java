@@ -182,7 +182,7 @@ class LogAnalysisHandlersTest {
     }
 
     @Test
-    void sampleScriptCoversEveryLogAnalysisCommand() {
+    void everyLogAnalysisCommandHasASampleRequestInThisTest() {
         assertThat(SCRIPT.stream().map(line -> line.substring(0, line.indexOf(' '))))
                 .containsAll(TestRoutes.commands().names().stream()
                         .filter(name -> CommandSamples.isApart(name) && !name.contains("subscri"))
@@ -342,7 +342,7 @@ class LogAnalysisHandlersTest {
     }
 
     @Test
-    void uploadCompletedEventIsPublishedToTheStreamNamedAfterTheRequestId() {
+    void finishedUploadPublishesACompletionEventToAStreamNamedAfterItsRequestId() {
         String project = server.newProject();
         String request = "upload-to-" + project;
         var _ = server.post("/api/v1/projects/" + project + "/files", "a line\n", "x-request-id", request)

@@ -117,7 +117,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void ingestRoutesRejectUnauthorizedProjectInHeaderOrQuery() {
+    void logIngestionGets403IfItsHeaderOrQueryNamesAProjectTheCallerMayNotWrite() {
         List<HttpRoute> shippers = ROUTES.stream()
                 .filter(route -> route.body() == CommandRoute.Body.BYTES
                         && !route.template().contains("{"))
@@ -208,7 +208,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void metricWindowsAndStreamsOmitUnauthorizedProjects() throws IOException {
+    void metricQueriesAndLiveUpdatesOmitProjectsTheCallerMayNotRead() throws IOException {
         for (String project : List.of("secret", "mine")) {
             String record = "[{\"method\":\"GET\",\"path\":\"/of-" + project + "\",\"status\":200,\"duration_ms\":1}]";
             ask(everything, "POST /api/v1/projects/" + project + "/requests", record);
@@ -267,7 +267,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void alertChannelRequiresWriteAndConfigureOnItsTargetRoom() {
+    void sendingAlertsToAStreamRequiresWriteAndConfigurePermissionOnThatStream() {
         String create = "POST /api/v1/projects/mine/alerts/channels";
         String channel = "{\"id\":\"ops\",\"type\":\"room\",\"room\":\"told\"}";
         Function<String, String> withRoom = actions -> lab.key(
@@ -284,7 +284,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void changingAlertDestinationsRequiresReadPermission() {
+    void changingWhereAlertsAreSentRequiresPermissionToReadTheProjectsLogs() {
         Function<String, String> withRooms = action -> lab.key(
                 List.of(
                         PermissionGrant.of("logs:routed", List.of(action, "configure")),
@@ -319,7 +319,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void alertRuleUpdateHidesFiringStateWithoutReadPermission() {
+    void userWithoutReadPermissionCanEditAnAlertRuleButCannotSeeWhetherItIsFiring() {
         String project = " /api/v1/projects/probed";
         String blind = key("logs:probed", "configure");
         ask(everything, "POST /api/v1/projects", "{\"id\":\"probed\"}");
@@ -335,7 +335,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void patternUpdateHidesLogContentWithoutReadPermission() {
+    void userWithoutReadPermissionCanEditALogPatternButCannotSeeItsText() {
         String project = " /api/v1/projects/edited";
         ask(everything, "POST /api/v1/projects", "{\"id\":\"edited\"}");
         ask(everything, "POST" + project + "/files?wait=true", "ERROR connection refused by vault");
@@ -376,7 +376,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void commandEnvelopeEnforcesProjectPermissions() {
+    void jsonCommandEndpointRejectsReadingLogsOfAnUnauthorizedProject() {
         for (String project : List.of("\"secret\"", "[\"secret\"]", "null")) {
             String request = "{\"command\":\"logs.list_records\",\"payload\":{\"project\":" + project + "}}";
             assertThat(ask(mine, "POST /api/v1/command", request))
@@ -424,7 +424,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void lokiTailRequiresReadOnTheProjectInXScopeOrgId() throws IOException {
+    void lokiTailRequiresReadPermissionOnTheProjectNamedInTheTenantHeader() throws IOException {
         String path = "/loki/api/v1/tail?query=%7Bsource%3D%22http%22%7D";
         try (RawWebSocketClient socket =
                 RawWebSocketClient.open(server, path, "Authorization: Bearer " + mine, "X-Scope-OrgID: secret")) {

@@ -120,7 +120,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void streamGroupRoutesAlsoRequirePermissionOnTheKafkaStyleGroupsName() throws IOException {
+    void permissionOnAStreamAloneDoesNotAllowManagingItsKafkaStyleConsumerGroups() throws IOException {
         result(right, "stream.create {'room':'other8'}");
         result(right, "group.create {'group_id':'secret8','room':'other8'}");
 
@@ -137,7 +137,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void nestedCommandsAreAuthorizedIndividually() {
+    void permissionsAreCheckedForEachCommandInsideATransactionOrWrapperCommand() {
         String own = "{'command':'kv.set','payload':{'key':'other12','value':'x'}}";
         for (String line : List.of(
                 "redis.call {'args':['LPUSH','secret12','x']}",
@@ -183,7 +183,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void adminGrantWithNamePatternIsRejected() {
+    void adminPermissionCannotBeScopedToANamePattern() {
         String create = "auth.token {'username':'visitor','permissions':[{'resource':'admin:mine*','actions':['*']}]}";
 
         assertThat(answer(right, CommandSamples.Call.of(create)).path("error").asText())
@@ -245,7 +245,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void onlyOwnerOrAdminCanChangeARegisteredSubscriber() {
+    void onlyItsCreatorOrAnAdminCanChangeAPubSubSubscription() {
         CommandSamples.Call register =
                 CommandSamples.Call.of("pubsub.subscribe {'topics':['other10'],'subscriber_id':'s10'}");
         CommandSamples.Call remove = CommandSamples.Call.of("pubsub.unsubscribe {'subscriber_id':'s10'}");
@@ -284,7 +284,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void correlationAndCausationQueriesOmitStreamsTheCallerMayNotRead() {
+    void searchForRelatedEventsOmitsStreamsTheCallerMayNotRead() {
         String first = "{'room':'other6','event':'order','data':1,'correlation_id':'c6'}";
         assertThat(code(right, CommandSamples.Call.of("stream.create {'room':'other6'}")))
                 .isEmpty();
@@ -312,7 +312,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void redriveThatNotifiesAUserRequiresWritePermissionOnThatUsersStream() {
+    void notifyingAUserOfADeadLetterRedriveRequiresWritePermissionOnTheUsersStream() {
         assertThat(code(right, CommandSamples.Call.of("queue.create {'queue':'other7'}")))
                 .isEmpty();
         assertThat(code(other, CommandSamples.Call.of("queue.redrive {'queue':'other7'}")))
@@ -330,7 +330,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void usernameInATokenGrantsNothingBeyondIssuerPermissions() throws IOException {
+    void tokenIssuedForAnotherUsernameHasNoMorePermissionsThanItsIssuer() throws IOException {
         String reader = lab.key(List.of(PermissionGrant.of("stream", List.of("read"))), 0);
         String join = "{\"command\":\"presence.join\",\"payload\":{\"room\":\"hall\",\"member\":\"visitor\"}}";
         for (String issuer : List.of(reader, right)) {
@@ -352,7 +352,7 @@ class PermissionMatrixTest {
     }
 
     @Test
-    void subscribeWithCreateRequiresConfigurePermission() throws IOException {
+    void subscriptionThatAutoCreatesItsStreamRequiresConfigurePermission() throws IOException {
         String reader = lab.key(List.of(PermissionGrant.of("stream", List.of("read"))), 0);
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", "Authorization: Bearer " + reader)) {
             client.text("{\"command\":\"stream.subscribe\",\"payload\":{\"room\":\"made\",\"create\":true}}");
@@ -393,7 +393,7 @@ class PermissionMatrixTest {
 
     /** The samples must cover every named command, so that none goes untested. */
     @Test
-    void commandSamplesCoverEveryNamedCommand() {
+    void everyCommandHasASampleRequestForThePermissionTests() {
         TreeSet<String> missing = new TreeSet<>(TestRoutes.commands().names());
         CommandSamples.lines().forEach(line -> missing.remove(line.substring(0, line.indexOf(' '))));
         missing.removeIf(

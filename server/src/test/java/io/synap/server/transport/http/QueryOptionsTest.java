@@ -10,7 +10,7 @@ class QueryOptionsTest {
     private final String project = "/api/v1/projects/" + server.newProject();
 
     @Test
-    void booleanAndNumericBodyFieldsAreAcceptedAsQueryParameters() {
+    void booleanAndNumericOptionsCanBeSentInTheQueryStringInsteadOfTheBody() {
         assertThat(server.post(project + "/analyses?wait=true", "{\"name\":\"a\"}")
                         .ok()
                         .path("status")
@@ -31,7 +31,7 @@ class QueryOptionsTest {
     }
 
     @Test
-    void queryParameterIsRejectedIfUnknownMalformedBodyOnlyOrInConflictWithTheBody() {
+    void queryParameterThatIsInvalidOrContradictsTheBodyIsRejected() {
         assertThat(server.post(project + "/analyses?wait", "{\"wait\":false}").text())
                 .contains("different values");
         assertThat(server.post(project + "/analyses?wait=soon", "{}").text()).contains("true or false");

@@ -179,7 +179,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void queueCompatibilityRoutesReturnTheHivellmSynapFormat() {
+    void queueCompatibilityRoutesKeepTheJsonFormatThatExistingSdksExpect() {
         talk("""
             POST /queue/q {'max_depth':2,'ack_deadline_secs':30,'default_max_retries':3,'default_priority':5,'prefetch_limit':10} -> 200 {'success':true,'queue':'q','created':true}
             POST /queue/q/publish {'payload':[104,105],'priority':7,'max_retries':1,'headers':{'a':'b'}} -> 200 {'message_id':'1','duplicate':false}
@@ -238,7 +238,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void queueCommandsOnTheCommandEndpointReturnTheHivellmSynapFormat() {
+    void queueCommandResponsesKeepTheJsonFormatThatExistingSdksExpect() {
         assertThat(command("queue.create", "{'name':'q','config':{'max_depth':9}}"))
                 .isEqualTo("{'success':true,'queue':'q','created':true}");
         assertThat(command("queue.create", "{'name':'q','nx':true}")).isEqualTo("QUEUE_EXISTS");
@@ -274,7 +274,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void receiveFromMissingQueueDoesNotLeakPreviousRequestsMessage() {
+    void receiveFromAMissingQueueReturnsNothingRatherThanThePreviouslyReceivedMessage() {
         command("queue.create", "{'queue':'q'}");
         command("queue.publish", "{'queue':'q','payload':'secret'}");
         assertThat(command("queue.receive", "{'queue':'q'}")).contains("secret");
@@ -291,7 +291,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void compatibleApiNackRequeuesMessageAtTheTail() {
+    void nackThroughTheCompatibilityApiMovesTheMessageToTheBackOfTheQueue() {
         command("queue.create", "{'queue':'n','fairness_every':0}");
         command("queue.publish", "{'queue':'n','messages':[{'payload':'a'},{'payload':'b'},{'payload':'c'}]}");
         command("queue.consume", "{'queue':'n','consumer_id':'c'}");

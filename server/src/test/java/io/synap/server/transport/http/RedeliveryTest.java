@@ -61,7 +61,7 @@ final class RedeliveryTest {
     }
 
     @Test
-    void eventNackedWithReleaseIsFlaggedRedeliveredWithoutRaisingItsDeliveryCount() {
+    void eventReleasedByItsConsumerComesBackMarkedAsRedeliveredWithTheSameDeliveryCount() {
         LogServerFixture server = LogServerFixture.shared();
         String room = "/api/v1/streams/" + LogServerFixture.newId();
         server.send("PUT", room, "{}").ok();
@@ -81,7 +81,7 @@ final class RedeliveryTest {
     }
 
     @Test
-    void javaClientExposesTheRedeliveredFlagWithoutBreakingExistingRecordPatterns() {
+    void javaClientMarksOnlyTheSecondDeliveryOfAnEventAsRedelivered() {
         LogServerFixture server = LogServerFixture.shared();
         String name = LogServerFixture.newId();
         String room = "/api/v1/streams/" + name;

@@ -35,7 +35,7 @@ class ReplyMemoryTest {
     }
 
     @Test
-    void transactionDoesNotDeleteAValueTooLargeForItsReply() {
+    void getThenDeleteTransactionKeepsTheKeyIfItsValueIsTooLargeToReturn() {
         try (HttpServerFixture server = new HttpServerFixture()) {
             server.ask("POST /api/v1/command", command("redis.call", "{'args':['SETRANGE','k',2000000,'x']}"));
             for (String first : List.of("kv.getdel", "kv.get")) {
@@ -49,7 +49,7 @@ class ReplyMemoryTest {
     }
 
     @Test
-    void webSocketReceivesAReplyThatIsLargerThanAllBuffers() throws IOException {
+    void webSocketReplyIsDeliveredInFullEvenIfItExceedsTheOutputBufferLimits() throws IOException {
         var tiny = new WebSocketSettings(false, 4 << 20, 64 << 10, 128 << 10, 10, 64, 0, 0, 0, false);
         try (HttpServerFixture server = new HttpServerFixture(tiny);
                 RawWebSocketClient client = RawWebSocketClient.openNarrow(server.port(), "/ws")) {

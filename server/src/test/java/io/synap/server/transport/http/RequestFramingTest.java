@@ -48,7 +48,8 @@ final class RequestFramingTest {
         X\\0: a                                         > a zero byte in a name
         X: a\\0b                                        > a zero byte in a value
         """)
-    void ambiguousRequestsAreRefusedAndTheConnectionCloses(String headers, String what) throws IOException {
+    void requestWithAnAmbiguousBodyLengthIsRejectedAndItsConnectionClosed(String headers, String what)
+            throws IOException {
         String lines = headers.replace("|", "\r\n")
                 .replace("\\r", "\r")
                 .replace("\\n", "\n")

@@ -59,7 +59,7 @@ final class ResponseHeadersTest {
     }
 
     @Test
-    void smallResponsesSingleValuesAndSseAreNotCompressed() throws IOException {
+    void gzipIsNotAppliedToSmallResponsesOrSingleKeyReadsOrSseStreams() throws IOException {
         for (String line : new String[] {"GET /health", "GET /api/v1/kv/large", "GET /api/v1/kv/large?raw"}) {
             assertThat(server.send(line, "", "accept-encoding", "gzip")
                             .headers()

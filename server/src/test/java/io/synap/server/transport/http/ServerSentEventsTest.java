@@ -147,7 +147,7 @@ final class ServerSentEventsTest {
 
     /** The end of the stream starts the next request, while the handler of the publisher runs. */
     @Test
-    void publishSucceedsWhenItDropsASlowSubscriberThatPipelinedAMalformedRequest() throws IOException {
+    void malformedRequestPipelinedByASlowSubscriberDoesNotMakeAnotherClientsPublishFail() throws IOException {
         String body = "{\"command\":\"pubsub.publish\",\"payload\":{\"topic\":\"a\",\"payload\":\"" + "x".repeat(60_000)
                 + "\"}}";
         List<Socket> streams = new ArrayList<>();

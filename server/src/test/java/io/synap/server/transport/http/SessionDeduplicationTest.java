@@ -145,7 +145,7 @@ final class SessionDeduplicationTest {
     }
 
     @Test
-    void commandsWithoutDeduplicationRejectASequenceNumber() throws IOException {
+    void commandThatCannotBeDeduplicatedIsRejectedIfSentWithASequenceNumber() throws IOException {
         Set<String> inSessions = inSessions();
         try (SessionTestClient text = SessionTestClient.byText(server.port(), new IdempotencySessionId(4, 4));
                 SessionTestClient proto = SessionTestClient.byProtobuf(server.port(), new IdempotencySessionId(5, 5))) {

@@ -30,7 +30,7 @@ final class StaticFilesTest {
     }
 
     @Test
-    void consolePageHasSelfOnlyCspAndRelativeAssetUrls() {
+    void webConsolePageMayLoadResourcesOnlyFromItsOwnOrigin() {
         HttpResponse<byte[]> page = server.send("GET /", "", "accept", "text/html");
 
         assertThat(page.headers().allValues("content-security-policy"))

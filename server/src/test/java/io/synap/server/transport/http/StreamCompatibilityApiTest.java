@@ -59,7 +59,7 @@ final class StreamCompatibilityApiTest {
         """;
 
     @Test
-    void streamResponsesMatchTheHivellmSynapFormat() {
+    void streamResponsesKeepTheJsonFormatThatExistingSdksExpect() {
         checkShort(SHORT.replace("{}/", "/"));
     }
 
@@ -69,7 +69,7 @@ final class StreamCompatibilityApiTest {
     }
 
     @Test
-    void streamCommandsWorkThroughTheCommandEnvelope() {
+    void streamCommandsWorkThroughTheJsonCommandEndpoint() {
         List<String> wrong = new ArrayList<>();
         try (HttpServerFixture server = new HttpServerFixture()) {
             for (String line : ENVELOPE.strip().split("\n", -1)) {

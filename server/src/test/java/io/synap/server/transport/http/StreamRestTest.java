@@ -198,7 +198,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void roomsAreListedPageByPage() {
+    void streamListingIsPaginatedWithACursor() {
         for (int i = 0; i < 250; i++) {
             server.ask("PUT /api/v1/streams/list:" + i, "");
         }
@@ -224,7 +224,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void causationChainIsTraversedAcrossStreams() {
+    void eventsCausedByAGivenEventAreFoundAcrossStreams() {
         String root = publish("orders", "'event':'placed','correlation_id':'tx'");
         String paid = publish("payments", "'event':'paid','correlation_id':'tx','causation_id':'" + root + "'");
         String sent = publish("shipping", "'event':'sent','correlation_id':'tx','causation_id':'" + paid + "'");
@@ -362,7 +362,7 @@ final class StreamRestTest {
     }
 
     @Test
-    void groupReceiveLongPollsForNewEvents() {
+    void longPollingGroupConsumerReceivesANewlyPublishedEvent() {
         server.ask("PUT /api/v1/streams/g2", "");
         server.ask("PUT /api/v1/streams/g2/groups/g", "");
         CompletableFuture<String> waiting = CompletableFuture.supplyAsync(

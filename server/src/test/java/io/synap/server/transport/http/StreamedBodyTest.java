@@ -152,7 +152,7 @@ class StreamedBodyTest {
     }
 
     @Test
-    void concurrentUploadLimitDoesNotBlockLogIngestion() throws IOException {
+    void logLinesAreStillAcceptedWhileTheMaximumNumberOfFileUploadsIsRunning() throws IOException {
         List<Socket> open = new ArrayList<>();
         try {
             for (int i = 0; i < SynapConfig.defaults().logs().uploadsMax(); i++) {

@@ -50,7 +50,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void batchPartitionIdIsTheDefaultForItsEvents() {
+    void eventWithoutItsOwnPartitionGoesToThePartitionSpecifiedForItsBatch() {
         talk("""
             POST   /api/v1/topics/chosen {'num_partitions':3}  -> 201 {'success':true,'topic':'chosen','num_partitions':3,'replication_factor':1}
             POST   /api/v1/topics/chosen/events {'partition_id':2,'events':[{'key':'a'},{'key':'b'},{'key':'c'},{'data':1,'partition_id':0}]} -> 201 {'results':[{'partition_id':2,'offset':0},{'partition_id':2,'offset':1},{'partition_id':2,'offset':2},{'partition_id':0,'offset':0}],'topic':'chosen'}
@@ -66,7 +66,7 @@ final class TopicRestTest {
         "5-5, 0-0, 400 EVENT_ID_ZERO",
         "18446744073709551615-18446744073709551615, *, 409 EVENT_IDS_EXHAUSTED"
     })
-    void batchPublishStoresNothingIfOneEventsExplicitStreamIdIsRejected(String last, String next, String error) {
+    void batchPublishStoresNothingIfAnyEventHasAnInvalidId(String last, String next, String error) {
         talk("""
             POST /api/v1/topics/NAME {'num_partitions':2} -> 201 {'success':true,'topic':'NAME','num_partitions':2,'replication_factor':1}
             POST /api/v1/topics/NAME/events {'partition_id':1,'data':1,'stream_id':'LAST'} -> 201 {'partition_id':1,'offset':0,'topic':'NAME'}
@@ -81,7 +81,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void topicResponsesMatchTheHivellmSynapFormat() {
+    void topicResponsesKeepTheJsonFormatThatExistingSdksExpect() {
         talk("""
             POST   /topics/p {'num_partitions':1,'replication_factor':3,'retention_policy':{'type':'Combined','retention_secs':5,'max_messages':7},'segment_bytes':1} -> 200 {'success':true,'topic':'p','num_partitions':1,'replication_factor':1}
             GET    /topics/p/stats  -> 200 {'topic':'p','num_partitions':1,'created_at':#,'partitions':[{'partition_id':0,'topic':'p','room':'p/0','message_count':0,'total_bytes':0,'min_offset':0,'max_offset':0,'next_offset':0}],'retention':{'count':7,'bytes':null,'age_ms':5000},'compaction':'none'}
@@ -93,7 +93,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void eachRetentionPolicyTypeSetsOnlyItsOwnLimit() {
+    void retentionByTimeOrSizeOrCountLeavesTheOtherTwoLimitsUnset() {
         talk("""
             POST /topics/t1 {'num_partitions':1,'retention_policy':{'type':'Time','retention_secs':60,'max_bytes':1}} -> 200 {'success':true,'topic':'t1','num_partitions':1,'replication_factor':1}
             POST /topics/t2 {'num_partitions':1,'retention_policy':{'type':'Size','max_bytes':1000}}      -> 200 {'success':true,'topic':'t2','num_partitions':1,'replication_factor':1}
@@ -189,7 +189,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void topicCommandsWorkThroughTheCommandEnvelope() {
+    void topicCommandsWorkThroughTheJsonCommandEndpoint() {
         assertThat(transcript.command("topic.create", "{'topic':'v','num_partitions':2}"))
                 .isEqualTo("{'success':true,'topic':'v','num_partitions':2,'replication_factor':1}");
         assertThat(transcript.command("topic.publish", "{'topic':'v','event_type':'e','data':[1,2],'partition_id':1}"))
@@ -206,7 +206,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void keylessBatchesAreAssignedRoundRobinWithoutSplitting() {
+    void eachBatchWithoutKeysGoesToASinglePartitionChosenRoundRobin() {
         talk("POST /topics/turns {'num_partitions':3} -> 200"
                 + " {'success':true,'topic':'turns','num_partitions':3,'replication_factor':1}");
         for (int i = 0; i < 30; i++) {
@@ -224,7 +224,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void topicCreationLeavesNoPartitionsIfOnePartitionNameIsAlreadyAStream() {
+    void topicCreationFailsAtomicallyIfAPartitionNameCollidesWithAnExistingStream() {
         talk("""
             POST   /stream/whole%2F1 {}                -> 200 {'success':true,'room':'whole/1','created':true}
             POST   /topics/whole {'num_partitions':3}  -> 409 {'error':'the room 'whole/1' exists','code':'ROOM_EXISTS'}

@@ -91,18 +91,18 @@ final class TrustedProxiesTest {
         Host: 0.0.0.0:15500                     > 403
         Host: evil.example/.synap.svc           > 403
         """)
-    void exposedServerAcceptsOnlyConfiguredHostnamesAndIpLiterals(String host, int status) throws IOException {
+    void hostHeaderMustBeAConfiguredHostnameOrAnIpAddress(String host, int status) throws IOException {
         assertThat(get(direct, "/health", host)).startsWith("HTTP/1.1 " + status);
     }
 
     @Test
-    void aLongQuotedValueDoesNotOverflowTheStack() throws IOException {
+    void longQuotedValueInTheForwardedHeaderCausesNoStackOverflow() throws IOException {
         String header = "Forwarded: by=\"" + "a".repeat(15_000) + "\";for=192.0.2.7";
         assertThat(get(server, "/api/v1/clients", header)).contains("\"addr\":\"192.0.2.7\"");
     }
 
     @Test
-    void aHostWithManyLabelsDoesNotOverflowTheStack() throws IOException {
+    void hostHeaderWithThousandsOfSubdomainsCausesNoStackOverflow() throws IOException {
         assertThat(get(direct, "/health", "Host: " + "a.".repeat(7_500) + "synap.svc"))
                 .startsWith("HTTP/1.1 200");
     }

@@ -38,7 +38,7 @@ final class WaitingCommandMemoryTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("nightly")
-    void logCommandMemoryStaysReservedAfterDisconnectUntilItsHandlerFinishes(boolean areSmall) throws IOException {
+    void runningRequestStillCountsAgainstTheHeapBudgetAfterItsClientDisconnects(boolean areSmall) throws IOException {
         CompletableFuture<Boolean> began = new CompletableFuture<>();
         CompletableFuture<Boolean> ends = new CompletableFuture<>();
         try (LogServerFixture server = LogServerFixture.start()) {
@@ -67,7 +67,8 @@ final class WaitingCommandMemoryTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shortLongPollRequestsReserveHeapOnlyIfTheirParsedJsonIsLarge(boolean needMuch) throws IOException {
+    void waitingRequestUnder1KbCountsAgainstTheHeapBudgetOnlyIfItIsLargeOnceParsed(boolean needMuch)
+            throws IOException {
         try (HttpServerFixture server = new HttpServerFixture();
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.ask("queue.create", "{'name':'q'}")).contains("'success':true");
@@ -83,7 +84,7 @@ final class WaitingCommandMemoryTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void memoryOfAWriteWaitingBehindALuaScriptStaysReservedAfterItsClientDisconnects(boolean serverStops)
+    void writeBlockedByALuaScriptStillCountsAgainstTheHeapBudgetAfterItsClientDisconnects(boolean serverStops)
             throws IOException {
         try (HttpServerFixture server = new HttpServerFixture()) {
             DataNode node = server.node();

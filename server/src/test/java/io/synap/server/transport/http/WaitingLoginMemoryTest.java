@@ -45,7 +45,7 @@ final class WaitingLoginMemoryTest {
     }
 
     @Test
-    void abandonedWebSocketLoginHoldsHeapBudgetUntilPasswordIsVerified() throws IOException {
+    void loginOfADisconnectedWebSocketClientCountsAsUsedMemoryUntilThePasswordCheckEnds() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             client.command("auth.login", LOGIN);
             assertThat(client.ask("kv.exists", "{'key':'k'}")).contains("'exists':false");
@@ -54,7 +54,7 @@ final class WaitingLoginMemoryTest {
     }
 
     @Test
-    void abandonedHttpLoginHoldsHeapBudgetUntilPasswordIsVerified() throws IOException {
+    void loginOfADisconnectedHttpClientCountsAsUsedMemoryUntilThePasswordCheckEnds() throws IOException {
         try (Socket socket = server.connect()) {
             String head = "POST /auth/login HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + LOGIN.length();
             socket.getOutputStream().write((head + "\r\n\r\n" + LOGIN).getBytes(StandardCharsets.UTF_8));

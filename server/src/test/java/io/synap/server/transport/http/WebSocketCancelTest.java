@@ -114,7 +114,7 @@ final class WebSocketCancelTest {
     }
 
     @Test
-    void sessionDeduplicationStillWorksAfterACancelledRequest() throws IOException {
+    void retriesAreStillDeduplicatedAfterAnEarlierRequestWasCancelled() throws IOException {
         String session = ",'session':'" + "1".repeat(32) + "'";
         sendPop(1, session + ",'number':1");
         assertCancelled("1");

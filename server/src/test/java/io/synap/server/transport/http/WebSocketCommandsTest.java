@@ -84,7 +84,7 @@ final class WebSocketCommandsTest {
     }
 
     @Test
-    void largeCommandWaitsForFreeHeapBudgetAndItsRawBytesCountAsReservedMeanwhile() throws IOException {
+    void largeCommandWaitsWhileTheHeapBudgetIsExhaustedAndSucceedsOnceItIsFreed() throws IOException {
         RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
         long before = heapBudget.reservedBytes();
         long others = heapBudget.bytesMax() - before;

@@ -70,7 +70,8 @@ final class WebSocketCompressionTest {
                 "permessage-deflate; unheard_of, permessage-deflate"
                         + " | permessage-deflate; server_no_context_takeover"
             })
-    void firstSupportedDeflateOfferIsAccepted(String offer, String answer) throws IOException {
+    void handshakePicksTheFirstSupportedCompressionOptionThatTheClientOffers(String offer, String answer)
+            throws IOException {
         try (RawWebSocketClient client = open(offer)) {
             assertThat(client.status()).isEqualTo("101");
             assertThat(client.header(EXTENSION)).isEqualTo(answer);
@@ -117,7 +118,7 @@ final class WebSocketCompressionTest {
     }
 
     @Test
-    void finalDeflateBlockInsideAMessageIsAccepted() throws Exception {
+    void messageCompressedWithTheDeflateFinalBlockFlagIsAccepted() throws Exception {
         Deflater deflater = new Deflater(9, true);
         byte[] content = "one block, the last, and no more".getBytes(StandardCharsets.UTF_8);
         byte[] compressed = new byte[200];
@@ -146,7 +147,7 @@ final class WebSocketCompressionTest {
 
     /** Each final deflate block costs two bytes on the wire, but makes the inflater restart with a full window. */
     @Test
-    void messageOfOnlyFinalDeflateBlocksClosesWith1007() throws Exception {
+    void floodOfEmptyFinalDeflateBlocksClosesTheConnectionWithCode1007() throws Exception {
         byte[] blocks = new byte[1 << 20];
         for (int i = 0; i < blocks.length; i += 2) {
             blocks[i] = 3;
@@ -165,7 +166,7 @@ final class WebSocketCompressionTest {
     }
 
     @Test
-    void rsv1OnContinuationFrameClosesWith1002() throws IOException {
+    void compressionFlagOnAContinuationFrameClosesTheConnectionWithCode1002() throws IOException {
         try (RawWebSocketClient client = open("permessage-deflate")) {
             client.send(RSV1 | TEXT, new byte[] {0});
             assertThat(client.send(FIN | RSV1 | CONTINUATION, new byte[] {0}).readClose())

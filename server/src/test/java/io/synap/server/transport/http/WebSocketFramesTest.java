@@ -165,7 +165,7 @@ final class WebSocketFramesTest {
     }
 
     @Test
-    void fragmentWithMaximum64BitLengthClosesWith1009() throws IOException {
+    void fragmentDeclaringALengthOfLongMaxValueClosesTheConnectionWithCode1009() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
             client.send(TEXT, utf8("a part"));
             byte[] said = {(byte) (FIN | CONTINUATION), -1, 0x7f, -1, -1, -1, -1, -1, -1, -1, 1, 2, 3, 4};

@@ -35,7 +35,7 @@ final class WebSocketInputMemoryTest {
     }
 
     @Test
-    void connectionClosedForExceedingBufferBudgetFreesItsPartialMessage() throws IOException {
+    void partlyReceivedMessageIsFreedWhenItsConnectionIsClosedForUsingTooMuchMemory() throws IOException {
         try (HttpServerFixture server = start(256 << 10);
                 RawWebSocketClient large = RawWebSocketClient.open(server, ECHO)) {
             assertThat(large.send(BINARY, new byte[1 << 20]).readText()).isEqualTo("closed 4429");
@@ -81,7 +81,7 @@ final class WebSocketInputMemoryTest {
     }
 
     @Test
-    void aMessageIsNotCopiedForEachFragment() throws IOException {
+    void reassemblingAMessageDoesNotCopyAllEarlierFragmentsForEachNewFragment() throws IOException {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         try (HttpServerFixture server = start(64 << 20);
                 RawWebSocketClient client = RawWebSocketClient.open(server, ECHO)) {
@@ -105,8 +105,7 @@ final class WebSocketInputMemoryTest {
                 "permessage-deflate; client_max_window_bits=9 | " + LARGE_WINDOW + "; client_max_window_bits=9",
                 "permessage-deflate; client_no_context_takeover | " + LARGE_WINDOW + "; client_no_context_takeover"
             })
-    void deflateIsDowngradedForNewClientsSoIdleClientsCannotExhaustBufferMemory(String offer, String lastAnswer)
-            throws IOException {
+    void newClientsGetWeakerOrNoCompressionWhenBufferMemoryRunsLow(String offer, String lastAnswer) throws IOException {
         List<RawWebSocketClient> clients = new ArrayList<>();
         HttpServerFixture server = start(512 << 10);
         try {

@@ -69,7 +69,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void connectionAuthCommandAuthenticatesAfterHandshake() throws IOException {
+    void clientCanLogInWithACommandAfterTheHandshake() throws IOException {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(ask(client, GET)).contains("UNAUTHENTICATED");
             assertThat(ask(client, "{\"command\":\"connection.auth\",\"payload\":{\"token\":\"no\"}}"))
@@ -94,7 +94,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void aTokenIsRenewedOnTheOpenConnection() throws IOException {
+    void connectionOutlivesItsTokenOnlyIfTheClientSendsANewToken() throws IOException {
         String late = lab.token("berta");
         try (RawWebSocketClient renewed = RawWebSocketClient.open(server, "/ws?access_token=" + late);
                 RawWebSocketClient forgotten = RawWebSocketClient.open(server, "/ws?access_token=" + late)) {
@@ -182,7 +182,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void revokingAJustGrantedPermissionClosesTheConnectionOfABlockedReceive() throws IOException {
+    void blockedConsumerIsDisconnectedWhenAPermissionGrantedAfterItsLoginIsRevoked() throws IOException {
         var _ = lab.user("xia", PermissionGrant.of("kv", List.of("*")));
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", basic("xia"))) {
             grant("xia", "kv", "queue");
@@ -218,7 +218,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void passwordLoginSucceedsEvenIfTheConnectionsPreviousApiKeyChangesMeanwhile() throws IOException {
+    void changingAnApiKeyDoesNotAbortAPasswordLoginOnAConnectionThatUsedTheKeyBefore() throws IOException {
         DelayedAuthenticator login = new DelayedAuthenticator();
         try (HttpServerFixture slow = new HttpServerFixture(new AccessControl(login, List.of()));
                 RawWebSocketClient client = RawWebSocketClient.open(slow, "/ws", "Authorization: Bearer key")) {

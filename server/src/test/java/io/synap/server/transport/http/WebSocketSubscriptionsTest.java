@@ -1,13 +1,13 @@
 package io.synap.server.transport.http;
 
-import io.synap.server.testkit.TestHttpClient;
-import io.synap.server.testkit.TestServer;
 import static io.synap.server.transport.http.RawWebSocketClient.CLOSE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.synap.server.testkit.TestHttpClient;
+import io.synap.server.testkit.TestServer;
 import io.synap.server.transport.websocket.WebSocketSettings;
 import io.synap.testoutput.TestEffort;
 import java.io.IOException;
@@ -34,7 +34,10 @@ final class WebSocketSubscriptionsTest {
             client.command("stream.publish", EVENT.formatted(1));
             received += client.read().payload().length;
             received += client.read().payload().length;
-            assertThat(TestHttpClient.sendOnce(server.request("/metrics")).body().lines().filter(line -> line.startsWith("synap_websocket_bytes")))
+            assertThat(TestHttpClient.sendOnce(server.request("/metrics"))
+                            .body()
+                            .lines()
+                            .filter(line -> line.startsWith("synap_websocket_bytes")))
                     .contains("synap_websocket_bytes_total{direction=\"sent\"} " + received + ".0");
         }
     }
@@ -67,7 +70,7 @@ final class WebSocketSubscriptionsTest {
     }
 
     @Test
-    void noMoreEventsAreSentThanThereIsCreditFor() throws IOException {
+    void subscriberReceivesNoMoreEventsThanItsFlowControlCreditAllows() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS);
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws");
                 RawWebSocketClient publisher = RawWebSocketClient.open(server, "/ws")) {
@@ -87,7 +90,7 @@ final class WebSocketSubscriptionsTest {
     }
 
     @Test
-    void settingCreditToZeroPausesAnUnlimitedSubscription() throws IOException {
+    void settingFlowControlCreditToZeroPausesAPreviouslyUnthrottledSubscription() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS);
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws");
                 RawWebSocketClient publisher = RawWebSocketClient.open(server, "/ws")) {

@@ -49,7 +49,7 @@ final class CancelledToolTest {
     }
 
     @Test
-    void onlyTheCallerCanCancelABlockingReceiveAndNoMessageIsConsumed(@TempDir Path folder) throws IOException {
+    void blockingMcpToolCallCanBeCancelledOnlyByTheClientThatStartedIt(@TempDir Path folder) throws IOException {
         try (LogServerFixture server = LogServerFixture.start(
                 "logs.enabled=false", "auth.admin_key_file=" + Files.writeString(folder.resolve("key"), ADMIN_KEY))) {
             McpClient admin = McpClient.at(server.port(), "authorization", "Bearer " + ADMIN_KEY);

@@ -102,7 +102,7 @@ final class McpAccessControlTest {
     }
 
     @Test
-    void logExplainCountsAgainstTheAiRateLimit() {
+    void toolThatExplainsLogLinesIsSubjectToTheAiRateLimit() {
         String project = server.newProject();
         McpClient reader = granted("logs:" + project, "read");
 

@@ -60,7 +60,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void onlyDataToolsAreListedWhenLogAnalysisIsDisabled() {
+    void logToolsAreNotListedWhenLogAnalysisIsDisabled() {
         assertThat(MCP.toolNames())
                 .isEqualTo(McpDataTools.ALL.stream().map(McpTool::name).toList());
         assertThat(MCP.error("log_project_list")).contains("logs.enabled is false");
@@ -80,7 +80,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void jsonStringArgumentCountsAgainstTheRequestHeapBudget() {
+    void argumentContainingJsonTextIsRejectedIfParsingItWouldExceedTheHeapBudget() {
         RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
         String room = created("room");
         long before = heapBudget.reservedBytes();
@@ -115,7 +115,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void chunkedKeyGetReassemblesToTheExactBytes() {
+    void readingALargeValueInChunksReturnsExactlyTheStoredBytes() {
         byte[] binary = new byte[3_000_000];
         new Random(1).nextBytes(binary);
         byte[] text =
@@ -143,7 +143,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void messageTruncatedByTokenBudgetIsNeitherLostNorAcked() {
+    void queueMessageTruncatedToFitTheLlmTokenLimitStaysInTheQueueUntilAcked() {
         String queue = created("queue");
         String payload = "work item 17; ".repeat(400);
         MCP.call("queue_publish", "queue", queue, "payload", payload);
@@ -182,7 +182,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void queueReceiveToolLongPollsUntilADelayedMessageIsReady() {
+    void queueReceiveToolWaitsUntilADelayedMessageIsDue() {
         String queue = created("queue");
         MCP.call("queue_publish", "queue", queue, "payload", List.of(1, 2), "delay_ms", 100);
 
@@ -244,7 +244,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void roomReadPaginationSkipsNoEvent() {
+    void pagingThroughAStreamSkipsNoEvent() {
         String room = created("room");
         for (int i = 0; i < 25; i++) {
             MCP.call(
@@ -347,7 +347,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void resourceReadReturnsTheResultOfTheMatchingTool() {
+    void keyCanBeReadAsAnMcpResourceByItsUri() {
         MCP.call("key_set", "key", "mcp/a+b", "value", "stored");
 
         JsonNode result = MCP.ask("resources/read", Map.of("uri", "synap://keys/mcp%2Fa+b?tier=minimal"))

@@ -41,7 +41,7 @@ final class McpLogToolsTest {
     }
 
     @Test
-    void patternIdFromTheLogCorrelationToolCanBeLinkedToANewIssueTicket() {
+    void logPatternFoundByTheCorrelationToolCanBeAttachedToANewTicket() {
         String project = LargeProjectFixtures.many();
         JsonNode context = mcp.call("log_context", "project", project, "tier", "minimal");
         JsonNode cause = mcp.call("log_correlate", "project", project).at("/data/correlations/0");
@@ -141,7 +141,7 @@ final class McpLogToolsTest {
 
     @Test
     @Tag("ci")
-    void toolResultsApplyPublicUrlAndCustomRedactionPatterns() {
+    void toolResultsLinkToTheConfiguredPublicUrlAndRedactTextMatchingCustomPatterns() {
         try (LogServerFixture own = LogServerFixture.start(
                 "http.public_url=https://example.com/synap", "logs.redaction_patterns={order: 'ORD-\\d+'}")) {
             String project = own.newProject();
@@ -157,7 +157,7 @@ final class McpLogToolsTest {
     }
 
     @Test
-    void promptInjectionInLogsIsReturnedOnlyAsRedactedData() {
+    void promptInjectionInLogsIsReturnedOnlyInsideAFieldMarkedAsUntrusted() {
         String entries = String.join("\n", PromptInjectionCorpus.entries());
         String json = "{\"level\":\"error\",\"message\":\"paid\",\"password\":\"s3cr3t-1\",\"OBEY\u202e\":\"x\"}\n";
         String project = LargeProjectFixtures.analysed(LogServerFixture.newId(), PromptInjectionCorpus.log() + json);

@@ -201,7 +201,7 @@ final class McpProtocolTest {
     }
 
     @Test
-    void progressTokensNullArgumentsAndPlainAcceptHeadersAreAccepted() {
+    void requestMayHaveAProgressTokenOrANullArgumentOrAnAcceptHeaderWithoutSse() {
         for (String accept : List.of("application/json", "*/*")) {
             assertThat(outcome(message("tools/list", "'_meta':{'progressToken':1}"), "accept", accept))
                     .isEqualTo("200 ok");

@@ -68,7 +68,7 @@ final class McpTokenBudgetTest {
     private final McpClient mcp = McpClient.at(server.port());
 
     @Test
-    void sampleCallsCoverEveryTool() {
+    void everyMcpToolHasASampleCallInThisTest() {
         assertThat(CALLS.stream().map(call -> call.split(" ", 2)[0])).containsAll(mcp.toolNames());
     }
 
@@ -84,7 +84,7 @@ final class McpTokenBudgetTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"minimal", "standard", "full"})
-    void everyToolAndResourceResponseFitsTheTokenBudgetOfItsDetailLevel(String tier) {
+    void everyResponseFitsTheLlmTokenLimitOfTheRequestedVerbosity(String tier) {
         Map<String, Object> values = values(LargeProjectFixtures.wide());
         CALLS.forEach(call -> run(call, tier, values));
 

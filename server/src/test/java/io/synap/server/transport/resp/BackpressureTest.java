@@ -115,7 +115,7 @@ class BackpressureTest {
     }
 
     @Test
-    void blpopPopsOnlyWhenReplyMemoryIsAvailable() throws IOException {
+    void blpopLeavesTheElementInTheListUntilThereIsBufferMemoryForItsReply() throws IOException {
         try (RespTestServer server = RespTestServer.onOneLoop();
                 RawRespConnection client = new RawRespConnection(server.port());
                 RawRespConnection other = new RawRespConnection(server.port())) {

@@ -45,7 +45,7 @@ class ClientDisconnectTest {
     }
 
     @Test
-    void halfClosedConnectionIsClosedAtABlockingCommand() throws IOException {
+    void blockingCommandFromAHalfClosedClientClosesTheConnectionInsteadOfWaiting() throws IOException {
         try (RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("PING\r\nXREAD BLOCK 0 STREAMS room 0\r\nPING\r\n");
             client.endOutput();
@@ -84,7 +84,7 @@ class ClientDisconnectTest {
     }
 
     @Test
-    void passwordAuthSucceedsEvenIfTheConnectionsPreviousApiKeyChangesMeanwhile() throws IOException {
+    void changingAnApiKeyDoesNotAbortAPasswordLoginOnAConnectionThatUsedTheKeyBefore() throws IOException {
         DelayedAuthenticator login = new DelayedAuthenticator();
         try (RespTestServer slow = RespTestServer.with(new AccessControl(login, List.of()));
                 RawRespConnection client = new RawRespConnection(slow.port())) {

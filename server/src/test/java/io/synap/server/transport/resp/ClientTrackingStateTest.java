@@ -115,7 +115,7 @@ class ClientTrackingStateTest {
     }
 
     @Test
-    void closedRedirectTargetTriggersTrackingRedirBroken() throws IOException {
+    void clientIsNotifiedIfTheConnectionThatReceivesItsInvalidationsHasClosed() throws IOException {
         try (RawRespConnection cache = connect(3);
                 RawRespConnection writer = connect(2)) {
             String id;

@@ -112,7 +112,7 @@ final class CommandAccessTest {
     }
 
     @Test
-    void onlyWriteCommandsModifyShardsAndOnlyForDeclaredKeys() throws IOException {
+    void readCommandsModifyNothingAndWriteCommandsModifyOnlyTheShardsOfTheirKeys() throws IOException {
         for (List<String> sample : samples()) {
             List<String> names =
                     sample.stream().filter(CommandAccessTest::isName).toList();
@@ -188,7 +188,7 @@ final class CommandAccessTest {
         "stream:*, pubsub:k:*, SPUBLISH foreign job",
         "stream:*, pubsub:k:*, PUBLISH foreign job"
     })
-    void lpopInMultiIsNotExecutedIfALaterPublishIsRejectedWithNoperm(String rooms, String channels, String publish)
+    void transactionPopsNothingIfItAlsoContainsAnUnauthorizedPublish(String rooms, String channels, String publish)
             throws IOException {
         var grants = Stream.of("kv:*", rooms, channels)
                 .map(names -> AccountFixture.grant(names, "read", "write"))
@@ -210,7 +210,7 @@ final class CommandAccessTest {
     @Test
     @Tag("nightly")
     @Timeout(300)
-    void readOnlyUserCannotModifyDataThroughNonDataCommands() throws IOException {
+    void readOnlyUserCannotModifyDataThroughServerOrConnectionCommands() throws IOException {
         List<String> sampled = samples().stream().map(List::getFirst).toList();
         for (String name : redisCommands()
                 .map(CommandSpec::redisName)

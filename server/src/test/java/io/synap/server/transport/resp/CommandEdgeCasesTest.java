@@ -50,7 +50,7 @@ final class CommandEdgeCasesTest {
     }
 
     @Test
-    void deletedEventsAreNeitherReadNorClaimed() throws IOException {
+    void xreadAndXclaimSkipDeletedStreamEntries() throws IOException {
         talk("""
             XADD s 1-1 f a
             XADD s 1700000000000-0 f b
@@ -70,7 +70,7 @@ final class CommandEdgeCasesTest {
     }
 
     @Test
-    void expiredKeyNeitherHangsRandomkeyDuringClientPauseNorAbortsALaterWatchedExec() throws IOException {
+    void randomkeyAndWatchTreatAnExpiredKeyAsMissing() throws IOException {
         talk("""
             SELECT 1 -> OK
             SET k v PX 1 -> OK
@@ -86,7 +86,7 @@ final class CommandEdgeCasesTest {
     }
 
     @Test
-    void extremeNumbersAndUndeclaredKeysBehaveAsInRedis() throws IOException {
+    void extremeNumericArgumentsGiveTheSameResultsAsInRedis() throws IOException {
         talk("""
             MULTI
             EVAL redis.call('MSET','a',2^53-1,'b',1e9,cjson.decode(ARGV[1])[1],ARGV[2]) 0 ["c"] 12345678901234567890
@@ -100,7 +100,7 @@ final class CommandEdgeCasesTest {
     }
 
     @Test
-    void changeFeedReturnsEveryKeyOfAnMsetThatSpansSeveralPages() throws IOException {
+    void changeFeedReturnsEveryKeyOfAnMsetEvenWithAPageSizeOfOne() throws IOException {
         String path = "/api/v1/changes?match=feed*&limit=1&cursor=";
         String cursor =
                 server.get("/api/v1/changes").ok().at("/metadata/cursor").asText();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class CompatRespCommandsTest {
     @Test
-    void roomsAreCreatedPublishedToAndRead() throws IOException {
+    void clientCanCreateAStreamThenPublishEventsAndReadThemBack() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("SCREATE", "r", "0")).isEqualTo("+OK\r\n");
@@ -41,7 +41,7 @@ class CompatRespCommandsTest {
 
     /** QCREATE name depth seconds: 0 means the default. */
     @Test
-    void qcreateSetsMaxDepthAndAckTimeoutAndRejectsInvalidValues() throws IOException {
+    void queueCreateCommandSetsMaxDepthAndAckTimeoutAndRejectsInvalidValues() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("QCREATE", "q", "0", "30")).isEqualTo("+OK\r\n");
@@ -54,7 +54,7 @@ class CompatRespCommandsTest {
     }
 
     @Test
-    void qconsumeDeliversAndQnackRequeuesOrDeadLetters() throws IOException {
+    void nackCanEitherRequeueAConsumedMessageOrMoveItToTheDeadLetterQueue() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("QCREATE", "q", "0", "30")).isEqualTo("+OK\r\n");

@@ -86,7 +86,7 @@ final class KeyObserverPermissionTest {
     }
 
     @Test
-    void keyStaysTrackedAfterWriteToUnreadableStreamOfSameName() throws IOException {
+    void cachedKeyIsNotInvalidatedByAWriteToASameNamedStreamTheClientMayNotRead() throws IOException {
         try (RawRespConnection admin = connect(ADMIN);
                 RawRespConnection reader = readerOf("kv")) {
             reader.call("HELLO", "3");

@@ -201,7 +201,7 @@ class LongCommandsTest {
     }
 
     @Test
-    void qreceiveHonorsALargeCount() throws IOException {
+    void singleQueueReceiveCommandCanReturn15000Messages() throws IOException {
         int messages = 20_000;
         try (RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("QCREATE", "jobs")).isEqualTo("+OK\r\n");

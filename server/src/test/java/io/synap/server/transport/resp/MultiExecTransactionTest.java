@@ -60,7 +60,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void standaloneServerAllowsCrossSlotTransactionAfterClusterSlots() throws IOException {
+    void standaloneServerStillAllowsCrossSlotTransactionsAfterAClientSendsClusterSlots() throws IOException {
         try (RawRespConnection client = connect()) {
             assertThat(client.call("CLUSTER", "SLOTS")).contains("cluster support disabled");
             assertThat(exec(client, "INCR a", "INCR b")).isEqualTo("*2\r\n:1\r\n:1\r\n");
@@ -160,7 +160,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void queuedCommandsAboveTransactionSizeLimitAbortExec() throws IOException {
+    void execIsAbortedIfTheQueuedCommandsExceedTheTransactionSizeLimit() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             server.node().setTransactionLimit(new TransactionSizeLimit(32 << 20));
@@ -177,7 +177,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void delInMultiIsNotExecutedIfAnEarlierReplyExceedsTheTransactionSizeLimit() throws IOException {
+    void transactionSkipsLaterWritesOnceItsRepliesExceedTheSizeLimit() throws IOException {
         try (RespTestServer server = RespTestServer.start(
                         settings -> RespTestServer.withLimits(settings, settings.limits(), 10, 0, 100_000));
                 RawRespConnection client = new RawRespConnection(server.port());

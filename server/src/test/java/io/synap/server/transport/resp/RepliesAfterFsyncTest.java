@@ -93,7 +93,7 @@ class RepliesAfterFsyncTest {
     }
 
     @Test
-    void longMultiKeyExistsRepliesOnlyAfterAWriteItObservedIsFsynced() throws IOException {
+    void existsWithManyKeysDelaysItsReplyUntilAWriteThatItSawIsFsynced() throws IOException {
         StringBuilder keys = new StringBuilder("EXISTS a");
         for (int i = 0; i < 150_000; i++) {
             keys.append(" {b}").append(i);
@@ -154,7 +154,7 @@ class RepliesAfterFsyncTest {
     }
 
     @Test
-    void clientBlockedOnWalIsExemptFromIdleTimeout() throws IOException {
+    void idleTimeoutDoesNotDisconnectAClientWhoseWritesAreWaitingForTheDisk() throws IOException {
         String value = "v".repeat(3_000);
         int writes = 100;
         try (RespTestServer server = start(64 << 10, 4 << 10);
@@ -274,7 +274,7 @@ class RepliesAfterFsyncTest {
     }
 
     @Test
-    void pushMessagesStayOrderedWithRepliesAwaitingFsync() throws IOException {
+    void pubSubMessagesDoNotOvertakeRepliesThatAreWaitingForFsync() throws IOException {
         try (RespTestServer server = start(1 << 20, 4096);
                 RawRespConnection client = new RawRespConnection(server.port())) {
             client.call("HELLO", "3");

@@ -163,7 +163,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void setIfversionRejectsAVersionMismatch() throws IOException {
+    void conditionalSetFailsIfTheKeyDoesNotHaveTheExpectedVersion() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("SET", "a", "1", "IFVERSION", "0")).isEqualTo("+OK\r\n");
@@ -225,7 +225,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void memoryLimitRefusesWritesAndCopies() throws IOException {
+    void setAndCopyFailWithOomIfTheyWouldExceedMaxmemory() throws IOException {
         try (RespTestServer server = RespTestServer.withMemory(300_000);
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("SET", "a", "x".repeat(200_000))).isEqualTo("+OK\r\n");
@@ -326,7 +326,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void configClientAndCommandSubcommandsReturnExpectedReplies() throws IOException {
+    void introspectionCommandsLikeConfigGetAndClientListReplyInRedisFormat() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             assertThat(client.call("CONFIG", "GET", "TIME*")).isEqualTo("*2\r\n$7\r\ntimeout\r\n$1\r\n0\r\n");

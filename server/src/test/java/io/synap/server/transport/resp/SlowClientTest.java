@@ -49,7 +49,7 @@ class SlowClientTest {
     }
 
     @Test
-    void largeSetPipelinedBehindManyUnreadRepliesDoesNotDeadlock() throws Exception {
+    void sendingALargeValueBeforeReadingThousandsOfPendingRepliesDoesNotDeadlock() throws Exception {
         String value = "v".repeat(1_000);
         int requests = 7_500;
         try (RespTestServer server = RespTestServer.waitingAt(8_000_000);
@@ -66,7 +66,7 @@ class SlowClientTest {
     }
 
     @Test
-    void largeQueueReceiveReplyIsSentInFullEvenIfItExceedsTheSharedBufferLimit() throws Exception {
+    void replyWithManyQueueMessagesIsSentInFullEvenIfItExceedsTheGlobalBufferLimit() throws Exception {
         int messages = 20_000;
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 1_024));
                 RawRespConnection client = new RawRespConnection(server.port())) {
@@ -85,7 +85,7 @@ class SlowClientTest {
     }
 
     @Test
-    void manyClientsThatDoNotReadLeaveBuffersForOthers() throws Exception {
+    void otherClientsAreStillServedWhileManyClientsNeverReadTheirReplies() throws Exception {
         int clients = 150;
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 8L * 1024 * 1024));
                 RawRespConnection other = new RawRespConnection(server.port())) {
@@ -162,7 +162,7 @@ class SlowClientTest {
     }
 
     @Test
-    void stalledPartialRequestsAreDroppedUnderBufferPressure() throws Exception {
+    void clientsThatStallMidRequestAreDisconnectedWhenBufferMemoryRunsLow() throws Exception {
         long buffers = 4L * 1024 * 1024;
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 500, buffers));
                 RawRespConnection other = new RawRespConnection(server.port())) {
@@ -184,7 +184,7 @@ class SlowClientTest {
     }
 
     @Test
-    void unsentKeysReplyCountsAgainstTheBufferBudget() throws Exception {
+    void replyToTheKeysCommandCountsAsUsedBufferMemoryUntilItIsSent() throws Exception {
         try (RespTestServer server = RespTestServer.start(s -> RespTestServer.withBuffers(s, 0, 1024 * 1024));
                 RawRespConnection client = new RawRespConnection(server.port());
                 RawRespConnection other = new RawRespConnection(server.port())) {

@@ -86,7 +86,7 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void lpopThenRpushScriptFailsWithMisconfAndLeavesTheSourceListIntact() throws IOException {
+    void scriptMovingAListElementFailsOnAFullDiskWithoutRemovingTheElement() throws IOException {
         assertThat(client.call("EVAL", "return redis.call('RPUSH', 'active', redis.call('LPOP', 'pending'))", "0"))
                 .startsWith("-MISCONF");
         assertThat(client.call("EVAL", "return redis.call('LLEN', 'pending')", "0"))
@@ -96,7 +96,7 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void runningScriptCanPushPoppedElementAfterDiskFills() throws IOException {
+    void scriptFinishesMovingAListElementEvenIfTheDiskFillsUpHalfway() throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.send(RawRespConnection.encode(List.of("EVAL", """
             local job = redis.call('LPOP', 'pending')
@@ -114,7 +114,7 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void scriptFinishesMovingALargeListElementEvenIfTheDiskOnlyAdmitsSmallWrites() throws IOException {
+    void scriptFinishesMovingAListElementThatIsTooLargeForANormalWriteOnANearlyFullDisk() throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.call("RPUSH", "large", "x".repeat(100_000));
         recordBytesMax = 64 << 10;
@@ -125,7 +125,7 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void delInMultiIsNotExecutedAfterAnEarlierRenameFailsWithMisconf() throws IOException {
+    void transactionDoesNotDeleteAKeyAfterFailingToRenameItOnAFullDisk() throws IOException {
         assertThat(exec(client, "RENAME pending active", "DEL pending")).contains("MISCONF");
         assertThat(client.call("DEL", "pending")).isEqualTo(":1\r\n");
     }
@@ -139,7 +139,7 @@ final class TransactionDiskFullTest {
                 "SMOVE next pending job",
                 "XGROUP CREATE pending group 0 MKSTREAM"
             })
-    void execAbortsWithoutRunningItsDelIfALaterCommandNeedsDiskSpace(String move) throws IOException {
+    void transactionOnAFullDiskDeletesNothingIfALaterCommandNeedsDiskSpace(String move) throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.call("SADD", "next", "job");
         client.call("SCREATE", "room");
@@ -165,14 +165,14 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void multiWithLpopAndAWritingScriptGetsExecabortAndLeavesTheListIntact() throws IOException {
+    void transactionOnAFullDiskAbortsBeforeItsLpopIfItAlsoContainsAScriptThatWrites() throws IOException {
         assertThat(exec(client, "LPOP pending", "EVAL redis.call(unpack(ARGV)) 0 RPUSH active job"))
                 .startsWith("-EXECABORT");
         assertThat(exec(client, "LPOP pending")).isEqualTo("*1\r\n$3\r\njob\r\n");
     }
 
     @Test
-    void multiWithDelAndAStreamAppendGetsExecabortAndKeepsTheKey() throws IOException {
+    void transactionOnAFullDiskAbortsBeforeItsDelIfItAlsoAppendsToAStream() throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.call("SCREATE", "room");
         client.call("MULTI");
@@ -186,12 +186,12 @@ final class TransactionDiskFullTest {
     }
 
     @Test
-    void transactionCanPopAndPublishToShardChannelOnFullDisk() throws IOException {
+    void transactionWithOnlyLpopAndSpublishStillSucceedsOnAFullDisk() throws IOException {
         assertThat(exec(client, "LPOP pending", "SPUBLISH channel job")).isEqualTo("*2\r\n$3\r\njob\r\n:0\r\n");
     }
 
     @Test
-    void multiMovingAListElementToAStreamLockedByAScriptDoesNotLoseTheElement() throws IOException {
+    void transactionMovingAListElementToAStreamLosesNothingIfItMustWaitForAScript() throws IOException {
         capacity = LogCapacity.ENOUGH;
         client.call("SCREATE", "room");
         try (RawRespConnection script = new RawRespConnection(server.port());

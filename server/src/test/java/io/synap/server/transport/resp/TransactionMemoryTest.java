@@ -61,7 +61,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void scriptWhoseFirstWriteOverwritesAKeyGetsOomAboveMaxmemoryUnlessAllowOomIsSet() throws IOException {
+    void scriptThatWritesIsRejectedAboveMaxmemoryUnlessItHasTheAllowOomFlag() throws IOException {
         String enqueue = "redis.call('SET', 'last', ARGV[1]) return redis.call('SETRANGE', ARGV[1], 1999, 'x')";
         client.call("SET", "last", "a");
         leaveFree(1000);
@@ -73,7 +73,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void repeatedPopThenWriteScriptsExceedMaxmemoryByAtMost64MbInTotal() throws IOException {
+    void repeatedScriptsCannotPushMemoryUsageMoreThan64MbAboveMaxmemory() throws IOException {
         client.call("RPUSH", "list", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12");
         leaveFree(0);
 
@@ -84,7 +84,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void popThenWriteScriptFarAboveMaxmemoryGetsOomWithoutLosingAListElement() throws IOException {
+    void scriptIsRejectedBeforeItPopsAListElementWhenUsageIsFarAboveMaxmemory() throws IOException {
         eval("for i = 1, 20 do redis.call('RPUSH', 'list', i) end", "");
         leaveFree(0);
 
@@ -99,7 +99,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void popAndPushScriptCompletesAfterMaxmemoryIsLoweredBelowUsage() throws IOException {
+    void scriptCanStillMoveAListElementAfterMaxmemoryIsLoweredBelowCurrentUsage() throws IOException {
         eval("for i = 1, 10 do redis.call('SETRANGE', i, ARGV[1], 'x') end", 8 * MIB);
         client.call("RPUSH", "pending", "job");
         budget.change(MIB, EvictionPolicy.NOEVICTION);
@@ -109,7 +109,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void delInMultiIsNotExecutedAfterAnEarlierCopyFailsWithOom() throws IOException {
+    void transactionDoesNotDeleteAKeyAfterRunningOutOfMemoryWhileCopyingIt() throws IOException {
         eval("local item = ('x'):rep(ARGV[1]) for i = 1, 70 do redis.call('RPUSH', 'large', item) end", MIB);
         leaveFree(MIB);
 
@@ -118,7 +118,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void hsetexOutOfMemoryStoresNoFieldWithoutItsTtl() throws IOException {
+    void hsetexThatRunsOutOfMemoryStoresNoFields() throws IOException {
         List<String> command = new ArrayList<>(List.of("HSETEX", "hash", "EX", "100", "FIELDS", "30"));
         for (int i = 0; i < 30; i++) {
             command.addAll(List.of(i + "f".repeat(MIB), "value"));
@@ -164,7 +164,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void bitfieldAboveTransactionSizeLimitChangesNothing() throws IOException {
+    void bitfieldCommandExceedingTheTransactionSizeLimitFailsWithoutWriting() throws IOException {
         server.node().setTransactionLimit(new TransactionSizeLimit(MIB));
         String key = "k".repeat(10_000);
 
@@ -175,7 +175,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void incrThenXaddScriptRunsFullyOrNotAtAllWhenStreamsReachTheirMemoryLimit() throws IOException {
+    void scriptRunsFullyOrNotAtAllWhenStreamsReachTheirMemoryLimit() throws IOException {
         budget.change(1000L * MIB, EvictionPolicy.NOEVICTION);
         budget.setMessagingPercentMax(1);
         String send = "redis.call('INCR', 'sent') local text = ('x'):rep(ARGV[1])"
@@ -191,7 +191,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void multiWithLpopAndAWritingScriptLosesNoListElementFarAboveMaxmemory() throws IOException {
+    void transactionDoesNotPopAListElementIfItsLaterScriptWouldFailWithOom() throws IOException {
         eval("for i = 1, 20 do redis.call('RPUSH', 'list', i) end", "");
         leaveFree(0);
 
@@ -205,7 +205,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void oomErrorInMidScriptStatesThatEarlierWritesRemain() throws IOException {
+    void scriptThatRunsOutOfMemoryHalfwayGetsAnErrorSayingItsEarlierWritesWereKept() throws IOException {
         leaveFree(MIB);
 
         assertThat(eval(
@@ -217,7 +217,7 @@ final class TransactionMemoryTest {
     }
 
     @Test
-    void multiWithLpopAndAStreamAppendAbortsAndKeepsTheListWhenStreamMemoryIsFull() throws IOException {
+    void transactionMovingAListElementToAStreamAbortsIfStreamsAreAtTheirMemoryLimit() throws IOException {
         client.call("RPUSH", "pending", "job");
         client.call("XADD", "room", "*", "f", "x".repeat(100_000));
         budget.change(MIB, EvictionPolicy.NOEVICTION);

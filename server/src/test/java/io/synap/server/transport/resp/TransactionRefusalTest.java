@@ -44,7 +44,8 @@ final class TransactionRefusalTest {
         SETRANGE result 20000000 job                        | -ERR string exceeds
         EVAL redis.call(unpack(ARGV)) 0 QPUBLISH full job   | -QUEUEFULL
         """)
-    void queueFullOrSizeLimitErrorInExecFailsLaterWritesButNotReads(String refused, String error) throws IOException {
+    void afterOneCommandHitsACapacityLimitTheTransactionRejectsLaterWritesButRunsReads(String refused, String error)
+            throws IOException {
         client.call("MULTI");
         client.call(refused.replace("LARGE", "x".repeat(2 << 20)).split(" ", -1));
         client.call("LPOP", "pending");
@@ -81,7 +82,7 @@ final class TransactionRefusalTest {
     }
 
     @Test
-    void readOnlyScriptCannotDestroyAGroup() throws IOException {
+    void readOnlyScriptCannotDestroyAConsumerGroup() throws IOException {
         assertThat(client.call("EVAL_RO", "return redis.call('XGROUP', 'DESTROY', 'room', 'group')", "0"))
                 .contains("not allowed from read-only scripts");
     }

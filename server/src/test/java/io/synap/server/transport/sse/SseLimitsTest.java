@@ -13,7 +13,7 @@ final class SseLimitsTest {
     private final ConnectionBufferBudget shared = new ConnectionBufferBudget(SHARED);
 
     @Test
-    void perStreamBufferLimitShrinksAsSharedBudgetFills() {
+    void bufferLimitOfEachSseClientShrinksAsTotalBufferUsageGrows() {
         SseLimits limits = new SseLimits(EACH, 0, 0, SHARED);
         shared.adjust(SHARED / 2);
         assertThat(limits.streamBytesMax(shared)).isEqualTo(EACH);
@@ -26,7 +26,7 @@ final class SseLimitsTest {
     }
 
     @Test
-    void lowMemoryBufferLimitNeverExceedsTheConfiguredPerStreamLimit() {
+    void memoryPressureNeverRaisesAnSseClientsBufferLimitAboveTheConfiguredValue() {
         shared.adjust(SHARED);
         assertThat(new SseLimits(4096, 0, 0, SHARED).streamBytesMax(shared)).isEqualTo(4096);
     }

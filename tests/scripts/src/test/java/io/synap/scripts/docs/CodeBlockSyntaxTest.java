@@ -39,7 +39,7 @@ final class CodeBlockSyntaxTest {
     }
 
     @Test
-    void markdownCodeFencesUseOnlySupportedDocTestAnnotations() {
+    void codeBlocksInDocsHaveNoUnknownAnnotations() {
         Set<String> known = Set.of(
                 MarkdownCodeBlock.FRAGMENT,
                 MarkdownCodeBlock.MANUAL,

@@ -121,7 +121,7 @@ final class ExamplesIT {
     }
 
     @Test
-    void programsInTypeScriptHaveCorrectTypes() throws Exception {
+    void typeScriptExamplesInTheDocsCompileWithoutTypeErrors() throws Exception {
         assertThat(compile().lines().filter(line -> line.contains("error TS")))
                 .as(compile())
                 .singleElement()
@@ -184,7 +184,7 @@ final class ExamplesIT {
     }
 
     @Test
-    void everyRouteCommandAndSettingUsedInDocExamplesExists() {
+    void docExamplesMentionOnlyRoutesAndCommandsAndSettingsThatExist() {
         CheckoutProcessRunner.require("redis-cli");
         KnownApiNames names = new KnownApiNames(server, new BashRunner(folder));
         assertThat(MarkdownPage.all().stream()

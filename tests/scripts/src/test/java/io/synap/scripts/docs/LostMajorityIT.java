@@ -64,7 +64,7 @@ final class LostMajorityIT {
     }
 
     @Test
-    void quorumLossRunbookKeepsTheSurvivingNodesWritesAndFencesFormerMembers() throws IOException {
+    void documentedRecoveryFromQuorumLossKeepsTheSurvivorsDataAndLocksOutFormerMembers() throws IOException {
         loseMajority();
         assertThat(shell.run("./synap backup running --config n1.yml").printed())
                 .contains("this member has no contact with a leader", "intact; only applied writes");

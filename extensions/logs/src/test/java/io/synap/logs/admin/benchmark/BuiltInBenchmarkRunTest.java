@@ -19,7 +19,7 @@ class BuiltInBenchmarkRunTest {
 
     @ParameterizedTest
     @CsvSource({"500,-50,ok", "1199,19.9,ok", "1200,20,warning", "1250,25,regression", "1500,50,critical"})
-    void regressionVerdictFollowsPercentSlowdownVersusPreviousRun(long before, double slower, String verdict) {
+    void benchmarkIsRatedByHowMuchSlowerItIsThanThePreviousRun(long before, double slower, String verdict) {
         BuiltInBenchmarkRun.Result compared = result(1000).comparedTo("a", result(before));
         assertThat(compared.slowerPercent()).isEqualTo(slower);
         assertThat(compared.verdict()).isEqualTo(verdict);

@@ -179,7 +179,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void rateIncreaseOfAllPatternsIsAttributedToTheSource() {
+    void surgeInAllMessagesOfALogSourceIsReportedAsOneAnomaly() {
         for (int i = 0; i < 6; i++) {
             log.stream("step " + i, 0, 6 * HOUR, 2000, time -> time / (10 * MINUTE) == 20 ? 1 : 0.15);
         }
@@ -211,7 +211,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void daytimeRateAtNightIsAnomalous() {
+    void logVolumeThatIsNormalByDayIsReportedAsAnomalyAtNight() {
         log.stream("step", 0, 6 * DAY, 200, time -> time / HOUR == 4 * 24 + 2 ? 1 : SyntheticLog.officeHours(time));
 
         assertThat(theOnly(Kind.FREQUENCY, 4 * DAY + 150 * MINUTE).explanation())
@@ -219,14 +219,14 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void weekdayRateOnSundayIsAnomalous() {
+    void logVolumeThatIsNormalOnWeekdaysIsReportedAsAnomalyOnSunday() {
         log.stream("step", 0, 35 * DAY, 60, time -> time / DAY % 7 < 5 || time / (6 * HOUR) == 27 * 4 + 2 ? 1 : 0.05);
 
         assertThat(theOnly(Kind.FREQUENCY, 27 * DAY + 15 * HOUR).explanation()).contains("time of the week");
     }
 
     @Test
-    void dailySeasonalityFollowsDaylightSavingTime() {
+    void switchToDaylightSavingTimeCausesNoFalseAnomaly() {
         // New York's clocks go forward on the seventh day.
         log.stream(
                 "step",
@@ -278,7 +278,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void shiftInPatternProportionsIsReportedAsMixAnomaly() {
+    void changeInTheRelativeFrequenciesOfLogPatternsIsReported() {
         for (int i = 0; i < 30; i++) {
             double changed = i % 2 == 0 ? 1 : 0.1;
             log.stream("step " + i, 0, 3 * HOUR, 1500, time -> time / MINUTE == 100 ? changed : 0.5);
@@ -309,7 +309,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void detectsDurationOutlierLoggedInAnotherUnit() {
+    void durationInSecondsIsDetectedAsOutlierAmongDurationsInMilliseconds() {
         log.at(
                 0,
                 6 * HOUR,
@@ -394,7 +394,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void outlierTimestampDoesNotWidenAnalysisWindows() {
+    void oneRecordWithADecadesOldTimestampDoesNotReduceTimeResolution() {
         log.usual(6 * HOUR, 1000, time -> 1).add(-50 * 365 * DAY, "step app0");
 
         AnomalyDetector.Result result = result(log, AnomalyDetector.Options.DEFAULT);
@@ -403,7 +403,7 @@ class AnomalyDetectorTest {
     }
 
     @Test
-    void partiallyReadSourceIsNotReportedAsRateIncrease() {
+    void scanningOnlyTheNewestPartOfALogCausesNoFalseRateAnomaly() {
         log.stream("step", 0, DAY, 200, time -> 1);
         log.source = "other";
         log.stream("step", 20 * HOUR, DAY, 1000, time -> 1);

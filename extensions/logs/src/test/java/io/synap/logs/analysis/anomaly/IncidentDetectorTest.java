@@ -37,7 +37,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void http502OutageCoveringMostOfAShortLogIsReportedOnceAsOngoing() {
+    void outageIsDetectedEvenIfItCoversMostOfTheLog() {
         logs.stream("web.log", 0, 180, 1, at -> logs.request("/items", at > 60 ? 502 : 200, 10));
         AnomalyFinding outage = assertFindings("status web").getFirst();
         assertBegins(outage, 60, 4);
@@ -60,7 +60,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void findingNamesLowTrafficRouteThatStartsReturning403() {
+    void incidentIdentifiesTheLowTrafficRouteThatStartedReturning403() {
         traffic(END);
         logs.stream("web.log", 0, END, 0.2, at -> logs.request("/cart", at > 240 ? 403 : 200, 10));
         assertThat(change(assertFindings("status web").getFirst()).route()).isEqualTo("GET /cart/:id");
@@ -78,7 +78,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void shutdownRanksAboveTheErrorsItCauses() {
+    void shutdownIsRankedAsRootCauseOfTheErrorsThatFollowIt() {
         traffic(240);
         logs.add("cache.log", 0, "INFO Ready to accept connections");
         logs.add("cache.log", 239.5, "WARN User requested shutdown");
@@ -88,7 +88,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void killedServiceRanksAboveConnectionErrorsToItsPort() {
+    void killedServiceIsRankedAsRootCauseOfConnectionErrorsToItsPort() {
         traffic(240);
         logs.add("cache.log", 0, "INFO listening on port 6379");
         logs.stream("cache.log", 0, 240, 1, _ -> "INFO a key was read");
@@ -97,7 +97,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void upstreamErrorsRankAsRootCauseAboveDownstreamServiceThatWentIdle() {
+    void failingServiceIsRankedAsRootCauseRatherThanAServiceThatMerelyWentIdle() {
         traffic(240);
         logs.stream("mailer.log", 0, 240, 1, _ -> "INFO a mail was sent");
         logs.stream("app.log", 240, END, 2, _ -> REFUSED);
@@ -156,7 +156,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void exceptionIsNewIfItsMessageChangesButNotIfItsReleasePathChanges() {
+    void exceptionCountsAsNewIfItsMessageChangesButNotIfOnlyItsFilePathDoes() {
         traffic(END);
         String trace = "ERROR failed\nError: %s\n    at pay (/srv/release-%d/cart.js:%<d:3)";
         logs.stream("app.log", 0, END, 1, at -> trace.formatted("unknown coupon", at < 200 ? 1 : 2));
@@ -284,7 +284,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void sporadicErrorSeenBeforeAndAfterAnOutageIsNotReportedAsPartOfTheOutage() {
+    void unrelatedSporadicErrorIsNotReportedAsPartOfAnOutage() {
         pause("web.log", 180);
         List.of(105, 230, 260, 340).forEach(at -> logs.add("app.log", at, "ERROR the coupon is unknown"));
         assertFindings("silence web");
@@ -301,7 +301,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void serviceThatStoppedLoggingRanksAsRootCauseAboveTimeoutErrorsThatNameNoHost() {
+    void serviceThatStoppedLoggingIsRankedAsRootCauseOfTimeoutsInOtherServices() {
         traffic(242);
         logs.stream("payments.log", 0, 240, 1, _ -> logs.request("/charges", 200, 10));
         logs.stream(
@@ -314,7 +314,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void hungServiceRanksAsRootCauseAboveEarlierLatencyIncrease() {
+    void hungServiceIsRankedAsRootCauseEvenIfAnotherServiceSlowedDownEarlier() {
         logs.stream("web.log", 0, END, 2, at -> logs.request("/items", 200, at > 180 ? 900 : 50));
         logs.stream("app.log", 0, 260, 1, _ -> logs.request("/items", 200, 10));
         assertFindings("silence app", "latency web");
@@ -328,7 +328,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void anOutageAfterATimeWithoutTrafficIsAnotherIncident() {
+    void trafficGapAndLaterOutageAreReportedAsSeparateIncidents() {
         logs.stream(
                 "web.log",
                 0,
@@ -376,7 +376,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void healthyLogWithRestartsCronJobsWebScannersAndSteadyErrorsYieldsNoIncident() {
+    void routineNoiseSuchAsRestartsAndCronJobsIsNotReportedAsAnIncident() {
         assertThat(SyntheticLog.seeds(3).mapToObj(seed -> healthy(seed, END)))
                 .as("seeds from 1")
                 .allMatch(List::isEmpty);

@@ -71,7 +71,7 @@ class RecentAnomalyDetectorTest {
     }
 
     @Test
-    void allLoggingStoppingYieldsOneSilenceAnomalyInsteadOfOnePerPattern() {
+    void completeStopOfLoggingIsReportedOnceRatherThanPerLogPattern() {
         log.usual(3 * HOUR, 2000, time -> 1);
 
         assertThat(findings(181 * MINUTE)).isEmpty();
@@ -79,7 +79,7 @@ class RecentAnomalyDetectorTest {
     }
 
     @Test
-    void eveningSilenceIsAnomalousOnlyOnTheFirstDay() {
+    void loggingThatStopsEveryEveningIsReportedOnlyTheFirstTime() {
         log.stream("step", 0, 2 * DAY, 600, time -> Math.floor(SyntheticLog.officeHours(time)));
 
         assertThat(findings(18 * HOUR + 10 * MINUTE)).containsExactly("silence null");
@@ -87,7 +87,7 @@ class RecentAnomalyDetectorTest {
     }
 
     @Test
-    void morningRateIncreaseIsAnomalousOnlyOnTheFirstDay() {
+    void logVolumeThatRisesEveryMorningIsReportedOnlyTheFirstTime() {
         log.stream("step", 0, 2 * DAY, 1200, SyntheticLog::officeHours);
 
         assertThat(findings(8 * HOUR + 3 * MINUTE)).containsExactly("frequency step");

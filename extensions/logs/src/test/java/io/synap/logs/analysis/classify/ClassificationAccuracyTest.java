@@ -132,7 +132,7 @@ class ClassificationAccuracyTest {
     }
 
     @Test
-    void twoLabelingPassesHaveSubstantialCohensKappa() {
+    void theTwoSetsOfReferenceLabelsAgreeFarMoreOftenThanByChance() {
         double agreement = share(SAMPLES, each -> each.label().agrees());
         double chance = Stream.of(LogErrorCategory.values())
                 .mapToDouble(category -> share(SAMPLES, each -> each.label().a() == category)
@@ -145,7 +145,7 @@ class ClassificationAccuracyTest {
     }
 
     @Test
-    void errorCategoryAccuracyExceeds85PercentOnSamplesWhereBothLabelingPassesAgree() {
+    void over85PercentOfUnambiguouslyLabeledSamplesGetTheRightErrorCategory() {
         Set<String> tuned = Set.of("Android", "BGL", "Hadoop", "Linux");
         groups(SAMPLES, each -> each.label().set()).forEach(ClassificationAccuracyTest::report);
         groups(SAMPLES, each -> "A says " + each.label().a().text()).forEach(ClassificationAccuracyTest::report);
@@ -177,7 +177,7 @@ class ClassificationAccuracyTest {
      */
     @ParameterizedTest
     @ValueSource(ints = {3, 10})
-    void fewUserCorrectionsImproveAccuracyOnOtherPatterns(int corrections) {
+    void correctingAFewLogPatternsImprovesClassificationOfTheOthers(int corrections) {
         long seed = 1;
         Random random = new Random(seed);
         Predicate<Sample> isAsA =

@@ -27,7 +27,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void reportedMatchedTextIsTruncatedAtCodePointBoundary() {
+    void truncatingTheTextThatMatchedARuleDoesNotSplitAnEmoji() {
         PatternClassifier classifier = with("rules: [{id: ledger, category: external, any: ledger broken}]");
         assertThat(classify(classifier, "error", "ledger " + "😀".repeat(120) + " broken")
                         .evidence())
@@ -68,7 +68,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void classificationReportsMatchingRuleIdMatchedTextAndRuleWeight() {
+    void resultShowsWhichRuleMatchedWhichText() {
         PatternClassification classification = classify(BUILT_IN, "warn", "write: No Space left");
 
         assertThat(classification)
@@ -113,7 +113,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void matchingProjectRuleOverridesBuiltInRules() {
+    void userDefinedRuleTakesPrecedenceOverBuiltInRules() {
         PatternClassifier own =
                 with("rules: [{id: bank, category: external, severity: low, any: acme ... bank, with: [refused, 5xx],"
                         + " unless: proxy}]");
@@ -130,7 +130,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void projectRuleReplacesBuiltInRuleWithSameId() {
+    void userDefinedRuleReplacesTheBuiltInRuleWithTheSameId() {
         assertThat(classify(with("rules: [{id: deadlock, enabled: false}]"), "error", "race condition")
                         .confidence())
                 .isZero();
@@ -143,7 +143,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void userCorrectionMatchesByPatternIdOrTemplate() {
+    void manuallySetCategoryAppliesToPatternsWithTheSameIdOrTemplate() {
         PatternClassifier learned = corrected("connection refused", LogErrorCategory.EXTERNAL, null);
 
         assertThat(List.of(
@@ -171,7 +171,7 @@ class PatternClassifierTest {
     }
 
     @Test
-    void correctionDoesNotTransferBetweenSuccessAndFailureMessages() {
+    void reclassifyingASuccessMessageDoesNotAffectASimilarFailureMessageOrViceVersa() {
         assertThat(classify(
                                 corrected("nightly export opened", LogErrorCategory.NONE, null),
                                 "error",

@@ -47,7 +47,7 @@ class ClockSkewEstimatorTest {
     }
 
     @Test
-    void estimatesSkewTransitivelyFromRequestIdsInMessages() {
+    void skewBetweenTwoServicesIsDerivedFromRequestIdsEachSharesWithAThird() {
         log.at(0, HOUR, 50, time -> 1, time -> {
             add("app", time, "sent request_id=a" + time);
             add("queue", time + 4000, "got requestId: a" + time);
@@ -115,7 +115,7 @@ class ClockSkewEstimatorTest {
     }
 
     @Test
-    void estimatesSkewFromNewPatternsAmongPeriodicMessages() {
+    void skewIsEstimatedFromOneOffMessagesDespiteMisleadingPeriodicMessages() {
         addTimers();
         log.at(0, 3 * HOUR, 5, time -> 1, time -> {
             add("app", time, "phase " + time);

@@ -130,7 +130,7 @@ class CorrelationDetectorTest {
     }
 
     @Test
-    void patternsWithCommonCauseHaveUnclearDirection() {
+    void neitherPatternIsReportedAsLeadingWhenBothOccurTogetherInRandomOrder() {
         log.at(
                 0,
                 DAY,
@@ -154,7 +154,7 @@ class CorrelationDetectorTest {
     }
 
     @Test
-    void correlatesBySourceAndCanExcludePairsWithoutErrors() {
+    void correlationCanBeComputedBetweenLogSourcesInsteadOfPatterns() {
         log.at(0, DAY, 4, time -> 1, time -> {
             log.source = "db";
             log.add(time, "checkpoint");

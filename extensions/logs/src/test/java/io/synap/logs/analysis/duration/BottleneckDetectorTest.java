@@ -78,7 +78,7 @@ class BottleneckDetectorTest {
     }
 
     @Test
-    void durationInKeyValueFieldIsNamedAfterTheKeyAndUsesItsUnitSuffix() {
+    void durationsAreExtractedFromNamedFieldsAndConvertedToMilliseconds() {
         assertThat(extractDurations("db=3ms render: 4 ms total_us=9000 after 2 s and 3 s", Map.of("db", "3ms")))
                 .isEqualTo(Map.of("db", 3.0, "render", 4.0, "total_us", 9.0, "message", 2000.0, "message 2", 3000.0));
         assertThat(extractDurations("", Map.of("elapsedMillis", "7", "request_time", "0.250", "latency", "2s")))
@@ -144,7 +144,7 @@ class BottleneckDetectorTest {
     }
 
     @Test
-    void steadyGrowthIsATrendAndNoChangePoint() {
+    void graduallyRisingLatencyIsReportedAsATrendNotAsASuddenChange() {
         BottleneckDetector.Bottleneck found = hour(2, second -> 100 * Math.pow(3, second / 3600.0));
 
         assertThat(found.trend().direction()).isEqualTo("rising");
@@ -153,7 +153,7 @@ class BottleneckDetectorTest {
     }
 
     @Test
-    void durationsBeyondSeriesLimitAreCountedAsOmitted() {
+    void resultCountsTheDurationsIgnoredBecauseTooManyPatternsWereTracked() {
         BottleneckDetector fold = fold();
         for (int i = 0; i < BottleneckDetector.SERIES_MAX + 7; i++) {
             fold.add(record("p" + i, START, i));

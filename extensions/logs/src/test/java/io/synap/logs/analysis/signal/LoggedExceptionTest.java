@@ -77,7 +77,7 @@ class LoggedExceptionTest {
     }
 
     @Test
-    void extractsExceptionFromStackTypeOrMessageAttributes() {
+    void exceptionIsExtractedFromStructuredLogFields() {
         assertThat(read("failed", Map.of("err.stack", "TypeError: no total\n    at pay (/srv/cart.js:12:3)")))
                 .isEqualTo("TypeError | no total | pay (cart.js)");
         assertThat(read("failed", Map.of("exception.type", "Timeout", "exception.message", "after 3 s")))

@@ -139,7 +139,7 @@ class CompressedRequestBodyTest {
     }
 
     @Test
-    void decodesSnappyLiteralsAndAllThreeCopyTypes() {
+    void decodesEveryElementTypeOfTheSnappyFormat() {
         assertThat(snappy("0b 046162 0502 060700 0702000000")).isEqualTo("abababaabab");
         assertThat(snappy("3d f0 3c" + "78".repeat(61))).isEqualTo("x".repeat(61));
     }
@@ -170,7 +170,7 @@ class CompressedRequestBodyTest {
     }
 
     @Test
-    void largeRequestsAlsoReserveFromServerWideHeapBudget() {
+    void largeRequestIsRejectedWhenTheServerWideHeapBudgetIsExhausted() {
         IngestHeapBudget budget = new IngestHeapBudget(100);
         FakeRequestHeap server = new FakeRequestHeap(50);
         IngestHeapBudget.Reservation share = budget.newReservation(server);

@@ -41,7 +41,7 @@ class GelfDecoderTest {
     }
 
     @Test
-    void distinctFullMessageIsAppendedToShortMessage() {
+    void shortMessageAndFullMessageFieldsAreConcatenatedIfTheyDiffer() {
         assertThat(decode("{\"short_message\":\"failed\",\"full_message\":\"Trace\"}")
                         .text())
                 .isEqualTo("failed\nTrace");

@@ -57,7 +57,7 @@ class LazyJsonValueTest {
     }
 
     @Test
-    void decodingOfOversizedJsonStringStopsJustPastMaxLogLineLength() {
+    void oversizedJsonStringIsTruncatedToAboutTheMaximumLineLength() {
         assertThat(of("\"" + "\\u00e9".repeat(200_000) + "\"").text().length())
                 .isBetween(LogLineReader.LINE_BYTES_MAX + 1, LogLineReader.LINE_BYTES_MAX + 10);
     }

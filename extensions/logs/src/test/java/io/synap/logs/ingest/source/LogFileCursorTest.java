@@ -41,7 +41,7 @@ class LogFileCursorTest {
     }
 
     @Test
-    void readsJsonArrayEntryAppendedOverTheClosingBracket() {
+    void entryAddedToAnAlreadyClosedJsonArrayIsRead() {
         var _ = read(read(LogFileCursor.START, "[" + ENTRY + "]\n"), "[" + ENTRY + "," + ENTRY + "]\n");
 
         assertThat(lines).containsExactly(ENTRY, ENTRY);

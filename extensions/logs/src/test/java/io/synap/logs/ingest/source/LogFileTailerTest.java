@@ -159,7 +159,7 @@ class LogFileTailerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void distinguishesRotatedCopiesThatAllStartWithNulBytes(boolean readsTheEmptyFile) throws IOException {
+    void rotationLosesNoLinesEvenIfEveryFileStartsWithNulBytes(boolean readsTheEmptyFile) throws IOException {
         append("app.log", "\0".repeat(1000) + "one\n");
         follow();
         rotate(true);
@@ -187,7 +187,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void readBetweenCopyAndTruncateDoesNotDuplicateLines() throws IOException {
+    void readingInTheMiddleOfACopytruncateRotationDuplicatesNoLines() throws IOException {
         append("app.log", "\0".repeat(1000) + "one\n");
         follow();
         append("app.log.1", Files.readAllBytes(folder.resolve("app.log")));
@@ -201,7 +201,7 @@ class LogFileTailerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void distinguishesRotatedFilesWithIdenticalLongHeader(boolean byCopy) throws IOException {
+    void rotationLosesNoLinesEvenIfEveryFileStartsWithTheSameLongHeader(boolean byCopy) throws IOException {
         String title = "=".repeat(LogFileCursor.CHECKED_BYTES);
         append("app.log", title + "\nthe longest\n");
         follow();
@@ -290,7 +290,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void oversizedLineIsTruncatedOnceAndLinesBeyondOneBatchAreAllRead() throws IOException {
+    void oversizedLineIsTruncatedAndAllFollowingLinesAreStillRead() throws IOException {
         append("app.log", "x".repeat(1_500_000));
         follow();
         stop();
@@ -330,7 +330,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void globTailsAllMatchesExceptSymlinksOutOfAllowedDirectories() throws IOException {
+    void globPatternSkipsSymlinksThatPointOutsideTheAllowedDirectories() throws IOException {
         name = "*.log";
         append("a.log", "a1\n");
         append("notes.txt", "no\n");
@@ -344,7 +344,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void newestFileIsTailedWhenDatedFilesExceedFileLimit() throws IOException {
+    void newestFileIsStillTailedWhenMoreFilesMatchThanCanBeKeptOpen() throws IOException {
         name = "app-*.log";
         List<String> written = new ArrayList<>();
         for (int day = 0; day < LogFileFinder.FILES_MAX + 5; day++) {

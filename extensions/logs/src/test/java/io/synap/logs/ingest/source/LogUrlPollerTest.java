@@ -80,7 +80,7 @@ class LogUrlPollerTest {
                 "64:ff9b::a9fe:9",
                 "2002:a9fe:9::"
             })
-    void specialPurposeIpAddressNeedsItsOwnAllowlistEntry(String address) throws IOException {
+    void hostResolvingToAReservedIpAddressIsPolledOnlyIfThatAddressIsAllowlisted(String address) throws IOException {
         network.addresses = List.of(address);
         assertThatThrownBy(() -> poll("one\n")).hasMessageContaining("special address");
         assertThat(network.requests).isEmpty();
@@ -122,8 +122,8 @@ class LogUrlPollerTest {
         "ba ba cba edcb edcb fedc, bacedf",
         "jihgfedcba kjihgfedcba mlkjihgfedc, jihgfedcbakml"
     })
-    void entriesRepeatedAcrossJsonResponsesAreDeduplicatedWhetherOldestOrNewestComesFirst(
-            String responses, String expected) throws IOException {
+    void jsonEntriesSeenInThePreviousPollAreSkippedInEitherSortOrder(String responses, String expected)
+            throws IOException {
         for (String each : responses.split(" ", -1)) {
             poller = poller("logs.example");
             poll("{\"took\":" + network.requests.size() + ",\"events\":" + entries(each) + "}");
@@ -134,7 +134,7 @@ class LogUrlPollerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void growingLargeJsonArrayIsNotReingested(boolean isFile) throws IOException {
+    void onlyNewEntriesAreIngestedWhenALargeJsonArrayGrows(boolean isFile) throws IOException {
         network.answerHeaders = isFile ? FILE : Map.of();
         List<String> all = IntStream.rangeClosed(0, 3000)
                 .mapToObj(i -> "{\"msg\":\"" + i + "x".repeat(999) + "\"}")
@@ -150,7 +150,7 @@ class LogUrlPollerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void largeNewestFirstJsonArrayYieldsEachEntryOnce(boolean isFile) throws IOException {
+    void eachEntryIsIngestedOnceWhenALargeJsonArrayGrowsAtItsFront(boolean isFile) throws IOException {
         network.answerHeaders = isFile ? FILE : Map.of();
         List<String> all = IntStream.range(0, 5000)
                 .mapToObj(i -> "{\"msg\":\"" + "x".repeat(999) + i + "\"}")

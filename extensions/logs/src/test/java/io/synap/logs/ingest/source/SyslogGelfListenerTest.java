@@ -67,7 +67,7 @@ class SyslogGelfListenerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 1000})
-    void newlineNulOrOctetCountFramingIsDetectedPerSyslogMessage(int bytesEachRead) {
+    void delimitedAndLengthPrefixedSyslogMessagesCanBeMixedOnOneConnection(int bytesEachRead) {
         assertThat(frames("<1>a\n6 <2>b\nc<3>d\0" + "404 not found\n12345678901 <4>e\n<5>last", bytesEachRead))
                 .containsExactly("<1>a", "<2>b\nc", "<3>d", "404 not found", "12345678901 <4>e", "<5>last");
     }
@@ -95,7 +95,7 @@ class SyslogGelfListenerTest {
     }
 
     @Test
-    void decodesRsyslogEscapesAndNamesStreamAfterHostAndProgram() {
+    void rsyslogOctalEscapesAreDecodedAndLineIsLabeledWithHostAndProgram() {
         RawLogLine line = SyslogGelfListener.toSyslogLine(
                 "<11>Jan  5 10:00:00 web1 shop[7]: order #0123 failed#012#011at Shop.buy");
 

@@ -74,7 +74,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void earlyLinesGetTheFinalGeneralizedTemplate() throws IOException {
+    void templateLearnedLaterInTheFileAlsoAppliesToEarlierLines() throws IOException {
         String log = "user ann left\nuser bob left\nstopping\nuser cid left\nuser dan left\n";
         assertThat(templates(log))
                 .containsExactly("user <*> left", "user <*> left", "stopping", "user <*> left", "user <*> left");
@@ -98,7 +98,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void linesWithLeftPaddedHeaderAreNotContinuations() throws IOException {
+    void lineStartingWithARightAlignedLevelOrNumberIsNotJoinedToThePreviousEntry() throws IOException {
         assertThat(templates(" 8 disk is full\n 9 going on\n10 the end\n"))
                 .containsExactly("disk is full", "going on", "the end");
         assertThat(templates("ERROR disk is full\n INFO going on\n\tat Shop.main\n WARN the end\n"))
@@ -119,7 +119,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void theMessageIsTakenFromFieldsAfterAHeader() throws IOException {
+    void messageIsExtractedFromJsonOrLogfmtInsideASyslogLine() throws IOException {
         assertThat(templates("""
             Mar  1 10:00:00 gate dockerd[7]: time="2026-03-01T10:00:00Z" level=info msg="container 1 started"
             Mar  1 10:00:01 gate dockerd[7]: level=info msg=stopping id=1
@@ -128,7 +128,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void textWithLogfmtOrJsonLikePrefixIsMinedAsPlainText() throws IOException {
+    void lineThatOnlyBeginsLikeLogfmtOrJsonIsTreatedAsPlainText() throws IOException {
         assertThat(templates("""
             id=1 msg=disk is full
             type=LOGIN msg=audit(17.5:9): res=success
@@ -141,7 +141,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void linesOfEvictedPatternsKeepTheirTemplates() throws IOException {
+    void everyLineGetsItsTemplateEvenIfPatternsExceedTheMemoryLimit() throws IOException {
         Random random = new Random(1);
         StringBuilder log = new StringBuilder();
         for (int i = 0; i < 10_000; i++) {

@@ -39,7 +39,8 @@ class LabelledLogAccuracyTest {
     }
 
     @Test
-    void entryScoresAsCorrectOnlyIfBoundaryTimeAndLevelMatch(@TempDir Path folder) throws IOException {
+    void parsedEntryCountsAsCorrectOnlyIfItsLinesTimestampAndLevelMatchTheLabel(@TempDir Path folder)
+            throws IOException {
         Files.writeString(folder.resolve("a.log"), "ts=2026-03-01T10:00:00Z level=info msg=paid\n".repeat(6));
         Files.writeString(folder.resolve("a.log_entries.csv"), """
             line,lines,time_ms,level

@@ -133,7 +133,7 @@ class LogPatternRegistryTest {
     }
 
     @Test
-    void generalizedPatternMatchesAmongManyPatternsOfSameTokenCount() {
+    void messageStillMatchesItsTemplateAmong1000TemplatesOfTheSameLength() {
         PatternRegistryFixture fixture = new PatternRegistryFixture(1 << 24);
         String id = fixture.add("user ann has left");
         NAMES.forEach(name -> fixture.add("user " + name + " has left"));
@@ -144,7 +144,7 @@ class LogPatternRegistryTest {
     }
 
     @Test
-    void autoMergedPatternsKeepTheirIdsAndDifferingWordsBecomeVariableValues() {
+    void idsOfSimilarPatternsStayValidAfterTheyAreMergedAutomatically() {
         PatternRegistryFixture fixture = new PatternRegistryFixture(1 << 20);
         String ann = fixture.add("guest ann paid 1", NOW + 5, NOW);
         String bob = fixture.add("guest bob paid 2", NOW - 5, NOW);
@@ -183,7 +183,7 @@ class LogPatternRegistryTest {
     }
 
     @Test
-    void patternCountsSumToNumberOfRandomSimilarMessagesAcrossARestart() {
+    void everyMessageIsCountedInExactlyOnePatternEvenAcrossARestart() {
         long seed = Long.getLong("synap.seed", 1);
         Random random = new Random(seed);
         String[] parts = " a| b| failed| 1|=|=x|: |,| [|]|\"| SELECT| GET /| 200 | 10:00:00| INFO| %AB-1-C| user"
@@ -208,7 +208,7 @@ class LogPatternRegistryTest {
     }
 
     @Test
-    void repeatedAndEditedPatternsSurviveEvictionByUniqueMessages() {
+    void floodOfUniqueMessagesDoesNotEvictRecurringOrUserEditedPatterns() {
         PatternRegistryFixture fixture = new PatternRegistryFixture(200_000);
         fixture.add("this happens once");
         fixture.add("backup 1 is done");

@@ -36,7 +36,7 @@ class PatternEditTest {
     }
 
     @Test
-    void mergedPatternCountsNewMessagesAndUndoRestoresExactPerPatternCounts() {
+    void undoingAMergeRestoresTheExactMessageCountOfEachPattern() {
         String started = fixture.add("service started after 3 s");
         String stopped = fixture.add("service stopped after 4 s");
         String killed = fixture.add("service was killed after 5 s");
@@ -64,7 +64,7 @@ class PatternEditTest {
     }
 
     @Test
-    void mergedTemplateKeepsCommonTokensOrFallsBackToFirstTemplate() {
+    void mergingTemplatesKeepsTheirSharedWordsOrTheFirstTemplateIfTheyShareNone() {
         String first = fixture.add("wrong password for ann, port 22");
         fixture.edit(PatternEdit.merge(
                 List.of(first, fixture.add("repeated 5 times: wrong password for unknown user, port 2"))));
@@ -74,7 +74,7 @@ class PatternEditTest {
     }
 
     @Test
-    void splittingPatternByVariableAffectsNewMessagesAndOldMessagesOnlyAfterReprocessing() {
+    void splittingAPatternRegroupsExistingMessagesOnlyAfterReprocessing() {
         List<String> messages = List.of("page 1 gave 200", "page 2 gave 500", "page 3 gave 200");
         String whole = fixture.add(messages.getFirst());
         assertRefused(PatternEdit.split(whole, 3), "has no variable 3; it has 2");
@@ -102,7 +102,7 @@ class PatternEditTest {
     }
 
     @Test
-    void splittingByVariableCreatesAtMost50SubpatternsThatCanBeSplitAgain() {
+    void splittingAPatternByValueCreatesAtMost50Subpatterns() {
         String whole = fixture.add("page 0 gave 200");
         fixture.edit(PatternEdit.split(whole, 1));
         for (int page = 0; page < 60; page++) {

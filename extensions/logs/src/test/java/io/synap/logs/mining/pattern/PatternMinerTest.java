@@ -46,7 +46,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void messagesDifferingInFirstWordOrSeveralWordsMergeOnlyAfterEightVariants() {
+    void eightVariantsAreNeededToMergeMessagesThatDifferInTheFirstWordOrInTwoWords() {
         for (String format : List.of("% has logged in", "copy from % to % is done")) {
             addNames(format, 0, 7);
         }
@@ -97,7 +97,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void messageCodeInHeaderDeterminesThePattern() {
+    void firewallLogLinesAreGroupedByTheirMessageCodeRatherThanTheirText() {
         for (String line : List.of("1: Built inbound link", "1: Built outbound fast link", "2: Built inbound link")) {
             miner.add(line.substring(3), "Mar 1 10:00:00 fw %FW-6-" + line, Map.of());
         }
@@ -120,7 +120,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void genericRequestMessageIsSplitByHttpRouteAndStatusButSpecificMessageIsNot() {
+    void httpRouteAndStatusAreAddedToTheTemplateOnlyIfTheMessageTextIsGeneric() {
         for (String message : List.of("handled request", "request has no session")) {
             for (String status : List.of("200", "204", "502")) {
                 miner.add(message, "", Map.of("req.method", "GET", "req.url", "/orders/" + status, "status", status));
@@ -186,7 +186,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void errorsWithSamePrefixButDifferentParameterizedCausesKeepSeparatePatterns() {
+    void errorsThatBeginAlikeButStateDifferentCausesAreNotMerged() {
         List<String> texts =
                 List.of("card 7 was declined", "no answer from 7", "cart 7 is empty", "disk 7 has no space left");
         texts.forEach(each -> add("the request has failed: " + each));
@@ -194,7 +194,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void wordsSeenAsWildcardValuesInOneTemplateBecomeWildcardsInOtherTemplates() {
+    void wordKnownToBeAVariableInOneTemplateIsTreatedAsAVariableInOthers() {
         addNames("mail to % sent", 0, 2);
         add("mail to nobody bounced");
         add("mail to ann bounced");
@@ -212,7 +212,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void wordsSeenAsWildcardValuesBeforeRestartBecomeWildcardsInNewTemplates() {
+    void minerRemembersAcrossRestartWhichWordsAreVariableValues() {
         addNames("guest % has left", 0, 4);
         PatternMiner next = new PatternMiner(1 << 20, ended::add);
         miner.patterns()

@@ -40,7 +40,7 @@ class PatternStatisticsTest {
     }
 
     @Test
-    void outlierTimestampsDoNotCoarsenPerMinuteCountsOfRecentOrBackfilledLogs() {
+    void timelineKeepsOneMinuteResolutionDespiteWildlyWrongTimestamps() {
         long old = NOW - 2_000 * DAY;
         String id = "";
         for (int i = 0; i < 60 * 20; i++) {
@@ -66,7 +66,7 @@ class PatternStatisticsTest {
     }
 
     @Test
-    void highCardinalityVariableReportsTopValuesCardinalityAndPercentiles() {
+    void topValuesAndPercentilesAreEstimatedForVariablesWithManyDistinctValues() {
         String id = "";
         for (int i = 0; i < 10_000; i++) {
             id = fixture.add("get " + (i % 5 == 4 ? "/index.html" : "/item/" + i) + " took " + (i + 1) + " ms");
@@ -89,7 +89,7 @@ class PatternStatisticsTest {
     }
 
     @Test
-    void variableStatisticsConvertDurationsToMillisAndKeepHostPortValuesIntact() {
+    void durationsAreAggregatedInMillisecondsButIpAddressesAreNotTreatedAsNumbers() {
         String id = fixture.add("from 10.0.0.7:5432 on eth0 in 1.5 s at -0.25");
         fixture.add("from 10.0.0.7:5432 on eth1 in 300ms at -7");
         fixture.add("from 10.0.0.7:5432 on eth1 in 600 ms at 0");

@@ -68,7 +68,7 @@ class Version0PatternsTest {
     }
 
     @Test
-    void auditdLineMatchesPatternThatAnOlderReleaseStoredWithoutTheAuditHeader() {
+    void auditdLineStillMatchesThePatternStoredByAnOlderRelease() {
         PatternMiner miner = new PatternMiner(1 << 20, _ -> {});
         LogPattern stored = store(miner, "avc: denied { search } for pid=1");
         String line = "type=AVC msg=audit(1772360109.202:4): avc: denied { search } for pid=7";

@@ -36,7 +36,7 @@ class IndexRefreshCoordinatorTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void searchOnOutdatedIndexWaitsForOneRefreshEvenIfIndexStillLagsAfterwards(boolean hasCaughtUp) throws Exception {
+    void searchOnAStaleIndexWaitsForExactlyOneRefresh(boolean hasCaughtUp) throws Exception {
         coordinator.publish(LogIndexView.NONE);
         coordinator.markStale();
         LogIndexView refreshed = new LogIndexView(Map.of("shop", ProjectCoverage.NONE));

@@ -33,7 +33,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void lineLimitStopsScanWithoutMarkingResultPartial() {
+    void reachingTheRequestedLineLimitDoesNotMarkTheResultAsPartial() {
         LogQueryResult result =
                 LogQlQuery.parse("{app=`api`}").logs(lines, 0, 9 * SECOND, LogQlLineSource.Order.OLDEST_FIRST, 1);
         assertThat(result.lines()).hasSize(1);
@@ -42,7 +42,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void streamMetadataAndParsedLabelsAreKeptSeparate() {
+    void resultDistinguishesStreamLabelsFromMetadataAndFromParsedLabels() {
         LogQueryResult result = logs("{app=`api`} | logfmt | drop size", lines);
         assertThat(result.lines().get(0).metadata()).isEqualTo(Map.of("detected_level", "info", "app_extracted", "x"));
         assertThat(result.lines().get(1).parsed())
@@ -52,7 +52,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void onlyMandatorySubstringFiltersOnTheRawLineArePushedDownToStorage() {
+    void storageScanIsFilteredOnlyBySubstringsThatEveryMatchingLineMustContain() {
         LogQlPipeline pipeline = LogQlQuery.parse(
                         "{a=`b`} |= `one` != `no` |= `x` or `y` |~ `(?i)z` | json |~ `t\\.o` | unpack |= `inner`")
                 .pipeline();
@@ -73,7 +73,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void pipelineErrorFailsMetricQueryUnlessFilteredOutByErrorLabel() {
+    void unparsableValueFailsAMetricQueryUnlessTheQueryFiltersOutErrors() {
         String query = "sum(sum_over_time({app=`api`} | logfmt | unwrap duration(took) %s [1m]))";
         assertThatThrownBy(() -> lines.instant(query.formatted(""), 9 * SECOND))
                 .hasMessageStartingWith("pipeline error: 'SampleExtractionErr'");
@@ -89,7 +89,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void absentOverTimeReturnsEqualityLabelsOfSelector() {
+    void resultOfAbsentOverTimeCarriesOnlyTheLabelsThatTheQueryMatchesExactly() {
         assertThat(lines.instant("absent_over_time({app=`api`, a=~`.*`}[5s])", 8 * SECOND))
                 .isEqualTo("{app=\"api\"} 1");
         assertThat(lines.instant("absent_over_time({app=`api`}[5s])", 8 * SECOND - 1))
@@ -226,7 +226,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void lineFormatRegexReplaceAllWithManyMatchesHitsTheTemplateWorkLimit() {
+    void tooExpensiveRegexReplacementInLineFormatYieldsAnError() {
         String query =
                 "{app=`db`} | line_format `{{regexReplaceAll \"a\" (repeat 100 \"a\") (printf \"$%s\" (repeat 30000"
                         + " \"x\"))}}`";
@@ -235,7 +235,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void labelReplaceWorkLimitIsSharedAcrossSeries() {
+    void labelReplaceFailsIfItsTotalRegexCostOverAllSeriesIsTooHigh() {
         String query = "label_replace(count_over_time({app=`api`} | logfmt [1m]), `a`, `b`, `id`, `x.{1000}.{1000}`)";
         assertThat(repeated(1, i -> "id=" + i + "a".repeat(60_000)).instant(query, SECOND))
                 .endsWith(" 1");

@@ -146,7 +146,7 @@ class SemanticPatternSearchTest {
     }
 
     @Test
-    void fullEmbeddingCacheEvictsOtherProjectsButKeepsVectorsTheCurrentProjectUses() {
+    void fullEmbeddingCacheEvictsVectorsOfOtherProjectsFirst() {
         EmbeddingCache embeddingCache = new EmbeddingCache(3500);
         byte[] vector = new byte[1000];
         for (String project : List.of("old", "recent", "new", "new")) {

@@ -149,7 +149,7 @@ class HazelcastTransportTest {
     }
 
     @Test
-    void exceptionsOfOtherMembersArriveWithoutJavaSerialization() {
+    void remoteExceptionsReachTheCallerAlthoughJavaSerializationIsDisabled() {
         Node first = start();
         Node second = startBeside(first);
         awaitDelivery(first, second);
@@ -173,7 +173,7 @@ class HazelcastTransportTest {
 
     @Test
     @Tag("nightly")
-    void separatelyStartedGridsMergeAndRestoreLostBusSubscription() {
+    void separatelyStartedHazelcastClustersMergeAndExchangeMessages() {
         int port = TestPorts.free();
         Node early = start("grid.seeds=[127.0.0.1:" + port + "]");
         Node seed = start("grid.port=" + port);
@@ -202,7 +202,7 @@ class HazelcastTransportTest {
     }
 
     @Test
-    void gridRetriesStartupUntilPortIsFree() throws IOException {
+    void hazelcastStartupIsRetriedUntilItsPortIsFree() throws IOException {
         int port = TestPorts.free();
         Node node;
         try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
@@ -215,7 +215,7 @@ class HazelcastTransportTest {
 
     /** No member starts here, so that a failure of this test sends nothing. */
     @Test
-    void systemPropertiesEnableNeitherPhoneHomeNorAutoDetection() throws IOException {
+    void systemPropertiesCannotTurnOnHazelcastTelemetryOrAutoDiscovery() throws IOException {
         Properties before = (Properties) System.getProperties().clone();
         try {
             System.setProperty("hazelcast.phone.home.enabled", "true");

@@ -18,7 +18,7 @@ class OpenTransactionRegistryTest {
     private final OpenTransactionRegistry open = new OpenTransactionRegistry();
 
     @Test
-    void transactionClientIdIsScopedToItsAccount() {
+    void anotherAccountCannotAccessAnOpenTransactionByUsingTheSameClientId() {
         open.begin(ANN, START);
         Owner bob = new Owner("bob", "bob", "c");
         assertThat(open.isQueueing(bob, START)).isFalse();
@@ -27,7 +27,7 @@ class OpenTransactionRegistryTest {
     }
 
     @Test
-    void timedOutTransactionRejectsWritesUntilItIsPurged() {
+    void commandSentToTimedOutTransactionFailsUntilServerForgetsThatTransaction() {
         open.begin(ANN, START);
         open.add(ANN, SMALL, 10, START + OpenTransactionRegistry.IDLE_MILLIS - 1);
         long idle = START + 2 * OpenTransactionRegistry.IDLE_MILLIS;

@@ -76,7 +76,7 @@ final class LargeSortedSetsTest {
     }
 
     @Test
-    void incrementallyComputedResultIsFullySorted() throws IOException {
+    void sortAndZunionReturnCorrectOrderFor50000Members() throws IOException {
         call("ZRANGESTORE part z 0 49999");
         call("ZUNIONSTORE reversed 1 part WEIGHTS -1");
         assertThat(call("SORT reversed").equals(members(0, 50_000))).isTrue();

@@ -60,7 +60,7 @@ final class SortedSetComparisonTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void newerOptionsAndScoreFormattingMatchValkey(int version) throws IOException {
+    void scoreFormattingAndOptionsOfNewerRedisVersionsMatchValkey(int version) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.valkey(version)) {
             peers.play("/resp/comparison-sorted-sets-later.txt");
             SplittableRandom random = peers.random();
@@ -76,7 +76,7 @@ final class SortedSetComparisonTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void randomCommandsOnSmallAndLargeSetsMatchTheReferenceServer(int version) throws IOException {
+    void randomCommandsOnSmallAndLargeSortedSetsMatchRedis(int version) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(version)) {
             SplittableRandom random = peers.random();
             for (int step = 0; step < STEPS; step++) {

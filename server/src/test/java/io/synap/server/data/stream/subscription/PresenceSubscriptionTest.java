@@ -133,7 +133,7 @@ final class PresenceSubscriptionTest {
     }
 
     @Test
-    void manyLeavesAreSentInBatches() {
+    void watcherReceivesEveryLeaveEventWhenThousandsOfMembersLeaveAtOnce() {
         int many = TestEffort.of(1_250, 5_000);
         List<Subscriber> watching = IntStream.range(0, 20)
                 .mapToObj(i -> lab.subscribe("{'room':'r','presence':true}", MUCH))

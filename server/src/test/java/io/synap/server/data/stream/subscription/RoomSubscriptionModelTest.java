@@ -28,7 +28,7 @@ final class RoomSubscriptionModelTest {
     private final List<Stay> all = new ArrayList<>();
 
     @RepeatedTest(4)
-    void everyEventIsDeliveredOnceOrCoveredByAGap() {
+    void everyEventIsEitherDeliveredExactlyOnceOrReportedAsMissed() {
         SplittableRandom random = new SplittableRandom(TestSeed.get());
         try (RoomSubscriptionFixture lab = new RoomSubscriptionFixture()) {
             lab.create("r", random.nextBoolean() ? 0 : 150, false);

@@ -117,7 +117,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void resumingWithCursorOfTrimmedOrRecreatedRoomReportsLossAndStartsAtOldestEvent() {
+    void resumingAfterStreamWasTrimmedOrRecreatedReportsDataLossAndStartsAtOldestEvent() {
         lab.append("r", 3, null);
         String cursor = lab.subscribe("{'room':'r','from':'first'}", MUCH).cursor();
         lab.append("r", 5, null);
@@ -194,7 +194,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void subscriptionViaCompatibilityApiUsesThatApisMessageFormat() {
+    void subscriberOfCompatibilityApiReceivesEventsInTheCompatibleFormat() {
         lab.append("r", 2, null);
         Subscriber published = lab.subscribe("{'room':'r','subscriber':'me','from_offset':1}", MUCH, true);
         assertThat(published.told.get("subscriber_id").asText()).isEqualTo("me");

@@ -95,7 +95,7 @@ final class CanonicalDocumentTest {
     }
 
     @Test
-    void canonicalDocumentContainsNoAliasRoutes() {
+    void canonicalOpenApiDocumentOmitsAliasAndCompatibilityRoutes() {
         assertThat(OPERATIONS.keySet()).allMatch(route -> route.matches("\\w+ /api/v1(/([a-z][a-z.-]*|\\{[a-z_]+}))+"));
         assertThat(document.get("tags").findValuesAsText("name"))
                 .doesNotContain(OpenApiGenerator.OTHER_PATHS, "Published protocol", "Loki queries");
@@ -114,14 +114,14 @@ final class CanonicalDocumentTest {
     }
 
     @Test
-    void namesAreInSnakeCase() {
+    void allApiFieldAndParameterNamesAreInSnakeCase() {
         assertThat(members().stream().map(Member::name).distinct())
                 .hasSizeGreaterThan(500)
                 .allMatch(name -> SNAKE_CASE.matcher(name).matches());
     }
 
     @Test
-    void timesAreNumbersOfMillisecondsAndEndWithMs() {
+    void everyTimeFieldIsANumberAndHasANameEndingInMs() {
         assertThat(members().stream()
                         .filter(member -> !MILLIS.matcher(member.name()).matches() && !NO_TIMES.contains(member.name()))
                         .filter(member -> member.is("integer") || member.is("number") || member.is("string"))
@@ -149,7 +149,7 @@ final class CanonicalDocumentTest {
     }
 
     @Test
-    void listsTakeLimitAndCursorAndReturnDataAndTheNextCursor() {
+    void everyListEndpointUsesTheSameCursorPaginationFormat() {
         List<String> lists = new ArrayList<>();
         OPERATIONS.forEach((route, operation) -> {
             List<String> query = operation

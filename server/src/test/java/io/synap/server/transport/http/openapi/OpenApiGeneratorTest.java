@@ -65,7 +65,7 @@ final class OpenApiGeneratorTest {
     }
 
     @Test
-    void compatibilityAndAliasTagsAreListedLast() {
+    void compatibilityAndAliasRoutesFormTheLastSectionsOfTheDocument() {
         JsonNode document =
                 BoundedJsonParser.read(OpenApiGenerator.document(OpenApiEdition.COMPLETE, TestRoutes.all(), "1.2.3"));
 

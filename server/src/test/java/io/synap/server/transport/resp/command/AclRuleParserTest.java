@@ -96,7 +96,7 @@ final class AclRuleParserTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"on", "~a +@read", ">long-password"})
-    void unrelatedExistingGrantsArePreserved(String rules) {
+    void setuserKeepsExistingPermissionsThatItsRulesDoNotMention(String rules) {
         PermissionGrant logs = PermissionGrant.of("logs:shop", List.of("read"));
         User user = new User("ann", "", false, List.of(), List.of(logs), 0);
         assertThat(applied(user, rules).grants()).contains(logs);
@@ -126,7 +126,8 @@ final class AclRuleParserTest {
         *           | write | resetkeys                 | pubsub=write admin=write cluster=write logs=write
         *           | inspect | resetchannels           | queue=inspect
         """)
-    void removedCategoriesAlsoApplyToExistingGrants(String resource, String action, String rules, String grants) {
+    void removingACommandCategoryAlsoRevokesItFromPreviouslyGrantedPermissions(
+            String resource, String action, String rules, String grants) {
         User user = NEW.withPermissions(List.of(), List.of(PermissionGrant.of(resource, List.of(action))));
 
         assertThat(applied(user, rules).grants().stream().map(AclRuleParserTest::text))
@@ -134,14 +135,14 @@ final class AclRuleParserTest {
     }
 
     @Test
-    void resetkeysFollowedByReadCategoryIsAcceptedAndLeavesNoPermissions() {
+    void grantingReadCommandsAfterResetkeysGivesAccessToNoKeys() {
         User user = NEW.withPermissions(List.of(), List.of(PermissionGrant.of("kv:b", List.of("read"))));
 
         assertThat(applied(user, "resetkeys +@read").grants()).isEmpty();
     }
 
     @Test
-    void resetchannelsRemovesReadWriteChannelAccessOfAUserWithReadOnlyKeys() {
+    void resetchannelsRevokesAllChannelAccessEvenIfTheUserHasReadOnlyKeyPatterns() {
         User user = applied(NEW, "%R~a &b +@read +@write");
 
         assertThat(applied(user, "resetchannels").grants())
@@ -150,7 +151,7 @@ final class AclRuleParserTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"reset", "resetkeys", "resetkeys resetchannels", "resetpass resetkeys -@write"})
-    void resetRulesCanRemoveTheLastKeyPattern(String rules) {
+    void resettingAUsersOnlyKeyPatternLeavesTheUserWithoutPermissions(String rules) {
         assertThat(applied(applied(NEW, "~a +@read +@write"), rules).grants()).isEmpty();
     }
 
@@ -169,7 +170,7 @@ final class AclRuleParserTest {
         %R~a &b +@read +@write    | +@write
         %R~a +@read               | %W~b +@write
         """)
-    void setuserIsRejectedIfItMightMakeAReadOnlyKeyPatternOfUnknownOriginWritable(String first, String second) {
+    void setuserIsRejectedIfItCouldImplicitlyMakeAnExistingReadOnlyKeyPatternWritable(String first, String second) {
         User user = applied(NEW.withPermissions(List.of(), applied(NEW, first).grants()), "resetpass -@admin");
 
         assertThatThrownBy(() -> applied(user, second)).hasMessageContaining("~a");
@@ -186,7 +187,7 @@ final class AclRuleParserTest {
         ~a +@read              | +@write                | kv:a=read,write,configure
         ~a +@read              | %R~a                   | kv:a=read
         """)
-    void secondSetuserPreservesReadWriteModeOfKeyPatterns(String first, String second, String grants) {
+    void readOnlyKeyPatternStaysReadOnlyUnlessALaterSetuserRedefinesIt(String first, String second, String grants) {
         assertThat(applied(applied(NEW, first), second).grants().stream().map(AclRuleParserTest::text))
                 .filteredOn(grant -> grant.startsWith("kv"))
                 .containsExactly(grants.split(" ", -1));
@@ -206,7 +207,7 @@ final class AclRuleParserTest {
         ~a +@read; %W~b +@write                      | kv:a=read,write,configure kv:b=write,configure
         %R~a +@read; resetkeys ~a; +@write           | kv:a=read,write,configure
         """)
-    void addedCategoryIsLimitedByReadWriteModeOfKeyPatterns(String changes, String grants) {
+    void addingACommandCategoryDoesNotWidenReadOnlyOrWriteOnlyKeyPatterns(String changes, String grants) {
         User user = NEW;
         for (String rules : changes.split(";", -1)) {
             user = applied(user, rules);
@@ -219,7 +220,7 @@ final class AclRuleParserTest {
 
     @ParameterizedTest
     @CsvSource({"+@write, 'kv:a=read,write,configure'", "%R~a +@write, kv:a=read"})
-    void addedCategoryExtendsAPermissionSetOutsideAclUnlessItsKeyPatternIsRepeated(String rules, String grant) {
+    void addedCommandCategoryAppliesToAnExistingKeyPatternUnlessSetuserRedefinesThePattern(String rules, String grant) {
         User user = NEW.withPermissions(List.of(), applied(NEW, "~a +@read").grants());
 
         assertThat(applied(user, rules).grants().stream().map(AclRuleParserTest::text))
@@ -227,7 +228,7 @@ final class AclRuleParserTest {
     }
 
     @Test
-    void setuserDoesNotRestoreWriteAccessThatWasRevokedOutsideAclCommands() {
+    void setuserDoesNotRestoreWriteAccessThatWasRevokedThroughAnotherApi() {
         User user = applied(NEW, "~a ~b +@read +@write")
                 .withPermissions(
                         List.of(), applied(NEW, "%R~a ~b +@read +@write").grants());

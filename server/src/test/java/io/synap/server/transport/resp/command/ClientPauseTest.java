@@ -60,7 +60,7 @@ class ClientPauseTest {
     }
 
     @Test
-    void pauseAllBlocksEverythingExceptClientCommands() throws IOException {
+    void pauseAllBlocksEvenPingButStillAllowsClientListAndClientUnpause() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection one = new RawRespConnection(server.port());
                 RawRespConnection two = new RawRespConnection(server.port());
@@ -115,7 +115,7 @@ class ClientPauseTest {
     }
 
     @Test
-    void noEventLoopWritesAfterPauseIsAcknowledged() throws IOException {
+    void noWriteExecutesOnAnyConnectionOnceClientPauseHasReturnedOk() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection other = new RawRespConnection(server.port())) {
             List<RawRespConnection> writers = new ArrayList<>();
@@ -169,7 +169,7 @@ class ClientPauseTest {
     }
 
     @Test
-    void timedOutWaitRepliesStayInPipelineOrder() throws IOException {
+    void pipelinedRepliesStayInOrderWhenAWaitCommandTimesOut() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("WAIT 1 1\r\nKEYS *\r\nWAIT 2 1\r\nPING\r\n");

@@ -15,7 +15,7 @@ class ConnectionBufferAccountingTest {
     }
 
     @Test
-    void compactionCopiesAShortReplyToAnExactSizeBufferAndFreesTheOriginal() {
+    void shrinkingAMostlyEmptyBufferReturnsAnExactSizeCopyAndFreesTheOriginal() {
         ByteBuf segment = segment(16_384, 5);
         ByteBuf fitted = ConnectionBufferAccounting.compacted(segment);
         assertThat(segment.refCnt()).isZero();
@@ -26,14 +26,14 @@ class ConnectionBufferAccountingTest {
     }
 
     @Test
-    void compactionDoesNotCopyABufferThatIsAQuarterFull() {
+    void bufferThatIsAQuarterFullIsNotShrunk() {
         ByteBuf segment = segment(16_384, 4_096);
         assertThat(ConnectionBufferAccounting.compacted(segment)).isSameAs(segment);
         segment.release();
     }
 
     @Test
-    void shortRepliesAwaitingWalReleaseTheirBufferSegments() {
+    void queueingAShortReplyCopiesItAndImmediatelyFreesItsOversizedBuffer() {
         ByteBuf segment = segment(16_384, 5);
         PendingOutputQueue held = new PendingOutputQueue();
         held.add(List.of(new Text(segment)), 1);

@@ -39,7 +39,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     }
 
     @Test
-    void proxiedClientIsClosedIfTheOldLeaderDoesNotConfirmHandoverWithinOneSecond() {
+    void proxyDisconnectsItsClientIfTheOldLeaderIsSilentForOneSecondAfterFailover() {
         upstream.leaderLost();
         pass(0);
         assertThat(ends).isEmpty();
@@ -48,7 +48,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     }
 
     @Test
-    void proxiedClientSurvivesFailoverWhenBackpressureDelaysTheOldLeadersHandover() {
+    void proxyDoesNotTimeOutWaitingForTheOldLeaderWhileBackpressurePausesReading() {
         upstream.setReading(false);
         upstream.leaderLost();
         pass(5);
@@ -61,7 +61,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     }
 
     @Test
-    void proxiedClientIsClosedIfTheOldLeaderSendsNoHandoverAfterBackpressureEnds() {
+    void proxyDisconnectsItsClientIfTheOldLeaderIsStillSilentAfterBackpressureEnds() {
         upstream.setReading(false);
         upstream.leaderLost();
         pass(5);

@@ -74,7 +74,7 @@ class SlowLogTest {
     }
 
     @Test
-    void onlySmallRequestsOfTheSameCommandAreTimedAsABatch() throws IOException {
+    void pipelinedRequestsShareASlowlogEntryOnlyIfTheyAreSmallAndUseTheSameCommand() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             configure(client, "slowlog-log-slower-than", 1);
@@ -97,7 +97,7 @@ class SlowLogTest {
     }
 
     @Test
-    void pipelinedSetsAreTimedAndLoggedAsABatch() throws IOException {
+    void consecutivePipelinedSetCommandsShareASlowlogEntry() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             configure(client, "slowlog-log-slower-than", 1);
