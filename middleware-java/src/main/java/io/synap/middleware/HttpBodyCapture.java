@@ -36,7 +36,11 @@ final class HttpBodyCapture {
         return bytes;
     }
 
-    /** Records the final size. @param isWhole whether the body was transferred completely */
+    /**
+     * Records the final size.
+     *
+     * @param isWhole whether the body was transferred completely
+     */
     synchronized void end(long total, boolean isWhole) {
         bytes = total;
         complete = isWhole;

@@ -73,7 +73,11 @@ public final class RequestMonitor implements AutoCloseable {
         ids = new AtomicLong(seeds.nextLong());
     }
 
-    /** Creates a builder. @param server the server's base URL, such as {@code http://127.0.0.1:15500} */
+    /**
+     * Creates a builder.
+     *
+     * @param server the server's base URL, such as {@code http://127.0.0.1:15500}
+     */
     public static Builder builder(String server, String project) {
         URI base = URI.create(server.replaceFirst("/$", ""));
         require(

@@ -42,7 +42,11 @@ public abstract class KvBenchConnection implements Closeable {
     /** The number of keys in the server. */
     public abstract long size() throws IOException;
 
-    /** Fails unless the bytes are the expected value of the key. @param length negative if the key is missing */
+    /**
+     * Fails unless the bytes are the expected value of the key.
+     *
+     * @param length negative if the key is missing
+     */
     final void requireValue(long key, byte[] bytes, int from, int length) {
         if (length < 0) {
             throw new MeasurementException(LoadRequestEncoder.keyName(key) + " is missing");

@@ -11,6 +11,10 @@ sealed interface RegressionTrialResult {
      */
     record Measured(PairedRun.Result builds, Map<String, CostRatioEstimate> rivals) implements RegressionTrialResult {}
 
-    /** A failed measurement. @param ours true if the current build failed, false if the reference build did */
+    /**
+     * A failed measurement.
+     *
+     * @param ours true if the current build failed, false if the reference build did
+     */
     record Failed(boolean ours, String reason) implements RegressionTrialResult {}
 }

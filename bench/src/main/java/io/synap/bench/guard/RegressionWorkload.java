@@ -25,7 +25,11 @@ record RegressionWorkload(
         List<BaselinePeer> rivals) {
     private static final int SET_PERCENT = 20;
 
-    /** A peer's catalog name and its load. @param alike whether that load is equivalent to Synap's */
+    /**
+     * A peer's catalog name and its load.
+     *
+     * @param alike whether that load is equivalent to Synap's
+     */
     record BaselinePeer(String name, FixedWorkLoadGenerator.Opener load, boolean alike) {
         BaselinePeer(String name, FixedWorkLoadGenerator.Opener load) {
             this(name, load, /* alike= */ true);

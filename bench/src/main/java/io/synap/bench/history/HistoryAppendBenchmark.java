@@ -24,7 +24,11 @@ public final class HistoryAppendBenchmark implements BenchmarkScenario {
 
     private final List<BenchmarkTarget<BrokerBenchClient>> targets;
 
-    /** Creates the benchmark. @param targets the first must be the room with history */
+    /**
+     * Creates the benchmark.
+     *
+     * @param targets the first must be the room with history
+     */
     public HistoryAppendBenchmark(List<BenchmarkTarget<BrokerBenchClient>> targets) {
         this.targets = targets;
     }

@@ -20,7 +20,11 @@ import java.util.List;
 public final class HistoryReadBenchmark implements BenchmarkScenario {
     private final List<BenchmarkTarget<BrokerBenchClient>> targets;
 
-    /** Creates the benchmark. @param targets the first must be Synap */
+    /**
+     * Creates the benchmark.
+     *
+     * @param targets the first must be Synap
+     */
     public HistoryReadBenchmark(List<BenchmarkTarget<BrokerBenchClient>> targets) {
         this.targets = targets;
     }

@@ -15,7 +15,11 @@ public final class BackgroundTaskTimer<T> implements MeasurementWindow {
     private final Callable<T> task;
     private final CompletableFuture<T> result = new CompletableFuture<>();
 
-    /** Creates the window. @param activity completes "while …" in a failure message */
+    /**
+     * Creates the window.
+     *
+     * @param activity completes "while …" in a failure message
+     */
     public BackgroundTaskTimer(String activity, Callable<T> task) {
         this.activity = activity;
         this.task = task;
@@ -37,7 +41,11 @@ public final class BackgroundTaskTimer<T> implements MeasurementWindow {
         return !result.isDone();
     }
 
-    /** Waits for the task, and returns its result. @throws MeasurementException if the task failed */
+    /**
+     * Waits for the task, and returns its result.
+     *
+     * @throws MeasurementException if the task failed
+     */
     public T result() {
         try {
             return result.join();

@@ -31,7 +31,11 @@ public final class OpenLoopGenerator {
     private static final int SET_PERCENT = 20;
     private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
 
-    /** The load and its target server. @param setPercent the percentage of requests that are SET; the rest are GET */
+    /**
+     * The load and its target server.
+     *
+     * @param setPercent the percentage of requests that are SET; the rest are GET
+     */
     public record Plan(
             int port,
             double requestsPerSecond,

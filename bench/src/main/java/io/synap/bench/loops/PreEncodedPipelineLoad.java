@@ -26,7 +26,11 @@ final class PreEncodedPipelineLoad {
 
     private final List<ByteBuffer> pipelines = new ArrayList<>();
 
-    /** Encodes the pipelines. @param command builds the command for a random key of {@link LoadRequestEncoder} */
+    /**
+     * Encodes the pipelines.
+     *
+     * @param command builds the command for a random key of {@link LoadRequestEncoder}
+     */
     PreEncodedPipelineLoad(int keys, Function<String, String[]> command) {
         SplittableRandom random = new SplittableRandom(1);
         LoadRequestEncoder names = new LoadRequestEncoder();

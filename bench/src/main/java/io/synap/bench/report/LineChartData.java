@@ -14,7 +14,11 @@ public record LineChartData(String id, String title, Axis x, Axis y, List<Line> 
      */
     public static final Axis TIME = new Axis("time", "min", /* logarithmic= */ false);
 
-    /** A chart axis. @param logarithmic whether the scale is logarithmic, which hides points at or below zero */
+    /**
+     * A chart axis.
+     *
+     * @param logarithmic whether the scale is logarithmic, which hides points at or below zero
+     */
     public record Axis(String title, String unit, boolean logarithmic) {
         String label() {
             return unit.isEmpty() ? title : title + ", " + unit;

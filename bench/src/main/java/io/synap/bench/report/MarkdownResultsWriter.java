@@ -23,7 +23,11 @@ public final class MarkdownResultsWriter {
 
     private MarkdownResultsWriter() {}
 
-    /** Renders a suite as a complete page. @param chartFile the base name of the chart files; see {@link #charts} */
+    /**
+     * Renders a suite as a complete page.
+     *
+     * @param chartFile the base name of the chart files; see {@link #charts}
+     */
     public static String render(BenchmarkSuite suite, BenchSuiteResults results, String chartFile) {
         return update("", suite, results, chartFile);
     }

@@ -72,7 +72,11 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
     private final List<BenchmarkTarget<BrokerBenchClient>> targets;
     private final GeneratorCosts generatorCosts = new GeneratorCosts();
 
-    /** Creates the benchmark. @param id the prefix of its metric ids, as {@code SUITE.ROW} */
+    /**
+     * Creates the benchmark.
+     *
+     * @param id the prefix of its metric ids, as {@code SUITE.ROW}
+     */
     public BrokerThroughputBenchmark(String id, Spec spec, List<BenchmarkTarget<BrokerBenchClient>> targets) {
         this.id = id;
         this.spec = spec;

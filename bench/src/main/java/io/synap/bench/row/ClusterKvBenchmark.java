@@ -24,7 +24,11 @@ public final class ClusterKvBenchmark implements BenchmarkScenario {
     private static final int WRITES_PER_SECOND = 10_000;
     private static final int CONNECTIONS = 4;
 
-    /** One workload. @param besideWrites whether other clients write concurrently */
+    /**
+     * One workload.
+     *
+     * @param besideWrites whether other clients write concurrently
+     */
     private record Work(String id, String title, String operation, long count, boolean besideWrites) {}
 
     private static final List<Work> WORKLOADS = List.of(

@@ -63,7 +63,11 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
         }
     }
 
-    /** A distribution of load over the members. @param perSecond the request rate offered to each member */
+    /**
+     * A distribution of load over the members.
+     *
+     * @param perSecond the request rate offered to each member
+     */
     private record LoadDistribution(String name, List<Integer> perSecond) {}
 
     private static final List<LoadDistribution> DISTRIBUTIONS = List.of(

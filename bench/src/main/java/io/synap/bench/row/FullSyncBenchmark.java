@@ -19,7 +19,11 @@ import java.util.Map;
 
 /** Measures a primary's latency during a replica's full sync. Confined to the measuring thread. */
 public final class FullSyncBenchmark implements BenchmarkScenario {
-    /** The size and duration of a full sync. @param megabytes 0 if the replica did not report the size */
+    /**
+     * The size and duration of a full sync.
+     *
+     * @param megabytes 0 if the replica did not report the size
+     */
     private record Copy(double megabytes, double transferSeconds, double seconds) {}
 
     private static final int LOAD_CONNECTIONS = 4;

@@ -27,7 +27,11 @@ final class GeneratorCosts {
     double min(String server) {
         return Collections.min(byServer.getOrDefault(server, List.of()));
     }
-    /** Lists the cost for each server. @param format a format string that takes the server name and the cost */
+    /**
+     * Lists the cost for each server.
+     *
+     * @param format a format string that takes the server name and the cost
+     */
     String describe(String format, ToDoubleFunction<String> cost) {
         return byServer.keySet().stream()
                 .map(server -> String.format(Locale.ROOT, format, server, cost.applyAsDouble(server)))

@@ -46,7 +46,11 @@ public final class KvStoresBenchmark implements BenchmarkScenario {
     private final List<BenchmarkTarget<Store>> targets;
     private final GeneratorCosts generatorCosts = new GeneratorCosts();
 
-    /** Creates the benchmark. @param targets the first must be Synap */
+    /**
+     * Creates the benchmark.
+     *
+     * @param targets the first must be Synap
+     */
     public KvStoresBenchmark(List<BenchmarkTarget<Store>> targets) {
         this.targets = targets;
     }

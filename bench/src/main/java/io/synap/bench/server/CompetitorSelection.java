@@ -17,7 +17,11 @@ public final class CompetitorSelection {
     public static final CompetitorSelection NONE = new CompetitorSelection(Map.of());
     private static final Pattern PEER_NAME_PATTERN = Pattern.compile("[a-z][a-z0-9-]{0,31}");
 
-    /** A selected peer. @param location empty if the peer is not installed */
+    /**
+     * A selected peer.
+     *
+     * @param location empty if the peer is not installed
+     */
     private record Choice(CompetitorServer peer, Optional<Path> location) {}
 
     private final Map<String, Choice> chosen;

@@ -49,7 +49,11 @@ public final class GrowingSynapCluster implements AutoCloseable {
         this.grid = grid;
     }
 
-    /** Creates a cluster that uses the grid. @param settings settings for all nodes, as {@code path=value} */
+    /**
+     * Creates a cluster that uses the grid.
+     *
+     * @param settings settings for all nodes, as {@code path=value}
+     */
     public static GrowingSynapCluster withGrid(BenchServerProvider synap, Path folder, String... settings)
             throws IOException {
         return new GrowingSynapCluster(synap, folder, /* grid= */ true, settings);

@@ -33,7 +33,11 @@ abstract class JarServerLauncher implements BenchServerProvider {
     private final Path folder;
     private final String jarPrefix;
 
-    /** Creates the launcher. @param artifact the artifact whose version is reported as the server's version */
+    /**
+     * Creates the launcher.
+     *
+     * @param artifact the artifact whose version is reported as the server's version
+     */
     JarServerLauncher(ChildProcessRegistry children, String name, Path folder, String artifact) {
         this.children = children;
         this.name = name;

@@ -76,7 +76,11 @@ record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members
         return first;
     }
 
-    /** Starts one node. @param home the folder with the Erlang cookie that all nodes share */
+    /**
+     * Starts one node.
+     *
+     * @param home the folder with the Erlang cookie that all nodes share
+     */
     private BenchServer start(Ports ports, List<Ports> nodes, Path home, Path folder) throws IOException {
         Files.writeString(folder.resolve("rabbitmq.conf"), configuration(ports, nodes));
         Files.writeString(folder.resolve("enabled_plugins"), "[].\n");

@@ -46,7 +46,11 @@ final class IncidentInjectionLoad implements SoakLoad {
     private boolean burstAcknowledged = true;
     private State state = State.QUIET;
 
-    /** Creates the load. @param burst a load that triggers the rule with a single step */
+    /**
+     * Creates the load.
+     *
+     * @param burst a load that triggers the rule with a single step
+     */
     IncidentInjectionLoad(
             String rule,
             SoakLoad background,

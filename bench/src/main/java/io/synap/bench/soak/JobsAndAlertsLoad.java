@@ -206,7 +206,11 @@ final class JobsAndAlertsLoad implements AutoCloseable {
         }
     }
 
-    /** Sends a POST to the API. @param json the body, with single quotes in place of double quotes */
+    /**
+     * Sends a POST to the API.
+     *
+     * @param json the body, with single quotes in place of double quotes
+     */
     private JsonNode post(String path, String json) throws IOException {
         return api.post("/api/v1" + path, json.replace('\'', '"'));
     }

@@ -41,7 +41,11 @@ final class SoakLatencyRecorder {
         return interval;
     }
 
-    /** Resumes recording. @param afterWarmUp whether subsequent steps count toward the per-workload histograms */
+    /**
+     * Resumes recording.
+     *
+     * @param afterWarmUp whether subsequent steps count toward the per-workload histograms
+     */
     synchronized void resume(boolean afterWarmUp) {
         paused = false;
         warmSamples += afterWarmUp ? 1 : 0;

@@ -19,10 +19,18 @@ import java.util.Optional;
  */
 public record BenchSuiteRunner(
         ChildProcessRegistry children, SuitePlan.Ours ours, BenchRunSettings runSettings, PrintWriter progress) {
-    /** The results of a suite. @param versions the peer versions, for the machine description */
+    /**
+     * The results of a suite.
+     *
+     * @param versions the peer versions, for the machine description
+     */
     public record Outcome(List<BenchScenarioResult> rows, String versions) {}
 
-    /** Measures the given rows of a suite. @param rows names from {@link SuitePlan#rows} */
+    /**
+     * Measures the given rows of a suite.
+     *
+     * @param rows names from {@link SuitePlan#rows}
+     */
     public Outcome run(BenchSuiteRegistry.Entry suite, List<String> rows, CompetitorSelection competitorSelection)
             throws InterruptedException {
         SuitePlan plan = suite.plan(children, ours, competitorSelection);

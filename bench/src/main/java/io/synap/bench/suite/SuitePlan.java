@@ -25,7 +25,11 @@ import java.util.function.Consumer;
 public final class SuitePlan {
     /** A factory for Synap's server provider. */
     public interface Ours {
-        /** Creates the provider. @param members the cluster size; 1 for a standalone server */
+        /**
+         * Creates the provider.
+         *
+         * @param members the cluster size; 1 for a standalone server
+         */
         BenchServerProvider provider(int members);
     }
 

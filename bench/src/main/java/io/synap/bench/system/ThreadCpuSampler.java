@@ -29,7 +29,11 @@ public final class ThreadCpuSampler {
     private long work;
     private long compiling;
 
-    /** Creates a sampler. @param processes the {@code /proc/PID} folders of the processes */
+    /**
+     * Creates a sampler.
+     *
+     * @param processes the {@code /proc/PID} folders of the processes
+     */
     public ThreadCpuSampler(List<Path> processes) {
         this.processes = List.copyOf(processes);
     }

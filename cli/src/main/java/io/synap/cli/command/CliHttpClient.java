@@ -69,7 +69,11 @@ public final class CliHttpClient {
         return value.isNull() ? "" : "?" + name + "=" + URLEncoder.encode(value.text(), StandardCharsets.UTF_8);
     }
 
-    /** Sends a request and parses the JSON response. @throws SynapClientException if the server returned an error */
+    /**
+     * Sends a request and parses the JSON response.
+     *
+     * @throws SynapClientException if the server returned an error
+     */
     public static Value json(CliInvocation invocation, String method, String path, Duration timeout) {
         return json(invocation, method, path, "", timeout);
     }

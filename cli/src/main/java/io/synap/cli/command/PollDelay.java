@@ -10,7 +10,11 @@ import java.util.concurrent.TimeUnit;
 public final class PollDelay {
     private PollDelay() {}
 
-    /** Sleeps for the specified time. @throws SynapClientException if the thread is interrupted */
+    /**
+     * Sleeps for the specified time.
+     *
+     * @throws SynapClientException if the thread is interrupted
+     */
     public static void sleep(Duration time) {
         try {
             var _ = new CountDownLatch(1).await(time.toMillis(), TimeUnit.MILLISECONDS);

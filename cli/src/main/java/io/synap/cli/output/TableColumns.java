@@ -35,7 +35,11 @@ public final class TableColumns {
         return column(member, member);
     }
 
-    /** Adds a column. @param member the member's name, or {@code outer.inner} for a nested member */
+    /**
+     * Adds a column.
+     *
+     * @param member the member's name, or {@code outer.inner} for a nested member
+     */
     public TableColumns column(String header, String member) {
         return column(header, member, value -> value);
     }

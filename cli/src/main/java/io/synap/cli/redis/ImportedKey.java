@@ -2,7 +2,11 @@ package io.synap.cli.redis;
 
 import io.synap.protocol.operation.BinaryNameEscaper;
 
-/** A key of the import source. Immutable. @param deadline the expiry time in epoch milliseconds; 0 for none */
+/**
+ * A key of the import source. Immutable.
+ *
+ * @param deadline the expiry time in epoch milliseconds; 0 for none
+ */
 @SuppressWarnings("ArrayRecordComponent") // Keys are not compared, and nothing changes the array.
 record ImportedKey(long database, byte[] name, long deadline) {
 

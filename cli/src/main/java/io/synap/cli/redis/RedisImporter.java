@@ -96,7 +96,11 @@ final class RedisImporter {
                 new String(code, StandardCharsets.UTF_8).lines().findFirst().orElse(""));
     }
 
-    /** Imports one key. @param value emits the key's elements to the consumer that it is given */
+    /**
+     * Imports one key.
+     *
+     * @param value emits the key's elements to the consumer that it is given
+     */
     void importKey(ImportedKey key, Consumer<Consumer<RdbValueElement>> value) {
         KeyImport keyImport = new KeyImport(key);
         value.accept(keyImport::add);

@@ -94,7 +94,11 @@ final class SuspendedExpiry {
         return isShifted(stored) && stored - SHIFT_MILLIS <= System.currentTimeMillis() + CLOCK_SKEW_MILLIS;
     }
 
-    /** Shifts the expiry time of a key. @param deadline epoch milliseconds; 0 for none */
+    /**
+     * Shifts the expiry time of a key.
+     *
+     * @param deadline epoch milliseconds; 0 for none
+     */
     long shiftKeyExpiry(long deadline) {
         return deadline == 0 ? 0 : shift(deadline, /* isFieldTtl= */ false);
     }

@@ -3,9 +3,9 @@ package io.synap.client.kv;
 import io.synap.client.transport.Command;
 
 /**
- * The key-value commands and their retry policies. Repeatable and idempotent commands are safe to resend. In-session
- * commands carry a session sequence number, by which the server deduplicates retries. Commands declared with
- * {@code once} are never resent. Stateless.
+ * The key-value commands and their retry policies. Repeatable commands are always safe to resend, and idempotent
+ * ones only if no later write executes between the attempts. In-session commands carry a session sequence number, by
+ * which the server deduplicates retries. Commands declared with {@code once} are never resent. Stateless.
  */
 final class ClientKvCommands {
     static final Command GET = Command.repeatable("kv.get");

@@ -29,15 +29,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     /** An item with the credit that it used up. */
-    private record BufferedItem<T>(T item, int credit) {}
+    private record Waiting<T>(T item, int credit) {}
 
     /** The next signal to the subscriber. */
-    private sealed interface Signal<T> {
-        record Give<T>(Flow.Subscriber<? super T> to, BufferedItem<T> waited) implements Signal<T> {}
+    private sealed interface Step<T> {
+        record Give<T>(Flow.Subscriber<? super T> to, Waiting<T> waited) implements Step<T> {}
 
-        record Complete<T>(Flow.Subscriber<? super T> to) implements Signal<T> {}
+        record Complete<T>(Flow.Subscriber<? super T> to) implements Step<T> {}
 
-        record Fail<T>(Flow.Subscriber<? super T> to, Throwable reason) implements Signal<T> {}
+        record Fail<T>(Flow.Subscriber<? super T> to, Throwable reason) implements Step<T> {}
     }
 
     /** The maximum items delivered before yielding to other tasks of the executor. */
@@ -54,7 +54,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     private final Consumer<RejectedExecutionException> onExecutorRejected = this::onExecutorRejected;
 
     // The items that wait for demand. This field and all following ones are guarded by this.
-    private final ArrayDeque<BufferedItem<T>> bufferedItems = new ArrayDeque<>();
+    private final ArrayDeque<Waiting<T>> bufferedItems = new ArrayDeque<>();
     /** The subscriber; null after a terminal signal or cancellation. */
     private Flow.@Nullable Subscriber<? super T> subscriber;
 
@@ -164,7 +164,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         synchronized (this) {
             isFeedOpen = true;
             if (item.isPresent() && !cancelled && !upstreamEnded) {
-                bufferedItems.add(new BufferedItem<>(item.get(), 0));
+                bufferedItems.add(new Waiting<>(item.get(), 0));
             }
         }
         // Grants the credit that accumulated while the subscription was opening.
@@ -201,7 +201,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             int creditPerItem = credit / items.size();
             int remainder = credit - creditPerItem * items.size();
             for (T item : items) {
-                bufferedItems.add(new BufferedItem<>(item, creditPerItem + remainder));
+                bufferedItems.add(new Waiting<>(item, creditPerItem + remainder));
                 remainder = 0;
             }
         }
@@ -290,7 +290,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             return;
         }
         for (int i = 0; i < DRAIN_ITEMS_MAX; i++) {
-            Signal<T> signal = nextSignal();
+            Step<T> signal = nextSignal();
             if (signal == null || !deliver(signal)) {
                 return;
             }
@@ -322,43 +322,43 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
     }
 
     /** Returns the next signal. If there is none, marks the drain task as stopped and returns null. */
-    private synchronized @Nullable Signal<T> nextSignal() {
+    private synchronized @Nullable Step<T> nextSignal() {
         Flow.Subscriber<? super T> target = subscriber;
         if (cancelled || target == null) {
             isDrainScheduled = false;
             subscriber = null;
             return null;
         }
-        BufferedItem<T> first = bufferedItems.peek();
+        Waiting<T> first = bufferedItems.peek();
         if (first != null && demand > 0) {
             bufferedItems.remove();
             demand -= demand == Long.MAX_VALUE ? 0 : 1;
             processingCredit = first.credit();
-            return new Signal.Give<>(target, first);
+            return new Step.Give<>(target, first);
         }
         if (first == null && upstreamEnded) {
             cancelled = true;
             subscriber = null;
             feed = null;
             Throwable failure = reason;
-            return failure == null ? new Signal.Complete<>(target) : new Signal.Fail<>(target, failure);
+            return failure == null ? new Step.Complete<>(target) : new Step.Fail<>(target, failure);
         }
         isDrainScheduled = false;
         return null;
     }
 
     /** Delivers a signal. Returns false if it was terminal or the subscriber threw an exception. */
-    private boolean deliver(Signal<T> signal) {
+    private boolean deliver(Step<T> signal) {
         try {
             switch (signal) {
-                case Signal.Give<T>(var to, var bufferedItem) -> {
+                case Step.Give<T>(var to, var bufferedItem) -> {
                     to.onNext(bufferedItem.item());
                     finishItem();
                     replenishCredit(bufferedItem.credit());
                     return true;
                 }
-                case Signal.Complete<T>(var to) -> to.onComplete();
-                case Signal.Fail<T>(var to, var failure) -> to.onError(failure);
+                case Step.Complete<T>(var to) -> to.onComplete();
+                case Step.Fail<T>(var to, var failure) -> to.onError(failure);
             }
         } catch (Throwable e) {
             onSubscriberFailure("its subscriber", e);

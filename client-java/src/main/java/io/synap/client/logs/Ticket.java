@@ -4,7 +4,11 @@ import io.synap.client.wire.Value;
 import java.time.Instant;
 import java.util.List;
 
-/** A ticket that tracks a problem found in logs. Immutable. @param link the ticket's page in the web console */
+/**
+ * A ticket that tracks a problem found in logs. Immutable.
+ *
+ * @param link the ticket's page in the web console
+ */
 public record Ticket(
         String id,
         String title,

@@ -51,14 +51,14 @@ final class InHand<T> {
      * The result of {@link #register}: whether a delivery needs a handler, or duplicates a message that is being
      * processed or was processed.
      */
-    sealed interface Registration<T> {
-        record New<T>(Held<T> item) implements Registration<T> {}
+    sealed interface Arrival<T> {
+        record New<T>(Held<T> item) implements Arrival<T> {}
 
         /** A handler is processing the message. */
-        record AtWork<T>() implements Registration<T> {}
+        record AtWork<T>() implements Arrival<T> {}
 
         /** The message was already processed. */
-        record Handled<T>() implements Registration<T> {}
+        record Handled<T>() implements Arrival<T> {}
     }
 
     /**
@@ -66,7 +66,7 @@ final class InHand<T> {
      *
      * @param leaseEndsNanos the end of its lease, by {@link System#nanoTime}
      */
-    synchronized Registration<T> register(Delivery<T> delivery, long leaseEndsNanos) {
+    synchronized Arrival<T> register(Delivery<T> delivery, long leaseEndsNanos) {
         long id = delivery.messageId();
         Held<T> existing = inFlight.get(id);
         if (existing != null) {
@@ -76,17 +76,17 @@ final class InHand<T> {
                 adoptRedelivery(existing, delivery.receipt(), leaseEndsNanos);
                 // A higher delivery count shows that the server has already counted the running attempt as failed.
                 existing.isFailureCounted = delivery.deliveryCount() > existing.delivery.deliveryCount();
-                return new Registration.AtWork<>();
+                return new Arrival.AtWork<>();
             }
             existing.state = Held.State.OVER;
         }
         Long publishedMillis = processedUnacked.remove(id);
         if (publishedMillis != null && publishedMillis == delivery.received().publishedMillis) {
-            return new Registration.Handled<>();
+            return new Arrival.Handled<>();
         }
         Held<T> item = new Held<>(delivery, leaseEndsNanos);
         inFlight.put(id, item);
-        return new Registration.New<>(item);
+        return new Arrival.New<>(item);
     }
 
     /**

@@ -60,7 +60,11 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     /** An ack in progress. */
     private record Ack<T>(Held<T> item, String receipt) {}
 
-    /** A pending nack, release or reject. @param more the request arguments besides the queue and the receipts */
+    /**
+     * A pending nack, release or reject.
+     *
+     * @param more the request arguments besides the queue and the receipts
+     */
     private record NackOrReject<T>(List<Held<T>> items, Command command, Arguments more) {}
 
     private final QueueWorkerDependencies workerDependencies;

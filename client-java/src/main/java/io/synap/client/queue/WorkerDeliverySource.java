@@ -232,11 +232,11 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
             for (ReceivedMessage each : messages) {
                 Delivery<T> delivery = new Delivery<>(queue, each, codec);
                 switch (inFlightTracker.register(delivery, acknowledger.nextLeaseDeadlineNanos())) {
-                    case InHand.Registration.New<T>(Held<T> item) -> items.add(item);
+                    case InHand.Arrival.New<T>(Held<T> item) -> items.add(item);
                     // This is a redelivery of a message that a handler already has.
-                    case InHand.Registration.AtWork<T> _ -> {}
+                    case InHand.Arrival.AtWork<T> _ -> {}
                     // This is a redelivery of a message that was processed, so only the ack is missing.
-                    case InHand.Registration.Handled<T> _ -> acknowledger.acknowledge(delivery);
+                    case InHand.Arrival.Handled<T> _ -> acknowledger.acknowledge(delivery);
                 }
             }
             boolean shouldRelease;

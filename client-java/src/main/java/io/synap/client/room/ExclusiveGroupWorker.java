@@ -192,7 +192,11 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         }
     }
 
-    /** Stops the matching processors. @param discards whether the events in progress are left uncommitted */
+    /**
+     * Stops the matching processors.
+     *
+     * @param discards whether the events in progress are left uncommitted
+     */
     private synchronized void stopProcessors(Predicate<PartitionProcessor<T>> filter, boolean discards) {
         for (PartitionProcessor<T> processor : List.copyOf(processors.values())) {
             if (filter.test(processor)) {

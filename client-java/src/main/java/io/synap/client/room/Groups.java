@@ -78,7 +78,11 @@ public final class Groups {
         return join(group, member, Optional.empty());
     }
 
-    /** Joins a group, or renews the session of a member. @param sessionTimeout overrides the group's timeout */
+    /**
+     * Joins a group, or renews the session of a member.
+     *
+     * @param sessionTimeout overrides the group's timeout
+     */
     public CompletionStage<Assignment> join(String group, String member, Optional<Duration> sessionTimeout) {
         Arguments arguments = groupArguments(group, member);
         sessionTimeout.ifPresent(timeout ->

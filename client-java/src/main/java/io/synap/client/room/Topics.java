@@ -43,7 +43,11 @@ public final class Topics<T> {
         return create(topic, partitions, RoomSettings.unchanged());
     }
 
-    /** Creates a topic. @param settings the retention settings of each partition */
+    /**
+     * Creates a topic.
+     *
+     * @param settings the retention settings of each partition
+     */
     public CompletionStage<Void> create(String topic, int partitions, RoomSettings settings) {
         return caller.call(
                 ClientRoomCommands.TOPIC_CREATE,

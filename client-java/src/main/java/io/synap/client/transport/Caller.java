@@ -70,7 +70,11 @@ public final class Caller {
         return call(command, arguments, Duration.ZERO, decoder);
     }
 
-    /** Sends a long-polling call. @param wait how long the server may block; it is added to the deadline */
+    /**
+     * Sends a long-polling call.
+     *
+     * @param wait how long the server may block; it is added to the deadline
+     */
     public <T> CompletionStage<T> call(Command command, Arguments arguments, Duration wait, Call.Decoder<T> decoder) {
         return wait.isZero()
                 ? send(newCall(command, arguments, wait, decoder))

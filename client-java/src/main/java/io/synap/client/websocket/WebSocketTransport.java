@@ -48,7 +48,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     /** Whether the current outage has been logged as a warning. Confined to the reader thread. */
     private boolean lossLogged;
 
-    // Set when {@link #close} starts to drain the accepted calls; {@code closed} is set after the drain. Both are
+    // close() sets closing before it drains the accepted calls, and closed afterwards. Both are
     // guarded by this.
     private boolean closing;
     private boolean closed;

@@ -200,7 +200,11 @@ public final class CollectionOperationExecutor {
         return entry == 0 || KeyValueEntry.isExpired(entry, now) || KeyValueEntry.type(entry) != type ? 0 : entry;
     }
 
-    /** Applies each item in the operation's body. @param rank the list index for SET and INSERT */
+    /**
+     * Applies each item in the operation's body.
+     *
+     * @param rank the list index for SET and INSERT
+     */
     private void applyItems(CollectionVerb verb, long rank) {
         while (body.hasMore()) {
             long count = editor.collection().count();

@@ -70,7 +70,11 @@ final class ConsumerGroupStore {
     private final GroupAckExecutor ackExecutor;
     private final GroupDeadLetterExecutor deadLetterExecutor;
 
-    /** Creates an empty store. @param usage receives each change of the used bytes */
+    /**
+     * Creates an empty store.
+     *
+     * @param usage receives each change of the used bytes
+     */
     ConsumerGroupStore(DataTypeStore.ShardResources parts, ShardStreamStore rooms, LongConsumer usage) {
         this.rooms = rooms;
         this.units = parts.units();

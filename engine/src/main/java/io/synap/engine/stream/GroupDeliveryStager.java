@@ -35,7 +35,11 @@ final class GroupDeliveryStager {
     private long bytesLeft = Long.MAX_VALUE;
     private boolean hasCacheMiss;
 
-    /** Creates a stager for one operation. @param body the operation's reader, positioned after the group's name */
+    /**
+     * Creates a stager for one operation.
+     *
+     * @param body the operation's reader, positioned after the group's name
+     */
     GroupDeliveryStager(SealedFieldReader fieldReader, SharedConsumerGroup group, OperationBodyReader body) {
         this.fieldReader = fieldReader;
         this.group = group;

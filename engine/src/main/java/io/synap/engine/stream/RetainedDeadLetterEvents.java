@@ -32,7 +32,11 @@ final class RetainedDeadLetterEvents {
     /** All sealed events below this offset are isolated. This search hint is not part of the replicated state. */
     private long isolatedBelow;
 
-    /** Creates an empty set of retained events. @param usedBytesListener receives each change of the used bytes */
+    /**
+     * Creates an empty set of retained events.
+     *
+     * @param usedBytesListener receives each change of the used bytes
+     */
     RetainedDeadLetterEvents(StreamRoom room, StreamChunkAllocator chunkAllocator, LongConsumer usedBytesListener) {
         this.room = room;
         this.chunkAllocator = chunkAllocator;

@@ -49,7 +49,11 @@ public final class ShardHistory {
         fileTable.references.useStore(store);
     }
 
-    /** Returns the store of the history files. @throws IllegalStateException if no store is set */
+    /**
+     * Returns the store of the history files.
+     *
+     * @throws IllegalStateException if no store is set
+     */
     public HistoryFileStore store() {
         return fileTable.references.store();
     }

@@ -75,7 +75,11 @@ public final class ShardStreamStore implements DataTypeStore {
     private final OperationBodyReader body = new OperationBodyReader();
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
 
-    /** Creates an empty store. @param time supplies the time of the shard's last operation */
+    /**
+     * Creates an empty store.
+     *
+     * @param time supplies the time of the shard's last operation
+     */
     public ShardStreamStore(ShardResources resources, LongSupplier time) {
         this.readinessListener = resources.readiness();
         this.hashSeed = resources.hashSeed();

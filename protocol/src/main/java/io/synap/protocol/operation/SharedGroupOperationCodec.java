@@ -34,8 +34,8 @@ public final class SharedGroupOperationCodec {
     public static final int RETRY_RELEASED = 4;
 
     /**
-     * DELETE_CONSUMER, only in logs of earlier versions: its pending events become available, and their delivery
-     * counts.
+     * DELETE_CONSUMER, only in logs of earlier versions: its pending events become available, and the interrupted
+     * delivery is counted as an attempt.
      */
     public static final int RELEASES_COUNTED = 1;
     /** DELETE_CONSUMER: its pending events become available, as if they had not been delivered. */

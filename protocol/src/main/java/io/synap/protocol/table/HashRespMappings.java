@@ -65,7 +65,7 @@ final class HashRespMappings {
     private static final Result EXPIRE_RESULTS = RespReplyConversion.VALUES.named(
             "results",
             arrayOf(INTEGER),
-            "For each field: 1 if its TTL was set, 0 if the condition was not met, 2 if it was removed, -2 if it is"
+            "For each field: 1 if its TTL was set, 0 if the condition failed, 2 if the field was deleted, -2 if it is"
                     + " absent.");
     private static final Result FIELD_TTLS = RespReplyConversion.VALUES.named(
             "results", arrayOf(INTEGER), "For each field its TTL: -1 if it has none, -2 if it is absent.");

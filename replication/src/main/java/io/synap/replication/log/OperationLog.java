@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The writer thread drains the ring buffer into the current segment. Under {@link FsyncPolicy#ALWAYS} it also syncs,
  * as a group commit: everything appended during one fsync shares the next one. Under the other policies a separate
- * thread syncs, so that no request waits for the disk.
+ * thread syncs, so that the writer continues during an fsync.
  *
  * <p>A <em>log position</em> counts the bytes appended since the process started, and is not stored. Three positions
  * show the progress: {@code synced() <= written() <= appended()}. A {@link WalPosition}, in contrast, is a segment and

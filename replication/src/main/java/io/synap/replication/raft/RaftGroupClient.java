@@ -212,7 +212,11 @@ public final class RaftGroupClient {
         return members().stream().filter(member -> !member.name().equals(self)).toList();
     }
 
-    /** Returns the member with this name. @throws IllegalArgumentException if there is none */
+    /**
+     * Returns the member with this name.
+     *
+     * @throws IllegalArgumentException if there is none
+     */
     public ClusterMember member(String name) {
         return members().stream()
                 .filter(member -> member.name().equals(name))

@@ -96,7 +96,11 @@ final class RaftTermGuard {
     /** The reason why this member must restart before it takes part in Raft again; normally null. */
     private volatile @Nullable RuntimeException restartReason;
 
-    /** Creates the guard. @param restart restarts this member; must not block */
+    /**
+     * Creates the guard.
+     *
+     * @param restart restarts this member; must not block
+     */
     RaftTermGuard(Consumer<Throwable> restart) {
         this.restart = restart;
     }

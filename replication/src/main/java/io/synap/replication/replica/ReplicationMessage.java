@@ -117,10 +117,18 @@ sealed interface ReplicationMessage {
 
     sealed interface HistoryFileResponse extends HistoryFileMessage {}
 
-    /** One page of the list of history files. @param last whether this is the final page */
+    /**
+     * One page of the list of history files.
+     *
+     * @param last whether this is the final page
+     */
     record HistoryFileList(List<HistoryFileId> fileIds, boolean last) implements HistoryFileResponse {}
 
-    /** The next bytes of a history file. @param fileBytes the size of the whole file */
+    /**
+     * The next bytes of a history file.
+     *
+     * @param fileBytes the size of the whole file
+     */
     record HistoryFileBytes(HistoryFileId fileId, long fileBytes, byte[] bytes) implements HistoryFileResponse {}
 
     /** The file is missing or damaged. */

@@ -320,7 +320,11 @@ public final class ReplicationSender implements Closeable {
         return isFinished;
     }
 
-    /** Confirms the handshake. @param chosen the snapshot that follows; null if there is no full sync */
+    /**
+     * Confirms the handshake.
+     *
+     * @param chosen the snapshot that follows; null if there is no full sync
+     */
     private void sendWelcome(
             ReplicationMessage.Hello hello, @Nullable SnapshotInfo chosen, ShardSequenceVector common) {
         StorageManifest histories = new StorageManifest(

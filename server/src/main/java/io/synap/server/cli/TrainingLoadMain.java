@@ -64,7 +64,11 @@ public final class TrainingLoadMain {
 
     private TrainingLoadMain() {}
 
-    /** Runs the load. @param arguments the server's ports on the loopback interface: HTTP, then RESP */
+    /**
+     * Runs the load.
+     *
+     * @param arguments the server's ports on the loopback interface: HTTP, then RESP
+     */
     public static void main(String[] arguments) throws IOException {
         var _ = run(Integer.parseInt(arguments[0]), Integer.parseInt(arguments[1]), ROUNDS);
     }

@@ -44,7 +44,11 @@ public final class NotificationDispatcher {
     private final Map<String, NotificationWorker> deliveryWorkers = new HashMap<>();
     private boolean started;
 
-    /** Creates a dispatcher. @param firingAlerts returns the currently firing alerts for a project and a channel id */
+    /**
+     * Creates a dispatcher.
+     *
+     * @param firingAlerts returns the currently firing alerts for a project and a channel id
+     */
     public NotificationDispatcher(
             LogProjectStore store,
             AlertCounters counters,
@@ -116,7 +120,11 @@ public final class NotificationDispatcher {
                 .toList();
     }
 
-    /** Checks that a channel exists. @throws SynapException CHANNEL_NOT_FOUND */
+    /**
+     * Checks that a channel exists.
+     *
+     * @throws SynapException CHANNEL_NOT_FOUND
+     */
     public void requireChannel(String project, String id) {
         var _ = find(project, id);
     }

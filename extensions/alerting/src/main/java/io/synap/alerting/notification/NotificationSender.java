@@ -43,7 +43,11 @@ final class NotificationSender {
     private final Clock clock;
     private final HttpAndMailTransport outboundTransport;
 
-    /** Creates a sender. @param roomPublisher publishes an event to a room (a stream) */
+    /**
+     * Creates a sender.
+     *
+     * @param roomPublisher publishes an event to a room (a stream)
+     */
     NotificationSender(
             BiConsumer<String, NewEvent<byte[]>> roomPublisher,
             NotificationSettings settings,

@@ -40,7 +40,11 @@ interface AlertCondition {
         }
     }
 
-    /** The result of one evaluation. @param omitted the number of matching groups beyond the group limit */
+    /**
+     * The result of one evaluation.
+     *
+     * @param omitted the number of matching groups beyond the group limit
+     */
     record Outcome(List<AlertMatch> matches, long omitted) {
         /** Truncates the matches to the group limit, preferring groups that already fire. */
         static Outcome limited(Collection<AlertMatch> candidates, EvaluationContext context) {

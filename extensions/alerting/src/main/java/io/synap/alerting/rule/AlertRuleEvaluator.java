@@ -88,7 +88,11 @@ final class AlertRuleEvaluator {
         }
     }
 
-    /** Applies the current rule definition. @param rule the rule from the metadata store, or null if it was deleted */
+    /**
+     * Applies the current rule definition.
+     *
+     * @param rule the rule from the metadata store, or null if it was deleted
+     */
     void syncWithRule(@Nullable AlertRule rule, Function<AlertRule, AlertCondition> conditionFactory) {
         // origin() is the rule's notification policy. A deleted rule keeps its last policy, to resolve its alerts.
         policy = rule == null ? policy : rule.origin();

@@ -199,7 +199,11 @@ public final class AlertService implements ExtensionService {
         }
     }
 
-    /** Creates the condition of a rule that does not consume log records. @throws SynapException INVALID_ARGUMENT */
+    /**
+     * Creates the condition of a rule that does not consume log records.
+     *
+     * @throws SynapException INVALID_ARGUMENT
+     */
     AlertCondition createCondition(AlertRule rule) {
         String project = rule.origin().project();
         if (rule.trigger().type() == AlertRuleType.PERFORMANCE) {

@@ -64,7 +64,11 @@ final class ProjectAlertEvaluator {
      */
     private long ingestingSinceMillis;
 
-    /** Creates an evaluator. @param conditionFactory creates the conditions that do not consume log records */
+    /**
+     * Creates an evaluator.
+     *
+     * @param conditionFactory creates the conditions that do not consume log records
+     */
     ProjectAlertEvaluator(
             LogProjectStore store,
             AlertCounters counters,

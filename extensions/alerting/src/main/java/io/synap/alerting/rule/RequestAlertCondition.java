@@ -40,7 +40,11 @@ final class RequestAlertCondition implements AlertCondition {
 
     private static final int CATCH_UP_STEPS_PER_WINDOW = 5;
 
-    /** A period without ingestion. @param reportedGroups the groups that have matched since the outage ended */
+    /**
+     * A period without ingestion.
+     *
+     * @param reportedGroups the groups that have matched since the outage ended
+     */
     private record Outage(long fromMillis, long toMillis, Set<Map<String, String>> reportedGroups) {}
 
     private final LogProjectStore store;

@@ -37,7 +37,11 @@ final class RawRequestRecord {
     double requestBytes;
     double responseBytes;
 
-    /** Validates and normalizes the fields. @throws SynapException INVALID_ARGUMENT if a field is invalid */
+    /**
+     * Validates and normalizes the fields.
+     *
+     * @throws SynapException INVALID_ARGUMENT if a field is invalid
+     */
     HttpRequestRecord toRecord(long nowMillis, GeoLocator geoLocator) {
         String method = text("method");
         require(METHOD.matcher(method).matches(), "method must be a word such as GET");

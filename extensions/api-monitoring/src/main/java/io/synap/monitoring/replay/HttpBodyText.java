@@ -16,7 +16,11 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The prefix of an HTTP body, decoded to text for redaction. Immutable. @param text empty if the body is binary */
+/**
+ * The prefix of an HTTP body, decoded to text for redaction. Immutable.
+ *
+ * @param text empty if the body is binary
+ */
 record HttpBodyText(String text, boolean truncated, boolean binary) {
     private static final int GZIP_MAGIC = 0x1f8b;
 
@@ -91,7 +95,11 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
         };
     }
 
-    /** Decodes UTF-8, or returns empty for binary content. @param bytes the raw bytes as an ISO 8859-1 string */
+    /**
+     * Decodes UTF-8, or returns empty for binary content.
+     *
+     * @param bytes the raw bytes as an ISO 8859-1 string
+     */
     private static Optional<String> decode(String bytes, String contentType, boolean isTruncated) {
         CharBuffer text = CharBuffer.allocate(bytes.length());
         // A truncated body may end in the middle of a character, which is not treated as an error.

@@ -206,7 +206,11 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
                 .map(event -> new StoredHttpCapture(project, event));
     }
 
-    /** Extracts the project from a snapshot id. @throws SynapException REQUEST_NOT_FOUND if the id is malformed */
+    /**
+     * Extracts the project from a snapshot id.
+     *
+     * @throws SynapException REQUEST_NOT_FOUND if the id is malformed
+     */
     static String projectOf(String id) {
         Matcher parts = ID.matcher(id);
         if (!parts.matches()) {
@@ -215,7 +219,11 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
         return parts.group(1);
     }
 
-    /** Returns the snapshot with this id. @throws SynapException REQUEST_NOT_FOUND, PROJECT_NOT_FOUND */
+    /**
+     * Returns the snapshot with this id.
+     *
+     * @throws SynapException REQUEST_NOT_FOUND, PROJECT_NOT_FOUND
+     */
     StoredHttpCapture get(String id) {
         LogProjectRooms rooms = store.rooms(projectOf(id));
         String streamId = id.substring(rooms.project().length() + 1);

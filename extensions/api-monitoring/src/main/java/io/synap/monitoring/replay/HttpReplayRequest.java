@@ -72,7 +72,11 @@ final class HttpReplayRequest {
     /** The locations of placeholders that cause the replay to be refused. */
     private final List<String> unresolved = new ArrayList<>();
 
-    /** Builds and validates the request. @throws SynapException INVALID_ARGUMENT, REPLAY_REFUSED */
+    /**
+     * Builds and validates the request.
+     *
+     * @throws SynapException INVALID_ARGUMENT, REPLAY_REFUSED
+     */
     HttpReplayRequest(StoredHttpCapture httpCapture, ExtensionRequest request) {
         this.request = request;
         placeholder = HttpRedactor.placeholderPattern(httpCapture.content().kinds());

@@ -12,7 +12,10 @@ import java.util.Map;
  */
 public record HttpCapture(
         String query, Map<String, String> headers, Body body, Map<String, String> responseHeaders, Body responseBody) {
-    /** @param content the text, or Base64-encoded bytes @param truncated whether the original body was longer */
+    /**
+     * @param content the text, or Base64-encoded bytes
+     * @param truncated whether the original body was longer
+     */
     public record Body(String content, boolean base64, boolean truncated) {
         public static final Body EMPTY = new Body("", /* base64= */ false, /* truncated= */ false);
     }

@@ -6,7 +6,11 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** The key of one request time series. Immutable. @param route the route template */
+/**
+ * The key of one request time series. Immutable.
+ *
+ * @param route the route template
+ */
 public record EndpointKey(String project, String service, String method, String route) {
     /** The fields by which series can be filtered. */
     static final ListQuerySchema<EndpointKey> FIELDS =
@@ -28,7 +32,11 @@ public record EndpointKey(String project, String service, String method, String 
                 .searching("service", "method", "endpoint");
     }
 
-    /** Builds a predicate from {@code search} and the filter arguments. @throws SynapException INVALID_ARGUMENT */
+    /**
+     * Builds a predicate from {@code search} and the filter arguments.
+     *
+     * @throws SynapException INVALID_ARGUMENT
+     */
     public static Predicate<EndpointKey> filter(ObjectNode arguments) {
         return FIELDS.filter(arguments);
     }

@@ -7,7 +7,11 @@ import java.util.Map;
  * request. Thread-safe.
  */
 public interface CompletionNotifier {
-    /** The request and user to notify. Can be persisted. @param requestId empty if unknown, like {@code userId} */
+    /**
+     * The request and user to notify. Can be persisted.
+     *
+     * @param requestId empty if unknown, like {@code userId}
+     */
     record Recipient(String requestId, String userId, boolean hasRequestRoom) {
         public static final Recipient NOBODY = new Recipient("", "", /* hasRequestRoom= */ false);
     }

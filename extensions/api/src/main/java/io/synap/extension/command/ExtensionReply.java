@@ -11,7 +11,11 @@ import java.util.Map;
 
 /** The reply to an {@link ExtensionRequest}. */
 public sealed interface ExtensionReply {
-    /** A JSON reply. @param status the HTTP status, or 0 for the command's default */
+    /**
+     * A JSON reply.
+     *
+     * @param status the HTTP status, or 0 for the command's default
+     */
     record Value(int status, JsonNode json) implements ExtensionReply {
         /** Returns the mutable {@code metadata} object of a list reply. */
         public ObjectNode metadata() {

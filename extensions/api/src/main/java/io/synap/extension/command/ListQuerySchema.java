@@ -292,7 +292,12 @@ public final class ListQuerySchema<T> {
         return reply;
     }
 
-    /** Builds a list reply. @param total null if unknown @param cursor null on the last page */
+    /**
+     * Builds a list reply.
+     *
+     * @param total null if unknown
+     * @param cursor null on the last page
+     */
     public static ExtensionReply.Value page(
             ExtensionRequest request, List<?> data, @Nullable Long total, @Nullable String cursor) {
         ObjectNode json = SnakeCaseJson.object();

@@ -75,7 +75,11 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
         return CHAT_TASK + "\n" + escapeControlTokens(redactor.apply(query.question()));
     }
 
-    /** Builds the prompt. @param evidenceTokens the token budget of the data block, from {@link #evidenceTokens} */
+    /**
+     * Builds the prompt.
+     *
+     * @param evidenceTokens the token budget of the data block, from {@link #evidenceTokens}
+     */
     static AssistantPrompt of(
             AssistantQuery query, AssistantEvidence evidence, int evidenceTokens, TextRedactor redactor) {
         DataBlock data = new DataBlock(evidenceTokens, redactor);

@@ -181,7 +181,7 @@ public final class LogFindingDescriptors {
             LogCommandFields.NAME,
             LogCommandFields.ENTRY_COUNT,
             number("total_ms", "The sum of the durations."),
-            number("share", "The fraction of all logged time that total_ms accounts for."),
+            number("share", "The ratio of total_ms to the sum of the durations of all series."),
             PERCENTILES,
             number("max_ms", "The longest duration."),
             field("trend", TREND_TYPE, "The trend of the duration."),

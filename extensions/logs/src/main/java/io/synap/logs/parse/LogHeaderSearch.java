@@ -212,8 +212,8 @@ final class LogHeaderSearch {
                         ? "|\t;".indexOf(nonBlankAfter) >= 0
                         : nonBlankBefore == '-' && nonBlankAfter == '-' && paddingStart < from;
         boolean isUpper = CharScanner.isUpper(line.charAt(to - 1));
-        // A single letter must be a capital that is enclosed, leads the line as in "E0301", or forms a column as in "
-        // W: ".
+        // A single letter must be a capital that is enclosed, leads the line as in "E0301", or forms a column as in
+        // " W: ".
         if (to - from == 1) {
             boolean isColumn = before == ' '
                     && from > 0
@@ -240,7 +240,8 @@ final class LogHeaderSearch {
             return plainWordsBefore <= 2;
         }
         if (isUpper) {
-            // An upper-case level counts unless it is part of an identifier, a key=value pair or quoted text.
+            // An upper-case level counts if at most one plain word precedes it or a colon follows it, unless it
+            // touches an underscore or an equals sign, or follows a single quote.
             return before != '_'
                     && after != '_'
                     && before != '='

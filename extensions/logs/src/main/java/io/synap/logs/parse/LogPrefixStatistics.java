@@ -209,7 +209,11 @@ final class LogPrefixStatistics {
         return header;
     }
 
-    /** Whether a column belongs to the header. @param accepted the number of header columns accepted so far */
+    /**
+     * Whether a column belongs to the header.
+     *
+     * @param accepted the number of header columns accepted so far
+     */
     private boolean isHeaderColumn(int index, int accepted, boolean isTag, boolean hasLevel) {
         ColumnCounts column = columns[index];
         boolean isClearlyHeader = column.clearlyHeaderLines * 3 >= lines;

@@ -118,7 +118,11 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
                 : Stream.of(first.split(",", -1)).map(Integer::valueOf).collect(Collectors.toSet());
     }
 
-    /** Decodes an event's records. @throws RuntimeException if the data is neither columnar nor JSON Lines */
+    /**
+     * Decodes an event's records.
+     *
+     * @throws RuntimeException if the data is neither columnar nor JSON Lines
+     */
     public static List<LogRecord> decode(byte[] data) {
         if (ColumnBatch.isColumnar(data)) {
             List<LogRecord> records = new ArrayList<>();

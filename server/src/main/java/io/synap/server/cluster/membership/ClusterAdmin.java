@@ -42,7 +42,11 @@ public final class ClusterAdmin {
     private final RebalanceClient rebalanceClient;
     private final ShardLeaderClientFactory clientFactory;
 
-    /** Creates the admin interface of one member. @param self the name of this member */
+    /**
+     * Creates the admin interface of one member.
+     *
+     * @param self the name of this member
+     */
     public ClusterAdmin(RaftGroupClient raftClient, String self, DataNode node) {
         this.clientFactory = new ShardLeaderClientFactory(node, raftClient);
         this.groupAdmin = new ShardGroupAdmin(clientFactory);

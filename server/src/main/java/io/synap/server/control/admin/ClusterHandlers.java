@@ -113,7 +113,7 @@ final class ClusterHandlers {
         if (!lostGroups.isEmpty() && !unavailableGroups.isEmpty()) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "lost and down exclude each other; name all as down until those return");
+                    "lost and down exclude each other; list all unreachable groups in down until the groups that are only down are back");
         }
         if (call.payload().flag(ClusterDescriptors.DISCARD.name())) {
             if (!lostGroups.isEmpty() || !unavailableGroups.isEmpty()) {

@@ -58,7 +58,11 @@ public final class BlockedClientRegistry {
         boolean hasReady(int shard, byte[] queue);
     }
 
-    /** Identifies a wait queue. @param isSortedSet whether the waiters for a key want a sorted set, not a list */
+    /**
+     * Identifies a wait queue.
+     *
+     * @param isSortedSet whether the waiters for a key want a sorted set, not a list
+     */
     private record WaitQueueKey(DataTypeStore.Kind kind, Bytes bytes, int shard, int database, boolean isSortedSet) {
         /**
          * Normalizes the database to 0 except for keys. Waiters for rooms (streams) of the same name therefore share a

@@ -75,7 +75,7 @@ public final class RoomKeyspaceAdapter {
     public long usedBytes(long name, int length) {
         try {
             long entry = access.peekEntry(name, length);
-            StreamRoom room = find(access.openShard(), name, length);
+            StreamRoom room = find(access.lockedShard(), name, length);
             return entry != 0 ? KeyValueEntry.bytes(entry) : room != null ? RoomCopier.bytes(room) : 0;
         } finally {
             access.close();

@@ -49,7 +49,9 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>A read locks one shard: every {@code open…} and {@code peek…} must be followed by {@link #close}, in a finally
- * block. A {@link #write} passes admission control, locks the shard, checks the node's role again, applies the
+ * block. The exception is {@link #lockedShard}, which only returns the shard that is already locked.
+ *
+ * <p>A {@link #write} passes admission control, locks the shard, checks the node's role again, applies the
  * operation, and appends it to the log before it unlocks. Between {@link #begin} and {@link #commit}, a
  * {@link ShardTransaction} holds several shards and logs one record. Operations, keys and entries are passed as native
  * addresses; in a set of shards, bit i is shard i.
@@ -452,7 +454,7 @@ public final class ShardAccessor {
 
     /** As {@link #openAt}, but null if it is not served here. {@link #close} must follow in any case. */
     public @Nullable Shard openIfServed(int index) {
-        return openAt(index).equals(node.shard(index)) && openShard().isServed() ? openShard() : null;
+        return openAt(index).equals(node.shard(index)) && lockedShard().isServed() ? lockedShard() : null;
     }
 
     /** Makes the reply wait until the writes to all shards so far are durable, as if it had read every shard. */
@@ -469,7 +471,7 @@ public final class ShardAccessor {
     }
 
     /** Returns the currently open shard, after selecting this accessor's database in it. */
-    public Shard openShard() {
+    public Shard lockedShard() {
         Shard shard = lockedShard;
         if (shard == null) {
             throw new IllegalStateException("no shard is open");
@@ -506,7 +508,7 @@ public final class ShardAccessor {
      */
     public long openEntry(long key, int keyLength, ValueType type) {
         long entry = openEntry(key, keyLength);
-        if (!hasType(openShard(), entry, key, keyLength, type)) {
+        if (!hasType(lockedShard(), entry, key, keyLength, type)) {
             close();
             throw new SynapException(ErrorCode.WRONG_TYPE);
         }

@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>After the first write, the limits of memory, disk, rooms and groups are relaxed, so that the transaction can
  *       finish.
  *   <li>If a <em>step</em>, which is one command of EXEC, is still refused, the writes of later steps get the same
- *       error. They could otherwise remove data that the failed step did not store or return.
+ *       error. They could otherwise remove data that the failed step did not store or return. A receive that is
+ *       refused for capacity only forbids removing messages and events; see {@link #noteError}.
  * </ul>
  */
 public final class ShardTransaction {

@@ -159,7 +159,11 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
         return List.copyOf(history);
     }
 
-    /** Returns the metrics that clients record. @throws SynapException NOT_SUPPORTED if metrics are disabled */
+    /**
+     * Returns the metrics that clients record.
+     *
+     * @throws SynapException NOT_SUPPORTED if metrics are disabled
+     */
     public CustomMetrics custom() {
         ensureEnabled();
         return custom;
@@ -338,7 +342,11 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
         });
     }
 
-    /** Removes stored baselines. @param operation the operation whose baseline is removed; null for all */
+    /**
+     * Removes stored baselines.
+     *
+     * @param operation the operation whose baseline is removed; null for all
+     */
     public CompletionStage<Map<String, Object>> resetBaselines(@Nullable String operation) {
         return submit(() -> baselines
                 .change(stored -> stored.keySet().removeIf(name -> operation == null || operation.equals(name)))

@@ -31,7 +31,11 @@ public record SessionHeartbeat(
         return group + ";" + incarnation + ";" + isFirst + ";" + term + ";" + numbers + ";" + member;
     }
 
-    /** Parses the output of {@link #text}. @throws SynapException MALFORMED */
+    /**
+     * Parses the output of {@link #text}.
+     *
+     * @throws SynapException MALFORMED
+     */
     public static SessionHeartbeat parse(String text) {
         String[] fields = text.split(";", FIELDS);
         if (fields.length < FIELDS) {

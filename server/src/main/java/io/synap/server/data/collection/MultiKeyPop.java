@@ -18,7 +18,11 @@ public final class MultiKeyPop {
         void popFrom(int keyIndex, CollectionCursor items);
     }
 
-    /** The arguments of LMPOP and ZMPOP. @param isFirst true for LEFT or MIN, false for RIGHT or MAX */
+    /**
+     * The arguments of LMPOP and ZMPOP.
+     *
+     * @param isFirst true for LEFT or MIN, false for RIGHT or MAX
+     */
     public record Arguments(int firstKey, int lastKey, boolean isFirst, long count) {
         /** Parses {@code numkeys key… headKeyword|tailKeyword [COUNT count]}, starting at an argument index. */
         public static Arguments parse(

@@ -50,7 +50,11 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         return size;
     }
 
-    /** Appends a copy of the bytes at a native address, without indexing it. @throws SynapException LIMIT_REACHED */
+    /**
+     * Appends a copy of the bytes at a native address, without indexing it.
+     *
+     * @throws SynapException LIMIT_REACHED
+     */
     public void add(long address, int length) {
         RawMemory.copy(address, append(length), length);
     }

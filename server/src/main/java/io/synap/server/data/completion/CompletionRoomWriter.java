@@ -80,7 +80,11 @@ final class CompletionRoomWriter {
         return accessor;
     }
 
-    /** Creates a completion room if it is missing. @throws SynapException for the same reasons as {@link #write} */
+    /**
+     * Creates a completion room if it is missing.
+     *
+     * @throws SynapException for the same reasons as {@link #write}
+     */
     void open(Bytes room) throws InterruptedException {
         roomWriter.execute(() -> createIfMissing(room.toArray()));
     }

@@ -173,7 +173,7 @@ public final class KeyMoveService {
         private StagedMove(MoveRequest request, long entry) {
             this.request = request;
             version = KeyValueEntry.version(entry);
-            source = cursor.open(accessor.openShard(), entry, accessor.now()).retain();
+            source = cursor.open(accessor.lockedShard(), entry, accessor.now()).retain();
             int options = source.chunkOptions();
             var _ = source.seek(0);
             target = new CollectionReplacement(

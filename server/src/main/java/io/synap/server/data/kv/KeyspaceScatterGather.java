@@ -57,7 +57,11 @@ public final class KeyspaceScatterGather {
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
     private static final int RESPONSE_VISITS_MAX = 500_000;
 
-    /** One page of scanned keys. @param cursor null after the last key */
+    /**
+     * One page of scanned keys.
+     *
+     * @param cursor null after the last key
+     */
     record Page(List<Bytes> keys, @Nullable String cursor) {}
 
     /**

@@ -68,7 +68,7 @@ final class KvFields {
     static final Field END = integer("end", "The last byte; a negative number counts from the end.");
     static final Field OFFSET =
             integer("offset", "The first byte to overwrite.").atLeast(0);
-    static final Field AMOUNT = integer("amount", "The increment, which can be negative; 1 by default.");
+    static final Field AMOUNT = integer("amount", "The signed amount to add or subtract; 1 by default.");
     static final Field DELTA = integer("delta", "The same as amount.");
     static final Field DECIMAL_AMOUNT =
             field("amount", anyOf(NUMBER, STRING), "The decimal increment. Send it as a string to avoid rounding.");
@@ -164,8 +164,8 @@ final class KvFields {
             ENCODED_VALUE,
             optional(VERSION, TTL_MS));
     static final FieldSchema INCREMENT_RESULT = FieldSchema.of(
-            integer("value", "The value after the increment."),
-            optional(string("value_text", "The incremented value as text, if a double cannot represent it exactly.")),
+            integer("value", "The value after the change."),
+            optional(string("value_text", "The new value as text, if a double cannot represent it exactly.")),
             VERSION);
     static final FieldSchema RENAME_OR_COPY_RESULT =
             FieldSchema.of(CommonCommandFields.SUCCESS, SOURCE_KEY, DESTINATION);

@@ -74,7 +74,11 @@ final class KvHandlers {
                 .add(KeyDescriptors.STATS, call -> replies.writeStatistics(call.out()));
     }
 
-    /** Handles SET and its variants. @param condition {@link OperationFlags#IF_ABSENT}, or 0 for none */
+    /**
+     * Handles SET and its variants.
+     *
+     * @param condition {@link OperationFlags#IF_ABSENT}, or 0 for none
+     */
     private void set(CommandCall call, JsonObjectReader fields, int condition) {
         adapter.readKey(call);
         ValueJsonCodec.read(fields, adapter.value);

@@ -47,7 +47,7 @@ public final class KvReplyWriter {
 
     /** Retains the large value of an open entry, to be sent after the shard's lock is released. */
     public LargeValueBody retain(long entry, LargeValueBody.Form form, LargeValueBody.Frame frame) {
-        return new LargeValueBody(adapter.access().openShard().retainLarge(entry), form, frame);
+        return new LargeValueBody(adapter.access().lockedShard().retainLarge(entry), form, frame);
     }
 
     /** Writes a value as a string or an array of numbers; bytes that are not text as an object with base64. */

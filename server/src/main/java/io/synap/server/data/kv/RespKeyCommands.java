@@ -161,7 +161,7 @@ final class RespKeyCommands {
         ShardAccessor accessor = call.access();
         StreamRoom room = accessor.openRoom(call.key(index), call.length(index));
         try {
-            if (room != null && accessor.openShard().peek(call.key(index), call.length(index), accessor.now()) == 0) {
+            if (room != null && accessor.lockedShard().peek(call.key(index), call.length(index), accessor.now()) == 0) {
                 accessor.rooms().require(Permission.CONFIGURE, room.database(), room.name());
             }
         } finally {

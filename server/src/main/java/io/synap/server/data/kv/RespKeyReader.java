@@ -23,7 +23,7 @@ final class RespKeyReader {
             if (entry == 0) {
                 accessor.notifyKeyMiss(call.key(argument), call.length(argument));
             } else {
-                reply.value(entry, accessor.openShard());
+                reply.value(entry, accessor.lockedShard());
             }
         } finally {
             accessor.close();
@@ -54,7 +54,7 @@ final class RespKeyReader {
      */
     private static @Nullable StreamRoom findReadableRoom(RespCommandContext call, long name, int length) {
         ShardAccessor accessor = call.access();
-        StreamRoom room = accessor.openShard().streams().find(name, length, accessor.now());
+        StreamRoom room = accessor.lockedShard().streams().find(name, length, accessor.now());
         return room != null && accessor.rooms().hasPermission(Permission.READ, room) ? room : null;
     }
 

@@ -155,7 +155,7 @@ final class RespStringCommands {
             if (from > to || total == 0) {
                 call.reply().bulk("");
             } else {
-                call.reply().valueRange(entry, accessor.openShard(), (int) from, (int) (to - from + 1));
+                call.reply().valueRange(entry, accessor.lockedShard(), (int) from, (int) (to - from + 1));
             }
         } finally {
             accessor.close();

@@ -80,7 +80,11 @@ public final class PubSubService {
      */
     volatile @Nullable SwitchMasterPublisher switchMaster;
 
-    /** Creates the service. @param labelsMax how many channels get their own label value in the metrics */
+    /**
+     * Creates the service.
+     *
+     * @param labelsMax how many channels get their own label value in the metrics
+     */
     public PubSubService(PubSubLimits limits, Clock clock, int labelsMax) {
         this.limits = limits;
         this.clock = clock;
@@ -365,7 +369,11 @@ public final class PubSubService {
         return delivery.receivers();
     }
 
-    /** Looks up a channel's subscribers without a cache. @param sharded true for a shard channel (SPUBLISH) */
+    /**
+     * Looks up a channel's subscribers without a cache.
+     *
+     * @param sharded true for a shard channel (SPUBLISH)
+     */
     CachedChannelSubscribers route(byte[] channel, boolean sharded) {
         return subscriptionIndex.find(channel, ChannelHash.of(channel), sharded);
     }

@@ -56,7 +56,11 @@ final class RemoteGroupInterest {
     private long version;
     private long refreshedNanos = System.nanoTime();
 
-    /** Creates an empty copy. @param localGroup the number of this node's shard group */
+    /**
+     * Creates an empty copy.
+     *
+     * @param localGroup the number of this node's shard group
+     */
     RemoteGroupInterest(int localGroup, Rpc rpc) {
         this.localGroup = localGroup;
         this.rpc = rpc;

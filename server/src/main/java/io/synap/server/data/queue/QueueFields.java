@@ -209,7 +209,7 @@ final class QueueFields {
             optional(HEADERS_BASE64));
     private static final FieldSchema MESSAGE_HISTORY = type(
             "MessageHistory",
-            string("event", "The outcome of the delivery, such as rejected."),
+            string("event", "What happened to the message, such as rejected, expired or redriven."),
             integer("at_ms", "The time of the event."),
             integer("delivery", "The number of the delivery."));
     static final FieldSchema STORED_MESSAGE = type(
@@ -225,7 +225,7 @@ final class QueueFields {
                     CommonCommandFields.ERROR,
                     STORED_PAYLOAD,
                     HEADERS,
-                    array("history", MESSAGE_HISTORY, "The outcomes of the most recent deliveries."),
+                    array("history", MESSAGE_HISTORY, "The message's most recent history events."),
                     PRIORITY,
                     integer("payload_length", "The length of the payload in bytes."),
                     DeliveryFields.DELIVERY_COUNT,

@@ -68,7 +68,7 @@ final class QueueListWriter implements SlicedReplyWriter {
                 (shard, after, countMax) ->
                         ScatterGatherListing.first(shard.queues().after(after), Queue::name, countMax),
                 (access, name, out) -> {
-                    Queue queue = access.openShard().queues().find(name.address(), name.length());
+                    Queue queue = access.lockedShard().queues().find(name.address(), name.length());
                     if (queue == null) {
                         return null;
                     }

@@ -137,7 +137,11 @@ public final class LuaInterpreter {
         return taken;
     }
 
-    /** Compiles and caches a script without running it. @throws SynapException if it is not valid Lua */
+    /**
+     * Compiles and caches a script without running it.
+     *
+     * @throws SynapException if it is not valid Lua
+     */
     public void compile(LuaScript script, ScriptLimits limits) {
         var _ = load(script, /* isLibrary= */ false, limits);
     }

@@ -47,7 +47,11 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
     private int count;
     private int usedBytes;
 
-    /** Creates an empty buffer. @param access converts the times of events to wall clock time */
+    /**
+     * Creates an empty buffer.
+     *
+     * @param access converts the times of events to wall clock time
+     */
     public StreamEventCopyBuffer(ShardAccessor access) {
         this.access = access;
     }

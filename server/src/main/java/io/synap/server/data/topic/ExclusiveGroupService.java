@@ -120,7 +120,11 @@ public final class ExclusiveGroupService {
         return topic.partitions();
     }
 
-    /** Deletes a group with its committed offsets. @throws SynapException GROUP_NOT_FOUND */
+    /**
+     * Deletes a group with its committed offsets.
+     *
+     * @throws SynapException GROUP_NOT_FOUND
+     */
     public void delete(Bytes group) {
         shards.execute(new TopicOperation.DeleteGroup(group));
     }
@@ -154,7 +158,11 @@ public final class ExclusiveGroupService {
         return shards.execute(new TopicOperation.Join(group, member, sessionTimeoutMillis, generation));
     }
 
-    /** Removes a member from a group. @throws SynapException GROUP_NOT_FOUND, MEMBER_NOT_FOUND */
+    /**
+     * Removes a member from a group.
+     *
+     * @throws SynapException GROUP_NOT_FOUND, MEMBER_NOT_FOUND
+     */
     public void leave(Bytes group, Bytes member) {
         shards.execute(new TopicOperation.Leave(group, member));
     }
@@ -221,7 +229,11 @@ public final class ExclusiveGroupService {
         }
     }
 
-    /** Returns a group's current state. @throws SynapException GROUP_NOT_FOUND */
+    /**
+     * Returns a group's current state.
+     *
+     * @throws SynapException GROUP_NOT_FOUND
+     */
     public ExclusiveGroupState get(Bytes group) {
         ExclusiveGroupState state = find(group);
         if (state == null) {

@@ -31,7 +31,11 @@ public final class SharedTopicClient {
     private final ShardGroupTopology groups;
     private final RandomGenerator random;
 
-    /** Creates the client. @param random generates the ids of topics */
+    /**
+     * Creates the client.
+     *
+     * @param random generates the ids of topics
+     */
     public SharedTopicClient(CommandExecutor executor, RandomGenerator random) {
         this.random = random;
         this.executor = executor;

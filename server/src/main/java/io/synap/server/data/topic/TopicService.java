@@ -379,7 +379,11 @@ public final class TopicService {
         return shared == null ? shards.topic(topic) : shared.visible();
     }
 
-    /** Returns an existing topic. @throws SynapException TOPIC_NOT_FOUND */
+    /**
+     * Returns an existing topic.
+     *
+     * @throws SynapException TOPIC_NOT_FOUND
+     */
     public TopicState topic(Bytes topic) {
         TopicState state = findTopicByName(topic);
         if (state == null) {

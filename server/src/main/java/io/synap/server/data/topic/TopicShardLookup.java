@@ -129,7 +129,11 @@ final class TopicShardLookup {
         }
     }
 
-    /** Returns the statistics of a partition's room. @throws SynapException PARTITION_NOT_FOUND */
+    /**
+     * Returns the statistics of a partition's room.
+     *
+     * @throws SynapException PARTITION_NOT_FOUND
+     */
     PartitionStats partition(Bytes room) {
         PartitionStats state = roomStats(room);
         if (state == null) {

@@ -336,7 +336,7 @@ final class FastPath {
         try {
             if (entryAddress == 0) {
                 // The name belongs to a room (a stream), so the general path decides the reply.
-                if (access.rooms().find(access.openShard(), keyAddress, keyLength) != null) {
+                if (access.rooms().find(access.lockedShard(), keyAddress, keyLength) != null) {
                     return NOT_FAST;
                 }
                 access.notifyKeyMiss(keyAddress, keyLength);

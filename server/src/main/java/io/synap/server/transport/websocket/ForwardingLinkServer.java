@@ -136,7 +136,11 @@ final class ForwardingLinkServer {
         }
     }
 
-    /** Ends the wait for a replayed login. @param refusal null if the login was not refused */
+    /**
+     * Ends the wait for a replayed login.
+     *
+     * @param refusal null if the login was not refused
+     */
     void onLoginCompleted(@Nullable ErrorCode refusal) {
         loggingIn = false;
         if (refusal == ErrorCode.OVERLOADED) {

@@ -3,7 +3,11 @@ package io.synap.logs.analysis.anomaly;
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import java.util.List;
 
-/** A group of changes that began together. Immutable. @param findings never empty, with the probable cause first */
+/**
+ * A group of changes that began together. Immutable.
+ *
+ * @param findings never empty, with the probable cause first
+ */
 public record LogIncident(long fromMillis, long toMillis, List<AnomalyFinding> findings) {
     /** A new error pattern belongs to the incident only if it appears within this time of the incident's start. */
     private static final long ONSET_MILLIS = 120_000;

@@ -16,7 +16,11 @@ final class ClassificationRuleSet {
     static final ClassificationRuleSet BUILT_IN =
             new ClassificationRuleSet(ClassificationRuleParser.read(BUILT_IN_TEXT));
 
-    /** A rule that matches an entry. @param weightFactor the weight factor of the matching excerpt */
+    /**
+     * A rule that matches an entry.
+     *
+     * @param weightFactor the weight factor of the matching excerpt
+     */
     record Match(ClassificationRule rule, String words, double weightFactor) {
         double weight() {
             return rule.weight() * weightFactor;

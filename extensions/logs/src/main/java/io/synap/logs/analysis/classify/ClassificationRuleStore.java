@@ -17,7 +17,12 @@ final class ClassificationRuleStore {
     private static final String RULES = "rules";
     private static final String CORRECTION = "correction";
 
-    /** The stored state. @param rules the rule text as submitted by the user @param corrections ordered oldest first */
+    /**
+     * The stored state.
+     *
+     * @param rules the rule text as submitted by the user
+     * @param corrections ordered oldest first
+     */
     record Content(String rules, List<ClassificationCorrection> corrections) {}
 
     private record StoredRules(String text) {}

@@ -29,7 +29,11 @@ public record CorrelationFinding(
         double score,
         long exampleMs,
         String explanation) {
-    /** A pattern, source or project. Immutable. @param level the highest log level of its records */
+    /**
+     * A pattern, source or project. Immutable.
+     *
+     * @param level the highest log level of its records
+     */
     public record Subject(
             String project,
             @Nullable String source,

@@ -128,7 +128,11 @@ final class KnowledgeStore {
         return SnakeCaseJson.read(event.value(), KnowledgeEntry.class);
     }
 
-    /** Runs a read-modify-write action under the write lock. @throws SynapException PROJECT_NOT_FOUND */
+    /**
+     * Runs a read-modify-write action under the write lock.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND
+     */
     <T> T change(String project, Supplier<T> action) {
         synchronized (writeLock) {
             // Check the project under the lock, so that removing it cannot leave orphaned entries.

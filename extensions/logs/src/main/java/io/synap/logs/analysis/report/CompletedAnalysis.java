@@ -40,7 +40,11 @@ public record CompletedAnalysis(
         return of(analysisStore, analysisStore.get(AnalysisId.parse(id, project)));
     }
 
-    /** Returns the most recently completed analysis. @throws SynapException PROJECT_NOT_FOUND */
+    /**
+     * Returns the most recently completed analysis.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND
+     */
     public static Optional<CompletedAnalysis> latest(LogProjectStore store, String project) {
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, project);
         return analysisStore.completed().findFirst().map(metadata -> of(analysisStore, metadata));

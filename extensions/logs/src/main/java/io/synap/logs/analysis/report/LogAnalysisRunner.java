@@ -98,7 +98,11 @@ final class LogAnalysisRunner implements AutoCloseable {
         }
     }
 
-    /** Stores and enqueues an analysis, blocking until it is durable. @throws SynapException TOO_MANY_REQUESTS */
+    /**
+     * Stores and enqueues an analysis, blocking until it is durable.
+     *
+     * @throws SynapException TOO_MANY_REQUESTS
+     */
     RunningLogAnalysis accept(AnalysisMetadata analysis, CompletionNotifier.Recipient recipient) {
         // The marker offset is -1 until the recovery marker is written.
         RunningLogAnalysis job = new RunningLogAnalysis(AnalysisId.parse(analysis.id()), recipient, store.client(), -1);

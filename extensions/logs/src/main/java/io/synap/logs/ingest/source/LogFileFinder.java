@@ -35,7 +35,11 @@ final class LogFileFinder {
     private static final Set<OpenOption> READ_NO_LINK = Set.of(StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS);
     private static final Pattern WILDCARD = Pattern.compile("[*?\\[{]");
 
-    /** A snapshot of a file's attributes. @param key the device and the inode */
+    /**
+     * A snapshot of a file's attributes.
+     *
+     * @param key the device and the inode
+     */
     record FileInfo(Path path, String key, long size, FileTime modified, boolean regular) {
         String name() {
             return path.getFileName().toString();

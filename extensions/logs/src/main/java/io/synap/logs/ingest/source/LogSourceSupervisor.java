@@ -121,7 +121,11 @@ public final class LogSourceSupervisor {
         return deleted;
     }
 
-    /** Returns a source, even if it is soft-deleted. @throws SynapException PROJECT_NOT_FOUND, SOURCE_NOT_FOUND */
+    /**
+     * Returns a source, even if it is soft-deleted.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND, SOURCE_NOT_FOUND
+     */
     LogSourceDefinition find(String project, String id) {
         return metadata.get(LogSourceDefinition.KIND, project, id, ErrorCode.SOURCE_NOT_FOUND);
     }

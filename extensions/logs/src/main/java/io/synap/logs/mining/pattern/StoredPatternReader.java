@@ -61,7 +61,11 @@ public final class StoredPatternReader {
         this.recent = recent;
     }
 
-    /** Validates the syntax of a pattern id and returns the id. @throws SynapException PATTERN_NOT_FOUND */
+    /**
+     * Validates the syntax of a pattern id and returns the id.
+     *
+     * @throws SynapException PATTERN_NOT_FOUND
+     */
     public static String checkId(String id) {
         if (!isId(id)) {
             throw notFound(id);
@@ -124,7 +128,11 @@ public final class StoredPatternReader {
         return groupMergedParts(all, PatternWithExample.Part::head).map(PatternWithExample::of);
     }
 
-    /** Returns the pattern that an id resolves to. @throws SynapException PATTERN_NOT_FOUND */
+    /**
+     * Returns the pattern that an id resolves to.
+     *
+     * @throws SynapException PATTERN_NOT_FOUND
+     */
     public PatternWithExample getWithExample(String id) {
         return withExample(existingParts(id));
     }
@@ -172,7 +180,11 @@ public final class StoredPatternReader {
         return parts;
     }
 
-    /** Returns the full details of the pattern that an id resolves to. @throws SynapException PATTERN_NOT_FOUND */
+    /**
+     * Returns the full details of the pattern that an id resolves to.
+     *
+     * @throws SynapException PATTERN_NOT_FOUND
+     */
     public ObjectNode details(String id) {
         return details(id, pattern -> SnakeCaseJson.MAPPER.valueToTree(pattern.summary()));
     }

@@ -24,7 +24,11 @@ final class GoStringLiterals {
         return next < text.length() ? next + 1 : -1;
     }
 
-    /** Decodes a quoted literal. @throws IllegalArgumentException for an unknown escape */
+    /**
+     * Decodes a quoted literal.
+     *
+     * @throws IllegalArgumentException for an unknown escape
+     */
     static String unquote(String quoted) {
         String text = quoted.substring(1, quoted.length() - 1);
         if (quoted.charAt(0) == '`' || text.indexOf('\\') < 0) {

@@ -34,7 +34,10 @@ public interface LogQlLineSource {
 
     /** Takes counts in any order. Counts for the same time and labels add up. */
     interface Counter {
-        /** @param nanos any time within the step @param bytes the total UTF-8 size of the lines */
+        /**
+         * @param nanos any time within the step
+         * @param bytes the total UTF-8 size of the lines
+         */
         void add(long nanos, Map<String, String> stream, Map<String, String> metadata, long lines, long bytes);
     }
 

@@ -44,7 +44,12 @@ import org.jspecify.annotations.Nullable;
  * may block.
  */
 public final class LogRecordQuery {
-    /** A record with its location. @param batch the stream id of its event @param index its position in that event */
+    /**
+     * A record with its location.
+     *
+     * @param batch the stream id of its event
+     * @param index its position in that event
+     */
     public record Found(
             String project,
             String batch,

@@ -315,7 +315,11 @@ public final class RespStreamCommands {
         call.reply().integer(progress.total());
     }
 
-    /** Parses an argument as a stream ID into {@code target}. @throws SynapException INVALID_EVENT_ID */
+    /**
+     * Parses an argument as a stream ID into {@code target}.
+     *
+     * @throws SynapException INVALID_EVENT_ID
+     */
     public static void readId(RespCommandContext call, int argument, StreamIdCodec target) {
         if (!target.read(call.argument(argument), 0)) {
             throw new SynapException(ErrorCode.INVALID_EVENT_ID);

@@ -76,7 +76,7 @@ public final class RespStreamReader {
     @Nullable
     public StreamRoom open(NativeRange room) {
         StreamRoom found = openWithoutTypeCheck(room);
-        if (found == null && access.rooms().hasVisibleKey(access.openShard(), room.address(), room.length())) {
+        if (found == null && access.rooms().hasVisibleKey(access.lockedShard(), room.address(), room.length())) {
             close();
             throw new SynapException(ErrorCode.WRONG_TYPE);
         }

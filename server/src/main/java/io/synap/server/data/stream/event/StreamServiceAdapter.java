@@ -92,7 +92,11 @@ public final class StreamServiceAdapter {
         return json;
     }
 
-    /** Returns the current room's statistics. @throws SynapException ROOM_NOT_FOUND */
+    /**
+     * Returns the current room's statistics.
+     *
+     * @throws SynapException ROOM_NOT_FOUND
+     */
     public RoomStatsSnapshot snapshot() {
         return withRoom(lockedRoom -> RoomStatsSnapshot.of(lockedRoom, access()));
     }
@@ -243,7 +247,7 @@ public final class StreamServiceAdapter {
     long read(byte[] name, long epoch, boolean reverse, long first, long last, int countMax, int bytesMax) {
         @Nullable StreamRoom lockedRoom = streamService.open(scratchName.set(name));
         try {
-            batch.begin(access().openShard().streams(), countMax, bytesMax);
+            batch.begin(access().lockedShard().streams(), countMax, bytesMax);
             if (lockedRoom == null || lockedRoom.epoch() != epoch) {
                 return -1;
             }
@@ -264,7 +268,7 @@ public final class StreamServiceAdapter {
             if (event == 0) {
                 throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
             }
-            batch.begin(access().openShard().streams(), 1, 0);
+            batch.begin(access().lockedShard().streams(), 1, 0);
             // If the event was moved to disk, withFields supplies a loaded copy.
             batch.value(access().historyReader().withFields(lockedRoom, event));
             return RoomIdentity.of(lockedRoom);

@@ -128,7 +128,7 @@ final class RespCompatStreamCommands {
             if (room == null) {
                 throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
             }
-            batch.begin(reader.access().openShard().streams(), countMax, READ_BYTES_MAX);
+            batch.begin(reader.access().lockedShard().streams(), countMax, READ_BYTES_MAX);
             if (from < room.nextOffset()) {
                 // Find the end of the page without reading the events' fields. A negative result means the end of the
                 // room.

@@ -55,7 +55,11 @@ public final class RemotePartitionReader {
     /** Resolves the position at which a subscription begins. */
     record Open(Bytes room, SubscriptionStartPosition start) implements Read {}
 
-    /** Reads a slice from an offset on. @param epoch distinguishes the room from deleted rooms with the same name */
+    /**
+     * Reads a slice from an offset on.
+     *
+     * @param epoch distinguishes the room from deleted rooms with the same name
+     */
     record Fetch(Bytes room, long epoch, long offset) implements Read {}
 
     /** The response to a read. */

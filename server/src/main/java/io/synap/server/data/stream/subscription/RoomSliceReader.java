@@ -54,7 +54,7 @@ final class RoomSliceReader {
         name.set(roomName);
         @Nullable StreamRoom lockedRoom = streamService.open(name);
         try {
-            batch.begin(streamService.access().openShard().streams(), SLICE_EVENTS, SLICE_BYTES);
+            batch.begin(streamService.access().lockedShard().streams(), SLICE_EVENTS, SLICE_BYTES);
             if (lockedRoom == null || lockedRoom.epoch() != identity.epoch()) {
                 return false;
             }

@@ -123,7 +123,11 @@ public final class RoomSubscriptionSource {
         return policy.from() == null ? requested : SubscriptionStartPosition.from(policy.from(), adapter.access());
     }
 
-    /** The presence options of a subscription. @param watches whether the subscriber receives joins and leaves */
+    /**
+     * The presence options of a subscription.
+     *
+     * @param watches whether the subscriber receives joins and leaves
+     */
     private record PresenceOptions(PresenceJoinRequest joinRequest, boolean watches) {}
 
     /** Returns null if the subscriber neither joins the room's presence nor watches it. */

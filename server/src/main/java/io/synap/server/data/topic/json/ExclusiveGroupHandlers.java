@@ -41,7 +41,11 @@ final class ExclusiveGroupHandlers {
     private final SharedTopicClient sharedTopicClient;
     private final RandomGenerator random;
 
-    /** Creates the handlers. @param random generates the ids of members */
+    /**
+     * Creates the handlers.
+     *
+     * @param random generates the ids of members
+     */
     ExclusiveGroupHandlers(
             TopicArgumentReader argumentReader, SharedTopicClient sharedTopicClient, RandomGenerator random) {
         this.argumentReader = argumentReader;

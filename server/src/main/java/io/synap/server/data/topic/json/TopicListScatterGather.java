@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class TopicListScatterGather {
     public static final ScatterGatherListing TOPICS = new ScatterGatherListing(
             "list topics", (shard, after, limit) -> shard.topics().topicNames(after, limit), (access, name, out) -> {
-                TopicState topic = access.openShard().topics().topic(name.address(), name.length());
+                TopicState topic = access.lockedShard().topics().topic(name.address(), name.length());
                 if (topic == null) {
                     return null;
                 }
@@ -26,7 +26,7 @@ public final class TopicListScatterGather {
             "list consumer groups",
             (shard, after, limit) -> shard.topics().groupNames(after, limit),
             (access, name, out) -> {
-                ExclusiveGroupState group = access.openShard().topics().group(name.address(), name.length());
+                ExclusiveGroupState group = access.lockedShard().topics().group(name.address(), name.length());
                 if (group == null) {
                     return null;
                 }
