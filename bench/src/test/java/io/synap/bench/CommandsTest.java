@@ -11,7 +11,7 @@ import picocli.CommandLine;
 
 class CommandsTest {
     @Test
-    void wrongOptionsAreRefusedBeforeAnythingIsMeasured(@TempDir Path folder) {
+    void invalidCommandLineOptionsAreRejectedBeforeAnyBenchmarkRuns(@TempDir Path folder) {
         assertThat(refusal("--suite", "kv,quue")).contains("unknown suite quue; the suites are [kv, size,");
         assertThat(refusal("--suite", "kv", "--rows", "p3")).contains("unknown row p3");
         assertThat(refusal("kv", "--peers", "reddis")).contains("unknown peer reddis");

@@ -120,7 +120,7 @@ final class UsageTest {
     }
 
     @Test
-    void helpFindsNestedCommands() {
+    void helpForASubcommandPrintsThatSubcommandsUsage() {
         assertThat(run("help", "kv", "getex")).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8)).startsWith("Usage: synap kv getex [OPTIONS] KEY");
     }
@@ -132,7 +132,7 @@ final class UsageTest {
     }
 
     @Test
-    void exitCodesAreDocumented() {
+    void exitCodesCommandListsTheCodesWithTheirMeanings() {
         assertThat(run("exit-codes")).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8))
                 .contains("  4  Server unreachable")
@@ -141,7 +141,7 @@ final class UsageTest {
 
     @ParameterizedTest
     @CsvSource({"bash, complete -F _complete_synap", "zsh, bashcompinit", "fish, complete -c synap"})
-    void completionScriptsHaveAllCommands(String shell, String line) {
+    void shellCompletionScriptsIncludeSubcommandsAndOptions(String shell, String line) {
         assertThat(run("completion", shell)).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8))
                 .contains(line)

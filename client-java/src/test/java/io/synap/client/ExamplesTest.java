@@ -31,7 +31,7 @@ final class ExamplesTest {
     private Path classes;
 
     @Test
-    void examplesInCommentsCompile() throws IOException {
+    void codeExamplesInTheClientJavadocCompile() throws IOException {
         List<DocCodeExample> examples = DocCodeExample.inSources(SOURCES);
         assertThat(examples)
                 .as("the Javadoc of Kv has one at least")
@@ -40,7 +40,7 @@ final class ExamplesTest {
     }
 
     @Test
-    void examplesInDocumentsCompile() throws IOException {
+    void javaExamplesInTheDocumentationCompile() throws IOException {
         List<DocCodeExample> examples = DocCodeExample.inDocuments(DOCUMENTS, "java").stream()
                 .filter(each -> !each.place().startsWith(EMBEDDED))
                 .toList();

@@ -183,7 +183,7 @@ class CollectionTest {
     }
 
     @Test
-    void anItemLongerThanTheLimitRejectsTheWholeOperation() {
+    void listPushAddsNothingIfOneElementExceedsTheValueSizeLimit() {
         assertThat(put(ValueType.LIST, KEY, 0, 2, i -> member("x".repeat(1 << 20)))
                         .number())
                 .isEqualTo(2);
@@ -266,7 +266,7 @@ class CollectionTest {
 
     /** Work is counted in steps and bytes, not in time. {@code -Dsynap.members=10000000} runs it with ten million. */
     @Test
-    void aLargeSortedSetIsCopiedTrimmedAndDeletedInSmallSteps() throws IOException {
+    void largeSortedSetIsSnapshottedTrimmedAndFreedIncrementally() throws IOException {
         int members = Integer.getInteger("synap.members", 100_000);
         fill(members);
         long digest = shard.digest();

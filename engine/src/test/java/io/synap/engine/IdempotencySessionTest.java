@@ -199,7 +199,7 @@ final class IdempotencySessionTest {
     }
 
     @Test
-    void theNumberOfSessionsIsLimited() {
+    void newSessionIsRejectedAtThePerShardLimitUntilIdleSessionsExpire() {
         for (int i = 1; i <= IdempotencyLimits.SESSIONS_PER_SHARD_MAX; i++) {
             apply(new IdempotencySessionId(0, i), 1, increment(1));
         }

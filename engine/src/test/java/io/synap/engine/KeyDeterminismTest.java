@@ -64,7 +64,7 @@ final class KeyDeterminismTest {
     }
 
     @Test
-    void replayUnderAnotherHashSeedGivesTheSameState() {
+    void replayingKeyOperationsWithADifferentHashSeedProducesTheSameShardState() {
         SplittableRandom random = RandomTestSeed.random();
         RandomKeyOperations history = new RandomKeyOperations(random, 2_000, 30_000);
         try (EngineFixture store = store(1);

@@ -293,7 +293,7 @@ final class KeySemanticsTest {
     }
 
     @Test
-    void valuesBeyondTheLimitAreRefused() {
+    void setAppendAndSetRangeAreRejectedIfTheValueWouldExceedTheSizeLimit() {
         String tooLong = "x".repeat((1 << 20) + 1);
         assertThat(store.set("k", tooLong).rejection()).isEqualTo(ErrorCode.VALUE_TOO_LARGE);
         store.set("k", "12345");

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** Like Redis, a scan returns every element at least once that exists during the whole scan. */
 final class ScanTest {
     @Test
-    void keysThatExistDuringTheWholeScanAreVisited() {
+    void scanReturnsEveryUntouchedKeyWhileOtherKeysAreAddedAndDeleted() {
         SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < TestEffort.of(8, 30); round++) {
             try (EngineFixture store = new EngineFixture(new EngineOptions(random.nextLong(), LruLfuMode.NONE, 1000))) {

@@ -40,7 +40,7 @@ final class SessionDeterminismTest {
     private final Map<Kind, Integer> met = new EnumMap<>(Kind.class);
 
     @Test
-    void everyOperationIsExecutedAtMostOnce() {
+    void retriedOperationsOfIdempotentClientsAreExecutedAtMostOnce() {
         SplittableRandom random = RandomTestSeed.random();
         RandomSessionOperations history = new RandomSessionOperations(random, 60);
         try (EngineFixture store = store(random.nextLong())) {
@@ -127,7 +127,7 @@ final class SessionDeterminismTest {
     }
 
     @Test
-    void replayUnderAnotherHashSeedGivesTheSameState() {
+    void replayingIdempotentWritesWithADifferentHashSeedProducesTheSameShardState() {
         SplittableRandom random = RandomTestSeed.random();
         RandomSessionOperations history = new RandomSessionOperations(random, 500);
         try (EngineFixture store = store(1);

@@ -164,7 +164,7 @@ final class ShardTest {
     }
 
     @Test
-    void largeValuesGrowAndChangeInPlace() {
+    void largeValueHasTheExpectedContentAfterManyAppendsSetRangesAndTtlChanges() {
         StringBuilder expected = new StringBuilder();
         Bytes key = Bytes.utf8("k");
         for (int i = 0; i < 300; i++) {
@@ -187,7 +187,7 @@ final class ShardTest {
     }
 
     @Test
-    void theLeastRecentlyUsedKeyIsEvicted() {
+    void lruPolicySelectsTheLeastRecentlyUsedKeyForEviction() {
         Shard shard = store.shardOf("{k}");
         store.set("{k}cold", "v");
         store.now += 60_000;
@@ -216,7 +216,7 @@ final class ShardTest {
     }
 
     @Test
-    void theLeastFrequentlyUsedKeyIsEvicted() {
+    void lfuPolicySelectsTheLeastFrequentlyUsedKeyForEviction() {
         try (EngineFixture lfu = new EngineFixture(new EngineOptions(7, LruLfuMode.LFU, 1000))) {
             for (int i = 0; i < 4; i++) {
                 lfu.set("{k}" + i, "v");

@@ -24,7 +24,7 @@ final class SparsePagesTest {
     }
 
     @Test
-    void memoryOfRandomlyDeletedKeysIsFreed() {
+    void defragmentationFreesMemoryAfterRandomDeletesWithoutChangingTheData() {
         SplittableRandom random = RandomTestSeed.random();
         fill();
         long full = shard.databases().slabBytes();

@@ -184,7 +184,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void aCommitCountsAsAHeartbeat() {
+    void offsetCommitResetsTheConsumersSessionTimeout() {
         group.join("a");
         group.advance(ExclusiveGroupFixture.SESSION_MILLIS - 1);
         assertThat(group.commit("a", 1, 0, 1)).isNull();
@@ -193,7 +193,7 @@ final class TopicGroupTest {
     }
 
     @Test
-    void aMemberMaySetItsSessionTimeout() {
+    void silentConsumerIsRemovedAfterTheSessionTimeoutItRequestedOnJoin() {
         assertThat(group.apply(new Join(group.name, Bytes.utf8("quick"), 500))).isNull();
         group.join("slow");
         group.advance(500);

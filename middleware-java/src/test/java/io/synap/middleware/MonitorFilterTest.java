@@ -97,7 +97,7 @@ final class MonitorFilterTest extends MiddlewareContract {
     }
 
     @Test
-    void anAsynchronousRequestIsRecordedOnceWithItsLastStatus() throws Exception {
+    void asyncServletRequestIsRecordedOnceWithItsFinalHttpStatus() throws Exception {
         assertThat(recorded("/later?users/7")).isEqualTo("200 /later");
         assertThat(recorded("/later?fail")).isEqualTo("500 /later");
         assertThat(recorded("/later?never")).isEqualTo("500 /later");

@@ -86,7 +86,7 @@ final class RequestRecordSenderTest {
     }
 
     @Test
-    void aDaemonThreadSendsAFullBatchAtOnce() {
+    void fullBatchOfRecordsIsSentImmediatelyOnADaemonThread() {
         List<Boolean> daemons = new CopyOnWriteArrayList<>();
         options.token(() -> String.valueOf(daemons.add(Thread.currentThread().isDaemon())));
         try (RequestMonitor monitor = options.build()) {

@@ -21,7 +21,7 @@ class TopicPartitionerTest {
     }
 
     @Test
-    void everyKeyHasAPartitionAndPartitionsFillEvenly() {
+    void keysAreDistributedEvenlyAcrossPartitions() {
         int[] counts = new int[7];
         for (int i = 0; i < 70_000; i++) {
             counts[partitionOf("key-" + i, counts.length)]++;

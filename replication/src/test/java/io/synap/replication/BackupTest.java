@@ -96,7 +96,7 @@ final class BackupTest {
 
     /** One of these lengths ends between two records, where the log itself shows no damage. */
     @Test
-    void aBackupWithATruncatedLogIsRefused() throws IOException {
+    void restoreRejectsABackupWhoseWalIsTruncated() throws IOException {
         storeAndBackUp(TARGET);
         DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
         while (doctor.examine(TARGET).plan().keptSequences().total() == 3) {
@@ -109,7 +109,7 @@ final class BackupTest {
     }
 
     @Test
-    void aTruncatedBackupOfAnEarlierVersionIsRefused() throws IOException {
+    void restoreDetectsATruncatedWalEvenInALegacyBackupWithoutAFileInventory() throws IOException {
         storeAndBackUp(TARGET);
         files.delete(TARGET.resolve(BackupInventoryFile.NAME));
         truncateLog(100);
@@ -189,7 +189,7 @@ final class BackupTest {
     }
 
     @Test
-    void aDamagedBackupIsNotRestored() throws IOException {
+    void restoringABackupWithACorruptSnapshotFailsAndLeavesTheTargetEmpty() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "a", new byte[200]);
             BackupCreator.create(node.persistence(), files, TARGET);
@@ -227,7 +227,7 @@ final class BackupTest {
 
     /** The server writes its backups to its own disk, and would refuse writes for as long as that is full. */
     @Test
-    void anOnlineBackupThatFillsTheDiskDeletesItsFiles() throws IOException {
+    void onlineBackupThatRunsOutOfDiskSpaceDeletesItsPartialDataAndCanBeRetried() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "a", new byte[200]);
             files.fillUpFor(TARGET.resolve("log-0000000000000001.segment")::equals);

@@ -159,7 +159,7 @@ final class DataCorruptionTest {
     }
 
     @Test
-    void aDamagedNewestSnapshotIsRepairedWithoutLoss() throws IOException {
+    void repairToolRecoversAllDataWhenTheNewestSnapshotIsCorrupt() throws IOException {
         SimulatedFileStore files = directory(true, true);
         String expected = undamaged(files);
         String newest = names(files).stream()

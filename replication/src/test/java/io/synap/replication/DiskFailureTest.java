@@ -26,7 +26,7 @@ final class DiskFailureTest {
 
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
-    void aFailedSyncFailsTheLogPermanently(FsyncPolicy policy) throws IOException {
+    void walStaysFailedAfterAnFsyncErrorEvenIfTheDiskRecovers(FsyncPolicy policy) throws IOException {
         TestNode node = new TestNode(files, policy, 1);
         assertThat(node.awaitSynced(node.set(0, "a", new byte[5]))).isTrue();
         long synced = node.log().synced();
@@ -77,7 +77,7 @@ final class DiskFailureTest {
     /** Segments reserve their space in advance, so a full disk is detected while there is space for deletes. */
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
-    void aFullDiskLosesNothingAndWritesContinueWhenThereIsSpace(FsyncPolicy policy) throws IOException {
+    void writesResumeWithoutDataLossOnceAFullDiskHasFreeSpaceAgain(FsyncPolicy policy) throws IOException {
         int written = 0;
         PersistenceOptions usual = TestNode.options(policy);
         PersistenceOptions options =
@@ -313,7 +313,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aDirectoryInUseIsRefused() throws IOException {
+    void startupFailsIfAnotherServerIsUsingTheDataDirectory() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             assertThat(node.persistence().directory()).isEqualTo(TestNode.DIRECTORY);
             assertThatThrownBy(() -> new TestNode(files, FsyncPolicy.OS, 2))

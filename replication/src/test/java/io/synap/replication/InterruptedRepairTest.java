@@ -32,7 +32,7 @@ final class InterruptedRepairTest {
     }
 
     @Test
-    void anInterruptedRepairCanBeRepeated() {
+    void dataDirectoryRepairInterruptedAtAnyStepSucceedsWhenRerun() {
         SeededTestRunner.run(TestEffort.of(4, 10), seed -> {
             Random random = new Random(seed);
             try {
@@ -48,7 +48,7 @@ final class InterruptedRepairTest {
     }
 
     @Test
-    void anInterruptedRestoreCanBeRepeated() {
+    void backupRestoreInterruptedAtAnyStepSucceedsWhenRerun() {
         Path backup = Path.of("/backup");
         SeededTestRunner.run(TestEffort.of(3, 10), seed -> {
             try {

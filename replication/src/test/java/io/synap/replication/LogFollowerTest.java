@@ -183,7 +183,7 @@ final class LogFollowerTest {
     }
 
     @Test
-    void readingTrimmedOperationsFails() throws IOException {
+    void tailingTheWalFromAPositionTrimmedAfterASnapshotThrows() throws IOException {
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
             for (int i = 0; i < 300; i++) {
                 node.set(1, "key" + i, new byte[200]);

@@ -171,14 +171,14 @@ final class PowerCutTest {
 
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
-    void syncedDataSurvivesPowerCuts(FsyncPolicy policy) {
+    void fsyncedWritesSurviveSimulatedPowerLoss(FsyncPolicy policy) {
         SeededTestRunner.run(TestEffort.of(4, 15), seed -> live(policy, seed));
     }
 
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
     @Tag("nightly")
-    void syncedDataSurvivesManyPowerCuts(FsyncPolicy policy) {
+    void fsyncedWritesSurviveSimulatedPowerLossWith300RandomSeeds(FsyncPolicy policy) {
         SeededTestRunner.run(300, seed -> live(policy, seed));
     }
 

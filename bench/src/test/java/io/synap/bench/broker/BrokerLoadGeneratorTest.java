@@ -123,7 +123,7 @@ class BrokerLoadGeneratorTest {
     }
 
     @Test
-    void aRunWithoutMessagesFails() {
+    void benchmarkRunFailsIfNoMessageWasTransferred() {
         BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(0, 1, BATCH, 64, Duration.ZERO, WINDOW);
         Counter queue = new Counter();
 

@@ -59,7 +59,7 @@ class RespClientsTest {
     }
 
     @Test
-    void anErrorReplyIsThrownWithItsText() throws IOException {
+    void publishThrowsWithTheErrorTextWhenTheServerRepliesWithAnError() throws IOException {
         try (ScriptedServer server = new ScriptedServer(_ -> "-QUEUENOTFOUND no such queue\r\n");
                 BenchPublisher publisher = new SynapQueueBenchClient().publisher(server.port(), "jobs")) {
             assertThatThrownBy(() -> publisher.publish(32))

@@ -81,7 +81,7 @@ class BaselineBuildProviderTest {
     }
 
     @Test
-    void aBuildThatFailedIsNotReused() throws Exception {
+    void failedBuildOfTheBaselineCommitIsNotCachedAsUsable() throws Exception {
         commit(SOURCE, "broken");
         commit(SOURCE, "fixed");
 

@@ -20,7 +20,7 @@ class PairedRunTest {
     private double machine = 1;
 
     @Test
-    void equalServersOnANoisyMachineShowNoSlowdown() throws Exception {
+    void comparingEquallyFastServersReportsNoRegressionDespiteMeasurementNoise() throws Exception {
         for (int i = 0; i < 100; i++) {
             PairedRun.Result result = compare(server(1, 0, 0));
             assertThat(List.of(result.cpu().severity(), result.time().severity()))

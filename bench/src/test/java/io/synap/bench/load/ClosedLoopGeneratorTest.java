@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class ClosedLoopGeneratorTest {
     @Test
-    void everyKeyIsLoadedExactlyOnce() throws IOException, InterruptedException {
+    void preloadingWritesEveryKeyOfTheRangeExactlyOnce() throws IOException, InterruptedException {
         try (FakeRespServer server = FakeRespServer.answering("+OK\r\n")) {
             ClosedLoopGenerator.load(server.port(), 100, 10_103, 3);
 
@@ -21,7 +21,7 @@ class ClosedLoopGeneratorTest {
     }
 
     @Test
-    void anErrorReplyFailsTheLoad() throws IOException {
+    void preloadingKeysFailsWhenTheServerRepliesWithAnError() throws IOException {
         try (FakeRespServer server = FakeRespServer.answering("-ERR full\r\n")) {
             assertThatThrownBy(() -> ClosedLoopGenerator.load(server.port(), 0, 1_000, 2))
                     .isInstanceOf(MeasurementException.class)
@@ -30,7 +30,7 @@ class ClosedLoopGeneratorTest {
     }
 
     @Test
-    void requestsHaveKeysOf16BytesAndValuesOf64() {
+    void generatedSetCommandHasA16ByteKeyAndA64ByteValue() {
         ByteBuffer out = ByteBuffer.allocate(LoadRequestEncoder.REQUEST_BYTES_MAX);
         LoadRequestEncoder requests = new LoadRequestEncoder();
         requests.set(out, 42);

@@ -56,7 +56,7 @@ class OpenLoopGeneratorTest {
     }
 
     @Test
-    void everyRequestOfTheScheduleIsSentAndAnswered() throws IOException {
+    void latencyIsRecordedForEveryRequestScheduledInTheMeasurementWindow() throws IOException {
         try (FakeRespServer server = FakeRespServer.answering("$2\r\nhi\r\n")) {
             OpenLoopGenerator.Outcome outcome = run(server, Duration.ofMillis(100));
 
@@ -68,7 +68,7 @@ class OpenLoopGeneratorTest {
     }
 
     @Test
-    void anErrorReplyEndsTheMeasurement() throws IOException {
+    void benchmarkRunFailsWhenTheServerRepliesWithAnError() throws IOException {
         try (FakeRespServer server = FakeRespServer.answering("-OOM no room\r\n")) {
             assertThatThrownBy(() -> run(server, Duration.ZERO))
                     .isInstanceOf(MeasurementException.class)

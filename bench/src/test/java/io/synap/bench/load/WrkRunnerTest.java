@@ -33,7 +33,7 @@ class WrkRunnerTest {
     }
 
     @Test
-    void aSocketErrorFailsTheRun() {
+    void parsingWrkOutputFailsIfItReportsSocketErrors() {
         String output =
                 OUTPUT.replace("Requests/sec", "  Socket errors: connect 0, read 3, write 0, timeout 0\nRequests/sec");
 

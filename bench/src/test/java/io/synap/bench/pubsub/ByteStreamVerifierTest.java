@@ -33,7 +33,7 @@ class ByteStreamVerifierTest {
     }
 
     @Test
-    void oneWrongByteEndsTheMeasurement() {
+    void verificationFailsIfOneReceivedByteDiffersFromThePublishedData() {
         ByteStreamVerifier expected = new ByteStreamVerifier(CYCLE, ITEM_BYTES, PING);
         expected.receive(bytes("MSG 1 one\nMSG 2"));
 

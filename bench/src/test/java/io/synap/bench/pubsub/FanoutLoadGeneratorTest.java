@@ -29,7 +29,7 @@ class FanoutLoadGeneratorTest {
     Path folder;
 
     @Test
-    void everyDeliveryIsCounted() throws IOException, InterruptedException {
+    void reportedDeliveryCountEqualsTheNumberOfMessagesSentToSubscribers() throws IOException, InterruptedException {
         try (FakePubSubServer server = new FakePubSubServer(0)) {
             FanoutLoadGenerator.Outcome outcome =
                     run(PubSubBenchTopology.oneChannel(), 3, new RespPubSubProtocol(), server.port());
@@ -39,7 +39,7 @@ class FanoutLoadGeneratorTest {
     }
 
     @Test
-    void aDeliveryThatIsLostFailsTheRun() throws IOException {
+    void benchmarkRunFailsIfTheServerDropsAPubSubMessage() throws IOException {
         try (FakePubSubServer server = new FakePubSubServer(100)) {
             assertThatThrownBy(() -> runUntilFailure(PubSubBenchTopology.channels(32), 1, server))
                     .isInstanceOf(MeasurementException.class)

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class BenchSamplesTest {
     @Test
-    void medianIsTheMiddleOrTheMeanOfTheTwoInTheMiddle() {
+    void medianIsComputedForOddAndEvenSampleCounts() {
         assertThat(BenchSamples.of(9, 1, 5).median()).hasValue(5);
         assertThat(BenchSamples.of(9, 1, 5, 6).median()).hasValue(5.5);
         assertThat(BenchSamples.NONE.median()).isEmpty();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ReportFormatsTest {
     @Test
-    void consoleTableIsAligned() {
+    void textReportPrintsBenchmarkResultsInAlignedColumns() {
         assertThat(TextResultsWriter.render(ExampleResults.results())).isEqualTo("""
               metric                      unit           Synap          Redis   ratio    target
             p64

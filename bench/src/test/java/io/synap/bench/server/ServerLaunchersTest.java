@@ -113,7 +113,7 @@ class ServerLaunchersTest {
     }
 
     @Test
-    void aMetricIsFoundByItsNameAndLabels() {
+    void scraperFindsAPrometheusMetricByItsExactNameAndLabels() {
         String page = "# TYPE x gauge\nx{type=\"heap_used\"} 12\nx{type=\"direct\"} 1.5E7\n";
         assertThat(MetricsScraper.parse(page, "x{type=\"direct\"}")).isEqualTo(15_000_000);
         assertThatThrownBy(() -> MetricsScraper.parse(page, "x")).isInstanceOf(MeasurementException.class);
@@ -142,7 +142,7 @@ class ServerLaunchersTest {
     }
 
     @Test
-    void aLauncherThatFailsIsReportedWithItsOutput() throws IOException {
+    void failingServerStartScriptCausesAnExceptionContainingTheScriptOutput() throws IOException {
         Path launcher = Files.writeString(folder.resolve("synap"), "#!/bin/sh\necho no JDK 25; exit 1\n");
         assertThat(launcher.toFile().setExecutable(true)).isTrue();
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder);

@@ -17,7 +17,7 @@ class GaugeDriftTest {
     private static final int SEEDS = 500;
 
     @Test
-    void leakIsFoundAmongNoiseAndSpikes() {
+    void steadyHeapGrowthIsDetectedAsALeakDespiteNoiseAndSpikes() {
         for (int seed = 0; seed < SEEDS; seed++) {
             Random random = new Random(seed);
             assertThat(grows(LeakGauge.HEAP, i -> 30 + 0.2 * i + 0.2 * random.nextGaussian() + (i % 11 == 3 ? 40 : 0)))
@@ -32,7 +32,7 @@ class GaugeDriftTest {
     }
 
     @Test
-    void noiseAndSpikesAreNoLeak() {
+    void flatHeapUsageWithNoiseAndSpikesIsNotReportedAsALeak() {
         for (int seed = 0; seed < SEEDS; seed++) {
             Random random = new Random(seed);
             assertThat(grows(LeakGauge.HEAP, _ -> 30 + random.nextGaussian() + (random.nextInt(10) == 0 ? 40 : 0)))
@@ -78,7 +78,7 @@ class GaugeDriftTest {
     }
 
     @Test
-    void leakOfOneProcessFailsTheRunAlthoughItsRestartFreesTheMemory() {
+    void heapLeakFailsTheSoakTestEvenIfAServerRestartLaterFreesTheMemory() {
         GaugeDriftTracker driftTracker = new GaugeDriftTracker();
         for (int i = 0; i < 2 * SAMPLES; i++) {
             Optional<String> process = Optional.of(i < SAMPLES ? "first" : "second");

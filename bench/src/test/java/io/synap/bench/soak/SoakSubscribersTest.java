@@ -49,7 +49,7 @@ class SoakSubscribersTest {
     }
 
     @Test
-    void eventThatIsDeliveredOrStoredTwiceIsAFault() {
+    void duplicateStreamEventAtTheSameOrALaterOffsetIsReportedAsAFault() {
         check.checkEvent(0, verifier.generateValue(0));
         check.checkEvent(0, verifier.generateValue(0));
         check.checkEvent(1, verifier.generateValue(0));

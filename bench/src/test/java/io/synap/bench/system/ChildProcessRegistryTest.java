@@ -39,7 +39,7 @@ class ChildProcessRegistryTest {
     }
 
     @Test
-    void aServerThatEndsBeforeItIsReadyFailsWithItsOutput() throws IOException {
+    void waitingForReadinessThrowsWithTheProcessOutputIfTheServerExitsEarly() throws IOException {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             ChildProcess server = shell(children, "echo no config >&2; exit 3");
 

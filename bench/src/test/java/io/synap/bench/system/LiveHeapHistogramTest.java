@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class LiveHeapHistogramTest {
     @Test
-    void countsLiveObjectsAndNamesTheClassesThatHaveGrown() {
+    void sumsLiveBytesAndListsClassesThatGrewSinceAnEarlierHistogram() {
         LiveHeapHistogram before =
                 LiveHeapHistogram.parse(List.of("   1:  10  2048  [B (java.base@25)", "   2:  1  512  io.synap.Kept"));
         LiveHeapHistogram after = LiveHeapHistogram.parse(List.of(

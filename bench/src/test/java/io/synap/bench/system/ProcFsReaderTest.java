@@ -14,7 +14,7 @@ class ProcFsReaderTest {
     }
 
     @Test
-    void residentMemoryIsInKib() {
+    void residentMemoryIsParsedFromTheVmRssLineInKib() {
         assertThat(ProcFsReader.parseResidentKib(List.of("Name:\tjava", "VmRSS:\t  681984 kB")))
                 .isEqualTo(681_984);
     }
@@ -38,7 +38,7 @@ class ProcFsReaderTest {
     }
 
     @Test
-    void cpuTimeAgreesWithThatOfTheJdk() throws IOException {
+    void cpuTimeReadFromProcfsMatchesTheValueReportedByProcessHandle() throws IOException {
         ProcessHandle self = ProcessHandle.current();
         long before = self.info().totalCpuDuration().orElseThrow().toMillis();
         long millis = ProcFsReader.cpuMicros(self.pid()) / 1000;

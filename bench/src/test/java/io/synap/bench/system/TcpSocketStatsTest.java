@@ -15,7 +15,7 @@ class TcpSocketStatsTest {
     }
 
     @Test
-    void trafficIsCountedForEachPairOfProcesses() {
+    void bytesSentBetweenMonitoredProcessesAreSummedAndCanBeFilteredByReceiver() {
         TcpSocketStats before = TcpSocketStats.parse(
                 List.of(line(1, 10, 20, 5), line(2, 20, 10, 5), line(1, 10, 29, 900), line(2, 29, 10, 900)), PIDS);
         TcpSocketStats after = TcpSocketStats.parse(

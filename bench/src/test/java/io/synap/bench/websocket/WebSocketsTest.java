@@ -93,7 +93,7 @@ class WebSocketsTest {
     }
 
     @Test
-    void everyMessageOfAQueueIsAckedOnce() throws IOException, InterruptedException {
+    void benchmarkConsumerAcknowledgesEveryQueueMessageOnce() throws IOException, InterruptedException {
         TinyQueue queue = new TinyQueue(1);
         try (TinyWebSocketServer server = new TinyWebSocketServer(WebSocketsTest::nothing, queue)) {
             OperationCost outcome = subscriber(server.port()).consume(10_000, () -> 0);

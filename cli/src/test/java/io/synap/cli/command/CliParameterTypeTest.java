@@ -8,7 +8,7 @@ import picocli.CommandLine.TypeConversionException;
 
 class CliParameterTypeTest {
     @Test
-    void textThatIsNotASizeIsRefused() {
+    void byteSizeArgumentWithAnUnknownUnitIsRejected() {
         assertThat(CliParameterType.parseSize("10 MB")).isEqualTo(10 * 1024 * 1024);
         assertThatThrownBy(() -> CliParameterType.parseSize("10 elephants"))
                 .isInstanceOf(TypeConversionException.class)

@@ -38,7 +38,7 @@ final class CliValueReaderTest {
     }
 
     @Test
-    void base64IsDecodedAndOtherTextIsRefused() {
+    void validBase64ArgumentIsDecodedAndInvalidBase64IsRejected() {
         assertThat(CliValueReader.readBase64("/wAB", in)).containsExactly(-1, 0, 1);
         assertThatIllegalArgumentException().isThrownBy(() -> CliValueReader.readBase64("not base64!", in));
     }

@@ -50,7 +50,7 @@ class InputLineReaderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE"})
-    void utf16AndUtf32AreDetected(String charset) {
+    void utf16AndUtf32InputIsDecodedWithOrWithoutAByteOrderMark(String charset) {
         String text = "größe ☃\r\n\r\nȊ\u0a0a\r\n";
         assertThat(read(("\ufeff" + text).getBytes(Charset.forName(charset))))
                 .containsExactly("1:größe ☃", "3:Ȋ\u0a0a");
@@ -70,7 +70,7 @@ class InputLineReaderTest {
     }
 
     @Test
-    void tooLongLinesAreRefused() {
+    void lineAboveTheLengthLimitIsRejectedWithItsLineNumber() {
         byte[] endless = new byte[InputLineReader.LINE_BYTES_MAX + 2];
         Arrays.fill(endless, (byte) 'x');
         InputLineReader lines =

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class ExportedKeyTest {
     @Test
-    void anImportedRecordEqualsTheExportedOne() {
+    void keyValueAndExpirySurviveExportToAJsonLineAndImport() {
         Value line = ExportedKey.toJsonLine(
                         new Value.Text("k"),
                         new Value.Json("{\"a\": 1}"),
@@ -55,7 +55,7 @@ final class ExportedKeyTest {
                 "{\"key\":\"a\",\"value\":1} {\"key\":\"b\",\"value\":1}",
                 "{\"key\":null,\"value\":1}"
             })
-    void invalidLinesAreRefused(String line) {
+    void parsingAMalformedLineOfAKeyExportFileThrows(String line) {
         assertThatIllegalArgumentException().isThrownBy(() -> ExportedKey.parse(line));
     }
 }

@@ -62,7 +62,7 @@ final class CliOutputTest {
     }
 
     @Test
-    void anObjectIsPrintedAsNamesAndValues() {
+    void tableFormatPrintsANestedObjectAsDottedFieldNamesWithValues() {
         Value nested =
                 new CliResultBuilder().value("who", ANN).flag("ready", true).build();
         output(OutputFormat.TABLE, 0, false).result(nested);
@@ -114,7 +114,7 @@ final class CliOutputTest {
     }
 
     @Test
-    void aClosedPipeIsAnError() {
+    void printingToABrokenPipeThrowsUncheckedIoException() {
         OutputStream closed = new OutputStream() {
             @Override
             public void write(int octet) throws IOException {

@@ -33,7 +33,7 @@ class TableColumnsTest {
             new Value.Json("{\"name\":\"b\",\"made_ms\":null}"));
 
     @Test
-    void aTableHasTheDefinedColumns() {
+    void tableOutputShowsTheDeclaredColumnsWithDashesForMissingValues() {
         assertThat(printed(OutputFormat.TABLE, TWO)).isEqualTo("""
             NAME  INNER SIZE  MADE
             a              7  1970-01-01T00:00:00.000Z

@@ -49,7 +49,7 @@ final class JsonCodecTest {
     }
 
     @Test
-    void aCustomMapperIsUsed() {
+    void decodingHonorsTheSettingsOfAUserSuppliedObjectMapper() {
         ObjectMapper strict = new ObjectMapper().enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
         JsonCodec<Person> codec = JsonCodec.of(strict, Person.class);
         assertThatThrownBy(() -> codec.decode(utf8("{\"name\":\"Ann\",\"age\":44,\"born\":1980}")))
@@ -68,7 +68,7 @@ final class JsonCodecTest {
     }
 
     @Test
-    void aValueThatCannotBeEncodedIsRefused() {
+    void encodingAnObjectThatJacksonCannotSerializeThrowsIllegalArgumentException() {
         JsonCodec<Object> anything = JsonCodec.of(Object.class);
         assertThatThrownBy(() -> anything.encode(new Object() {
                     @Override

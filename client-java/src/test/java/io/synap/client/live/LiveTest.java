@@ -37,7 +37,7 @@ final class LiveTest {
     }
 
     @Test
-    void itemsArriveUntilTheSubscriptionIsClosed() {
+    void forEachPassesPublishedItemsToTheCallbackAndUnsubscribesOnClose() {
         List<Integer> seen = Collections.synchronizedList(new ArrayList<>());
         try (SubmissionPublisher<Integer> publisher = new SubmissionPublisher<>(executor, 16)) {
             Listening listening = Live.forEach(publisher, seen::add);
@@ -50,7 +50,7 @@ final class LiveTest {
     }
 
     @Test
-    void aConsumerThatThrowsEndsItsSubscription() {
+    void exceptionInTheForEachCallbackCancelsTheSubscriptionAndIsReported() {
         try (SubmissionPublisher<Integer> publisher = new SubmissionPublisher<>(executor, 16)) {
             Listening listening = Live.forEach(publisher, item -> {
                 throw new IllegalStateException("no " + item);

@@ -132,7 +132,7 @@ final class PagePublisherTest {
     }
 
     @Test
-    void requestingZeroItemsIsAnError() {
+    void subscriberThatRequestsZeroItemsReceivesOnError() {
         Notes notes = subscribed(new Numbers(7));
         notes.subscription().request(0);
         assertThat(notes.signals).containsExactly("subscribed", "failed: request 0: must be positive");

@@ -47,7 +47,7 @@ final class ReactiveStreamsRulesTest {
 
     /** Rule 1.1: the publisher emits no more items than requested. */
     @Test
-    void onlyRequestedItemsArrive() {
+    void subscriberReceivesNoMoreItemsThanItRequested() {
         subscribe();
         assertThat(server.send(5)).isEqualTo(5);
         steps.run();
@@ -103,7 +103,7 @@ final class ReactiveStreamsRulesTest {
 
     /** 1.9: onSubscribe is the first call, even if only a failure follows; null is rejected. */
     @Test
-    void onSubscribeIsTheFirstCall() {
+    void onSubscribeIsSignalledBeforeOnNextAndOnError() {
         publisher(steps, NUMBERS).subscribe(subscriber);
         server.opened();
         server.send(1);
@@ -123,7 +123,7 @@ final class ReactiveStreamsRulesTest {
 
     /** 2.13: a subscriber that throws an exception counts as cancelled. */
     @Test
-    void aSubscriberThatThrowsReceivesNothingMore() {
+    void exceptionInOnNextCancelsTheSubscriptionWithoutFurtherSignals() {
         subscriber.whenNext = item -> {
             throw new IllegalStateException("the subscriber's own");
         };
@@ -241,7 +241,7 @@ final class ReactiveStreamsRulesTest {
     }
 
     @Test
-    void aTaskRejectedByAFullExecutorIsSubmittedAgain() {
+    void itemsAreStillDeliveredAfterTheExecutorTemporarilyRejectsTasks() {
         subscribe();
         steps.run();
         steps.refuse(3);

@@ -24,7 +24,7 @@ final class MicrometerObserverTest {
             SynapClient.over(transport, new ClientOptions().observer(new MicrometerObserver(registry)));
 
     @Test
-    void callsAreTimedByCommandAndOutcome() {
+    void clientCallsAreRecordedInTimersTaggedByCommandAndOutcome() {
         transport.failing("kv.set", SynapClientException.of(ClientFault.CONNECTION_LOST));
         var _ = client.kv().get("a");
         var _ = client.kv().get("b");

@@ -93,7 +93,7 @@ final class HandlerTraceTest {
     }
 
     @Test
-    void theExceptionOfAHandlerIsRecordedAndThrown() {
+    void exceptionInAMessageHandlerMarksItsSpanAsFailedAndIsRethrown() {
         IOException failure = new IOException("no route");
         Handler<Map<String, String>> handler = traced(Handler.ofOne(item -> {
             throw failure;
@@ -104,7 +104,7 @@ final class HandlerTraceTest {
     }
 
     @Test
-    void aBatchIsLinkedToTheSpansOfItsPublishers() throws Exception {
+    void consumerSpanForAMessageBatchLinksToThePublisherSpans() throws Exception {
         Map<String, String> other = Map.of("traceparent", "00-" + TRACE + "-00f067aa0ba902b8-00");
         var _ = traced(Handler.ofMany(items -> {})).handle(List.of(PUBLISHED, Map.of(), other));
 
@@ -119,7 +119,7 @@ final class HandlerTraceTest {
     }
 
     @Test
-    void invalidTraceContextsAreIgnored() throws Exception {
+    void messageWithAMalformedTraceparentHeaderGetsASpanWithoutAParent() throws Exception {
         List<String> invalid = List.of(
                 "",
                 "nonsense",
@@ -139,7 +139,7 @@ final class HandlerTraceTest {
     }
 
     @Test
-    void withoutObserversTheHandlerIsNotWrapped() {
+    void messageHandlerIsNotWrappedIfNoTelemetryObserverIsConfigured() {
         Handler<Map<String, String>> handler = Handler.ofOne(item -> {});
         assertThat(observed(List.of(), handler)).isSameAs(handler);
     }

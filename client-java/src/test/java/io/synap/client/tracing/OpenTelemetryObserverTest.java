@@ -36,7 +36,7 @@ final class OpenTelemetryObserverTest {
     }
 
     @Test
-    void theSpanOfACallIsAChildOfTheCallersSpan() {
+    void clientCommandCreatesAChildSpanOfTheApplicationsCurrentSpan() {
         Span request = telemetry.getTracer("test").spanBuilder("request").startSpan();
         try (Scope current = request.makeCurrent()) {
             assertThat(current).isNotNull();

@@ -22,7 +22,7 @@ final class ObservedTransportTest {
     };
 
     @Test
-    void withoutObserversTheTransportIsNotWrapped() {
+    void transportIsNotWrappedIfNoTelemetryObserverIsConfigured() {
         Transport transport = new StubTransport();
         assertThat(ObservedTransport.around(transport, List.of())).isSameAs(transport);
     }

@@ -216,7 +216,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void aPermanentErrorEndsTheSubscription() throws Exception {
+    void nonRetryableServerErrorEndsTheSubscriptionWithThatErrorCode() throws Exception {
         Script first = wire -> {
             wire.performHandshake();
             subscribed(wire);
@@ -304,7 +304,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void aSubscriptionClosedWhileOpeningIsClosedAtTheServerToo() throws Exception {
+    void closingASubscriptionBeforeTheServerConfirmsItStillSendsAnUnsubscribe() throws Exception {
         CountDownLatch closed = new CountDownLatch(1);
         BlockingQueue<CapturedRequest> after = new LinkedBlockingQueue<>(10);
         Script script = wire -> {
@@ -358,7 +358,7 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
-    void aSubscriptionWhoseOpeningTimesOutIsClosedAtTheServer() throws Exception {
+    void clientSendsAnUnsubscribeWhenItsSubscribeRequestTimesOut() throws Exception {
         BlockingQueue<CapturedRequest> received = new LinkedBlockingQueue<>(10);
         Script stalled = wire -> {
             received.add(wire.performHandshake().next());

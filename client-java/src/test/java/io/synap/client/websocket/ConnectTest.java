@@ -127,7 +127,7 @@ final class ConnectTest {
     }
 
     @Test
-    void theLogHasOneWarningForAServerThatCannotBeReached() throws Exception {
+    void repeatedConnectionFailuresToTheSameServerLogOnlyOneWarning() throws Exception {
         Queue<String> warnings = new ConcurrentLinkedQueue<>();
         Handler log = new Handler() {
             @Override
@@ -161,7 +161,7 @@ final class ConnectTest {
     }
 
     @Test
-    void aHandshakeWithoutAnAnswerTimesOut() throws Exception {
+    void unansweredWebSocketHandshakeTimesOutAndTheClientTriesTheNextServer() throws Exception {
         Duration deadline = TransportFixtures.CONNECT_TIMEOUT.multipliedBy(2);
         try (ScriptedServer silent = new ScriptedServer(ScriptedServerConnection::ignoreAll);
                 ScriptedServer good = new ScriptedServer(HEALTHY_SERVER);
@@ -184,7 +184,7 @@ final class ConnectTest {
     }
 
     @Test
-    void aServerWithoutSubprotocolsIsRefused() throws Exception {
+    void connectingFailsIfTheServerSelectsNoWebSocketSubprotocol() throws Exception {
         assertThat(afterTrying(wire -> wire.performHandshake("").answerAll())).contains("no subprotocol");
     }
 

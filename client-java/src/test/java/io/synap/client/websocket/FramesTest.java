@@ -107,7 +107,7 @@ final class FramesTest {
     }
 
     @Test
-    void anInvalidFrameIsRefused() {
+    void webSocketFrameWithIllegalFlagsOpcodeOrLengthCausesAProtocolException() {
         byte[][] wrong = {
             frame(0xc2, new byte[1]),
             {(byte) 0x82, (byte) 0x81, 0, 0, 0, 0, 0},
@@ -132,7 +132,7 @@ final class FramesTest {
     }
 
     @Test
-    void writtenFramesAreMaskedAndCanBeRead() throws IOException {
+    void outgoingWebSocketFramesAreMaskedAndUnmaskToTheOriginalPayload() throws IOException {
         for (int length : new int[] {0, 1, 7, 8, 125, 126, 127, 65_535, 65_536, 200_001}) {
             byte[] content = new byte[length];
             new Random(length).nextBytes(content);

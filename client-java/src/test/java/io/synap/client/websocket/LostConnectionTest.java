@@ -237,7 +237,7 @@ final class LostConnectionTest {
     }
 
     @Test
-    void withoutAnAnswerACallFailsAtItsDeadline() throws Exception {
+    void unansweredRequestFailsAtItsDeadlineWithoutCausingAReconnect() throws Exception {
         CountDownLatch received = new CountDownLatch(3);
         try (ScriptedServer server = new ScriptedServer(ScriptedServer.ignoring(received));
                 WebSocketTransport client = timer.client(server.uri())) {

@@ -49,7 +49,7 @@ final class TraceparentTest {
     }
 
     @Test
-    void aRequestContainsTheTraceContextOfItsCall() throws Exception {
+    void clientSendsTheW3cTraceparentFromItsTracerInTheWebSocketRequest() throws Exception {
         String trace = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
         assertThat(sent(new ClientOptions()
                         .observer(new Tracing(Optional.of(trace)))

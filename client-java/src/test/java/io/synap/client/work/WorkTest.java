@@ -101,7 +101,7 @@ final class WorkTest {
     }
 
     @Test
-    void aWorkerContinuesAfterAnyException() {
+    void workerKeepsProcessingMessagesAfterItsHandlerThrowsExceptionsOrErrors() {
         try (Worker worker = start(WorkOptions.of(2), Handler.ofOne(item -> {
             switch (item % 4) {
                 case 1 -> throw new IOException("checked");
@@ -226,7 +226,7 @@ final class WorkTest {
     }
 
     @Test
-    void aHandlerMayCloseItsOwnWorker() {
+    void closingAWorkerFromItsOwnMessageHandlerDoesNotDeadlock() {
         AtomicReference<Worker> worker = new AtomicReference<>();
         CountDownLatch known = new CountDownLatch(1);
         worker.set(start(WorkOptions.of(1), Handler.ofOne(item -> {

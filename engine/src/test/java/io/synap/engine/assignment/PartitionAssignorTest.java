@@ -24,7 +24,7 @@ final class PartitionAssignorTest {
     }
 
     @Test
-    void withoutMembersNoPartitionHasAnOwner() {
+    void everyStrategyLeavesAllPartitionsUnassignedForAnEmptyConsumerGroup() {
         for (Strategy strategy : Strategy.values()) {
             assertThat(PartitionAssignor.assign(strategy, 0, new int[] {NO_OWNER, NO_OWNER}))
                     .containsExactly(NO_OWNER, NO_OWNER);
@@ -47,7 +47,7 @@ final class PartitionAssignorTest {
     }
 
     @Test
-    void stickyLeavesABalancedAssignmentAsItIs() {
+    void stickyStrategyMovesNoPartitionIfTheAssignmentIsAlreadyBalanced() {
         SplittableRandom random = RandomTestSeed.random();
         for (int round = 0; round < 2_000; round++) {
             int members = random.nextInt(1, 12);

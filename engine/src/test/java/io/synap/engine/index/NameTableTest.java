@@ -24,7 +24,7 @@ final class NameTableTest {
     private final NameTable<Thing> table = new NameTable<>(7);
 
     @Test
-    void behavesLikeASortedMap() {
+    void lookupsByNameMatchATreeMapUnderRandomInsertsAndRemovals() {
         SplittableRandom random = RandomTestSeed.random();
         TreeMap<String, Thing> model = new TreeMap<>();
         for (int i = 0; i < 50_000; i++) {

@@ -31,7 +31,7 @@ final class OrderedIndexTest {
     }
 
     @Test
-    void behavesLikeASortedMap() {
+    void firstEntryAndRangeCountsMatchATreeMapUnderRandomInsertsAndRemovals() {
         SplittableRandom random = RandomTestSeed.random();
         int steps = TestEffort.of(50_000, 200_000);
         for (int spread : new int[] {10, 1_000, 1_000_000}) {

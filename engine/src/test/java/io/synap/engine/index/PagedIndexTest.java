@@ -57,7 +57,7 @@ final class PagedIndexTest {
     }
 
     @Test
-    void behavesLikeASortedMap() {
+    void lookupsMatchATreeMapUnderRandomInsertsAndRemovals() {
         SplittableRandom random = RandomTestSeed.random();
         for (int spread : new int[] {300, 5_000, 1_000_000}) {
             TreeMap<Long, Long> model = new TreeMap<>();

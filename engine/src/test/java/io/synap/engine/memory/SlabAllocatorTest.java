@@ -36,7 +36,7 @@ final class SlabAllocatorTest {
     }
 
     @Test
-    void blocksDoNotOverlapAndAllPagesAreFreed() {
+    void randomAllocationsNeverOverlapAndFreeingThemAllReleasesEveryPage() {
         SplittableRandom random = RandomTestSeed.random();
         List<Block> blocks = new ArrayList<>();
         for (int i = 0; i < 60_000; i++) {
@@ -64,7 +64,7 @@ final class SlabAllocatorTest {
     }
 
     @Test
-    void freeMemoryGoesBackToTheOperatingSystem() {
+    void freeingAllPagesReturnsMostMemoryToTheOperatingSystem() {
         for (int i = 0; i < 100_000; i++) {
             slab.allocate(1024);
         }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Random histories of a queue: execution, replay and images give the same state. */
 final class QueueDeterminismTest {
     @Test
-    void replayUnderAnotherHashSeedGivesTheSameState() {
+    void replayingQueueOperationsWithADifferentHashSeedProducesTheSameState() {
         SplittableRandom random = RandomTestSeed.random();
         try (QueueEngineFixture store = new QueueEngineFixture(1);
                 QueueEngineFixture copy = new QueueEngineFixture(2)) {

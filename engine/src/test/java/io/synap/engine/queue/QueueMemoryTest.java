@@ -86,7 +86,7 @@ final class QueueMemoryTest {
     }
 
     @Test
-    void memoryOfRandomlyAcknowledgedMessagesIsFreed() {
+    void defragmentationFreesMemoryWhenOnlyScatteredMessagesRemainUnacknowledged() {
         publish(60_000, PAYLOAD);
         long full = store.shard.queues().slabBytes();
         for (long id : store.receiveIds("c", 60_000)) {

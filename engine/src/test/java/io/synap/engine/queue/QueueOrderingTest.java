@@ -28,7 +28,7 @@ final class QueueOrderingTest {
     }
 
     @Test
-    void oneMessagePerOrderingKeyIsInFlight() {
+    void atMostOneMessagePerOrderingKeyIsInFlightAtATime() {
         for (int i = 0; i < 3; i++) {
             store.publish(new MessageBuilder("k" + i).key("k").build());
         }

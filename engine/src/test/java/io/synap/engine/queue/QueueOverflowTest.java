@@ -66,7 +66,7 @@ final class QueueOverflowTest {
     }
 
     @Test
-    void leasedMessagesCountForTheSizeLimit() {
+    void inFlightMessagesCountTowardTheQueueByteLimit() {
         dropBeyond(QueueSetting.MAX_BYTES, 1_000);
         store.publish("x".repeat(500));
         QueueEngineFixture.Received held = store.receiveOne("c");

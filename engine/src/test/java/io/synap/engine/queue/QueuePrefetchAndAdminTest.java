@@ -156,7 +156,7 @@ final class QueuePrefetchAndAdminTest {
     }
 
     @Test
-    void messagesOfEveryStateCanBeRemovedByTheirIds() {
+    void readyDelayedInFlightAndDeadLetteredMessagesCanBeRemovedById() {
         for (int i = 0; i < 3; i++) {
             store.publish("m");
         }

@@ -46,7 +46,7 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void aFullQueueAcceptsNoRedrivenMessage() {
+    void deadLetterIsNotRedrivenWhileTheQueueIsFull() {
         createDeadLetters(1, "");
         store.configure(QueueSetting.MAX_DEPTH, 1);
         store.publish("m");
@@ -221,7 +221,7 @@ final class QueueRedriveTest {
     }
 
     @Test
-    void theOldestOfTooManyDeadLettersAreRemoved() {
+    void oldestDeadLettersAreDroppedWhenTheDeadLetterLimitIsExceeded() {
         store.configure(QueueSetting.DEAD_LETTERS_MAX, 3);
         createDeadLetters(5, "");
         assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactly(3L, 4L, 5L);

@@ -36,7 +36,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void messagesAreReceivedInTheOrderOfTheirIdsAndGoneOnceAcknowledged() {
+    void messagesAreDeliveredInPublishOrderAndDeletedWhenAcknowledged() {
         assertThat(store.publish("a")).isEqualTo(1);
         assertThat(store.publish("b")).isEqualTo(2);
         List<QueueEngineFixture.Received> received = store.receive("c1", 10);
@@ -96,7 +96,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void aNackWithoutDelayReturnsTheMessageToItsPosition() {
+    void messageNackedWithoutDelayIsRedeliveredBeforeNewerMessages() {
         for (int i = 0; i < 5; i++) {
             store.publish("m");
         }
@@ -297,7 +297,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void aRejectedMessageIsADeadLetterAtOnce() {
+    void messageRejectedByAConsumerIsDeadLetteredWithoutRetries() {
         store.publish("m");
         assertThat(store.reject(store.receiveOne("c").receipt(), "bad")).isNull();
         assertThat(store.letters())
@@ -355,7 +355,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void aFullQueueRefusesABatchAsAWhole() {
+    void batchPublishThatWouldExceedTheMaxQueueDepthIsRejectedEntirely() {
         store.configure(QueueSetting.MAX_DEPTH, 3);
         store.publish("a");
         store.publish("b");
@@ -417,7 +417,7 @@ final class QueueSemanticsTest {
     }
 
     @Test
-    void duplicatesWithinABatchAreDetected() {
+    void secondMessageWithTheSameDeduplicationIdInABatchIsReportedAsADuplicate() {
         var same = new MessageBuilder("a").dedup("d").build();
         var result = store.apply(new QueueOperation.Publish(
                 QueueEngineFixture.name(), List.of(same, QueueEngineFixture.message("b"), same)));

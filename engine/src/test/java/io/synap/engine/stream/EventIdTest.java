@@ -121,7 +121,7 @@ final class EventIdTest {
     }
 
     @Test
-    void aBatchIsAppendedAsAWholeOrNotAtAll() {
+    void streamAppendRejectsTheWholeBatchIfOneEventIdIsNotIncreasing() {
         add("5-0");
         long digest = store.shard.digest();
         var done = store.append("r", true, Trim.NONE, event("6-0"), event("7-0"), event("7-0"));

@@ -78,7 +78,7 @@ final class GroupClaimTest {
     }
 
     @Test
-    void onlyEventsIdleForLongEnoughAreClaimed() {
+    void claimTransfersOnlyPendingEventsThatReachedTheMinIdleTime() {
         deliverTwoEventsToEachOfTwoConsumers();
         assertThat(claim("c", 2_000, false, false, 1, 3)).isEmpty();
         assertThat(store.group().consumerCount())

@@ -174,7 +174,7 @@ final class GroupDeadLetterTest {
     }
 
     @Test
-    void theNumberOfDeadLettersIsLimitedAndTheOldestAreRemoved() {
+    void oldestDeadLettersAreDroppedWhenTheDeadLetterLimitIsExceeded() {
         store.appendMany(5);
         store.create(new Config(1_000, 3, 0, 0, false, 3, 1_000));
         reject(5, "no");

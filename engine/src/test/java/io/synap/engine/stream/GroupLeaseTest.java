@@ -140,7 +140,7 @@ final class GroupLeaseTest {
     }
 
     @Test
-    void extendMovesTheEndOfTheLease() {
+    void extendingAnEventLeasePostponesItsExpiryButFailsOnceItHasExpired() {
         store.appendMany(1);
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);

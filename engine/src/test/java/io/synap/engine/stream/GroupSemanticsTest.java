@@ -24,7 +24,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void eachEventGoesToOneConsumer() {
+    void eachStreamEventIsDeliveredToOnlyOneConsumerOfTheGroup() {
         store.appendMany(5);
         store.create(SharedGroupFixture.PLAIN);
         assertThat(store.read("a", 2)).isEqualTo("0, 1");
@@ -55,7 +55,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void groupsStartAtTheRequestedPosition() {
+    void consumerGroupStartsReadingFromTheRequestedIdOffsetOrStreamEnd() {
         store.append(10, 20, 30);
         store.create(SharedGroupFixture.PLAIN, new Start.AfterId(15, 3));
         assertThat(store.read("a", 9)).isEqualTo("1, 2");
@@ -170,7 +170,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void noAckLeavesNothingPending() {
+    void groupReadWithTheNoAckOptionAddsNoPendingEntries() {
         store.appendMany(3);
         store.create(SharedGroupFixture.PLAIN);
         store.apply(new SharedGroupOperation.Read(
@@ -198,7 +198,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void trimmedEventsStayPendingAndCanBeAcked() {
+    void pendingEventsCanStillBeAcknowledgedAfterBeingTrimmedFromTheStream() {
         store.appendMany(2_000);
         store.create(SharedGroupFixture.PLAIN);
         store.read("a", 5);
@@ -224,7 +224,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void aReadStopsAtItsSizeLimit() {
+    void groupReadStopsAtItsByteLimitButReturnsAtLeastOneEvent() {
         store.appendMany(3);
         store.create(SharedGroupFixture.PLAIN);
         store.apply(new SharedGroupOperation.Read(
@@ -233,7 +233,7 @@ final class GroupSemanticsTest {
     }
 
     @Test
-    void lagIsTheNumberOfUnreadEvents() {
+    void consumerGroupLagIsTheNumberOfEventsNotYetDelivered() {
         store.append(1, 2, 3, 4, 5);
         store.create(SharedGroupFixture.PLAIN);
         assertThat(store.group().entriesRead()).isEqualTo(-1);

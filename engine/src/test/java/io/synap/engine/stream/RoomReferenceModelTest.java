@@ -202,7 +202,7 @@ final class RoomReferenceModelTest {
     }
 
     @Test
-    void replayUnderAnotherHashSeedGivesTheSameState() {
+    void replayingStreamOperationsWithADifferentHashSeedProducesTheSameState() {
         SplittableRandom random = RandomTestSeed.random();
         RandomRoomOperations history = new RandomRoomOperations(random, 5, 60);
         try (RoomEngineFixture store = new RoomEngineFixture(1);

@@ -245,7 +245,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void aRoomWhoseEventsAllExpiredStillDeliversNewOnes() {
+    void eventsAppendedAfterAllEarlierEventsExpiredAreStillReadable() {
         store.configure("r", Mode.CREATE, RoomEngineFixture.settings(0, 0, 1_000, false));
         store.fill("r", 5);
         assertThat(store.shard.nextDeadline()).isEqualTo(store.now + 1_000);
@@ -289,7 +289,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void retentionKeepsEventsThatAGroupHasNotRead() {
+    void retentionKeepsEventsThatAConsumerGroupHasNotYetRead() {
         store.configure("r", Mode.CREATE, RoomEngineFixture.settings(3, 0, 1_000, false));
         store.fill("r", 3);
         StreamRoom room = store.room("r");
@@ -315,7 +315,7 @@ final class StreamRoomTest {
     }
 
     @Test
-    void aReadContinuesWithTheRemainingEventsAfterATrim() {
+    void readFromATrimmedOffsetResumesAtTheOldestRemainingEvent() {
         store.fill("r", 3_000);
         StreamRoom room = store.room("r");
         List<Long> seen = new ArrayList<>();

@@ -100,7 +100,7 @@ class CronExpressionTest {
     }
 
     @Test
-    void wrongExpressionsAreRefused() {
+    void cronExpressionWithBadSyntaxOrOutOfRangeFieldsIsRejected() {
         String wrong =
                 "|* * * *|* * * * * * *|@reboot|60 * * * *|* 24 * * *|* * 0 * *|* * 32 * *|* * * 0 *|* * * 13 *|* * *"
                     + " * 8|*/0 * * * *|*/99 * * * *|5-1 * * * *|1-70 * * * *|1-70/2 * * * *|70/2 * * * *|1,70 * * *"

@@ -17,7 +17,7 @@ class MemoryAccessHandlesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void valuesAreLittleEndianAtAnyAddress(boolean usesUnsafe) throws Throwable {
+    void intsAreReadAndWrittenLittleEndianAtUnalignedAddresses(boolean usesUnsafe) throws Throwable {
         MemoryAccessHandles accessors = new MemoryAccessHandles(usesUnsafe);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment memory = arena.allocate(6, 8);
@@ -32,7 +32,7 @@ class MemoryAccessHandlesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void copiesMayOverlapInBothDirections(boolean usesUnsafe) throws Throwable {
+    void copyBetweenOverlappingMemoryRangesIsCorrectForwardAndBackward(boolean usesUnsafe) throws Throwable {
         MemoryAccessHandles accessors = new MemoryAccessHandles(usesUnsafe);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment memory = arena.allocateFrom(JAVA_BYTE, new byte[] {1, 2, 3, 4, 5, 6});

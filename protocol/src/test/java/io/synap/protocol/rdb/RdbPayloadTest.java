@@ -60,7 +60,7 @@ final class RdbPayloadTest {
     }
 
     @Test
-    void encodingsOfEarlierVersionsAreRead() {
+    void legacyRedisEncodingsOfHashesAndSortedSetsAreDecoded() {
         // A hash in a ziplist, and a sorted set whose scores are texts.
         assertItems(
                 sealed("0d 12 12000000 0d000000 0200 00 01 61 03 c0 18fc ff"),
@@ -87,7 +87,7 @@ final class RdbPayloadTest {
     }
 
     @Test
-    void lengthsBeyondTheInputAreRefused() {
+    void lengthPrefixLargerThanThePayloadIsRejected() {
         for (String hex : List.of("00 80 7fffffff", "01 81 ffffffffffffffff", "00 c3 02 80 7fffffff 0061")) {
             assertThatThrownBy(() -> read(sealed(hex))).isInstanceOf(RdbException.class);
         }

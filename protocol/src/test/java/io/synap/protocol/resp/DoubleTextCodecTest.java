@@ -35,7 +35,7 @@ final class DoubleTextCodecTest {
         "4.9e-324, 5e-324",
         "1.7976931348623157e308, 1.7976931348623157e+308"
     })
-    void numbersAreWrittenAsInRedis(String read, String written) {
+    void doublesAreFormattedTheSameWayAsInRedis(String read, String written) {
         assertThat(DoubleTextCodec.of(parse(read))).isEqualTo(written);
     }
 

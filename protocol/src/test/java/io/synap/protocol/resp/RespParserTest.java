@@ -34,7 +34,7 @@ class RespParserTest {
     }
 
     @Test
-    void requestsInRandomPiecesGiveTheSameArguments() {
+    void requestsSplitAtRandomByteOffsetsAreParsedIntoTheOriginalArguments() {
         SplittableRandom random = new SplittableRandom(SEED);
         for (int round = 0; round < 2_000; round++) {
             List<List<String>> requests = randomRequests(random, 1 + random.nextInt(10));
@@ -52,7 +52,7 @@ class RespParserTest {
     }
 
     @Test
-    void garbageCausesOnlyProtocolErrors() {
+    void randomOrCorruptedInputThrowsNothingButProtocolErrors() {
         SplittableRandom random = new SplittableRandom(SEED);
         for (int round = 0; round < TestEffort.of(5_000, 20_000); round++) {
             byte[] bytes = random.nextBoolean() ? noise(random) : damaged(random);
@@ -65,7 +65,7 @@ class RespParserTest {
     }
 
     @Test
-    void errorsForLimitsHaveTheWordingOfRedis() {
+    void oversizedOrMalformedRequestsAreRejectedWithRedisErrorMessages() {
         refuses("*1048577\r\n", "invalid multibulk length (limits.arguments_max)");
         refuses("*abc\r\n", "invalid multibulk length");
         refuses("*99999999999999999999\r\n", "invalid multibulk length");

@@ -14,7 +14,7 @@ class RespTextTest {
     private final NativeBuffer buffer = new NativeBuffer(64);
 
     @Test
-    void numbersAreWrittenAndReadBack() {
+    void longValuesRoundTripThroughDecimalText() {
         SplittableRandom random = new SplittableRandom(SEED);
         check(0);
         check(Long.MAX_VALUE);

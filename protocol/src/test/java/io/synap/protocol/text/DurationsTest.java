@@ -34,7 +34,7 @@ final class DurationsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"500ms", "10s", "1m30s", "2h", "3d4h5m6s7ms", "0s"})
-    void formattedTextCanBeParsed(String text) {
+    void parsingAndThenFormattingADurationReturnsTheOriginalText(String text) {
         assertThat(Durations.format(Durations.parse(text))).isEqualTo(text);
     }
 }

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TextEncodingTest {
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
-    void theEncodingOfATextIsDetected(String name) {
+    void unicodeEncodingIsDetectedWithOrWithoutAByteOrderMark(String name) {
         Charset charset = Charset.forName(name);
         for (String text : new String[] {"", "{", "{\"", "key: Größe ☃ 🙂\r\n"}) {
             assertThat(TextEncoding.read(text.getBytes(charset))).isEqualTo(text);
@@ -27,7 +27,7 @@ class TextEncodingTest {
     }
 
     @Test
-    void invalidBytesAreReportedWithTheirPosition() {
+    void invalidUtf8ByteIsReportedWithItsLineAndColumn() {
         byte[] saved = "ok: 1\nname: Grüße".getBytes(Charset.forName("windows-1252"));
         assertThatThrownBy(() -> TextEncoding.read(saved))
                 .isInstanceOfSatisfying(NotTextException.class, wrong -> {

@@ -196,7 +196,7 @@ final class ClusterQuorumRecoveryTest {
     }
 
     @Test
-    void aRecoveryThatFailsAtAnyStepCanBeRepeated() throws IOException {
+    void recoveryFromQuorumLossCanBeRerunAfterADiskErrorAtAnyStep() throws IOException {
         int interrupted = 0;
         for (int step = 1; ; step++) {
             Path survivor = survivor("step" + step);

@@ -73,7 +73,7 @@ final class ClusterStatusTest {
     }
 
     @Test
-    void followerWithAnEmptyLogHasTheTermOfItsSnapshot() {
+    void statusReportsTheSnapshotTermForAFollowerWithAnEmptyRaftLog() {
         GroupInfoReply follower = follower("n2", "n1", LogInfoProto.newBuilder().setLastSnapshot(entry(5)));
 
         assertThat(ClusterStatus.of(List.of(follower)).term()).isEqualTo(5);

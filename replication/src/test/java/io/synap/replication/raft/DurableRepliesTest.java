@@ -64,7 +64,7 @@ final class DurableRepliesTest {
     }
 
     @Test
-    void theFoldersThatRatisHasCreatedAreSynced() throws IOException {
+    void raftStorageDirectoryAndItsParentsAreFsyncedOnOpen() throws IOException {
         var _ = open();
         assertThat(synced).containsExactly(data.resolve("consensus/group"), data.resolve("consensus"), data);
     }

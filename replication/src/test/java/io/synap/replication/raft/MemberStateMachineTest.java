@@ -73,7 +73,7 @@ final class MemberStateMachineTest {
     }
 
     @Test
-    void aFailedJoinCanBeRepeated() throws IOException {
+    void memberKeepsItsPreviousStateIfJoiningTheRaftGroupThrows() throws IOException {
         MemberStateMachine member = in(State.SYNCED);
         assertThatThrownBy(() -> member.startCatchUp(() -> {
                     throw new IOException("refused");

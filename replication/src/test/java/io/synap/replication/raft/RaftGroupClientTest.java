@@ -19,7 +19,7 @@ class RaftGroupClientTest {
     }
 
     @Test
-    void statusDoesNotWaitForOneSlowMember() {
+    void clusterStatusQueryReturnsWithoutWaitingForASlowMember() {
         assertThat(RaftGroupClient.collectResponses(
                         List.of(CompletableFuture.completedFuture(Optional.of("prompt")), new LateResponse()), 0))
                 .containsExactly("prompt");

@@ -56,7 +56,7 @@ final class RaftLogRetentionTest {
     }
 
     @Test
-    void aMemberWithAnUnknownCommitIndexCountsAsLagging() {
+    void logPurgeTreatsAMemberWithAnUnknownCommitIndexAsLagging() {
         assertThat(purgeIndex(false, LAST)).isEqualTo(50_000);
     }
 

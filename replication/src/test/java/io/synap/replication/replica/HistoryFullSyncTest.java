@@ -209,7 +209,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void filesThatThePrimaryHasLostOrDeletedDoNotPreventTheFullSync() throws IOException {
+    void fullSyncCompletesAndSkipsStreamSegmentsMissingOrCorruptOnThePrimary() throws IOException {
         List<HistoryFileId> runs = seal(9);
         pair.rate = 1 << 20;
         pair.runUntil(() -> !received().isEmpty());
@@ -226,7 +226,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void aFileThatIsDamagedWhileItIsSentIsNotStored() throws IOException {
+    void replicaDiscardsAStreamSegmentThatIsCorruptedDuringFullSync() throws IOException {
         HistoryFileId fileId = seal(1).getFirst();
         pair.rate = 100 << 10;
         pair.runUntil(() -> pair.follower.status().copiedBytes() > 0);
@@ -239,7 +239,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
-    void aFullDiskPausesTheTransfer() {
+    void fullSyncPausesWhileTheReplicaDiskIsFullAndCompletesOnceSpaceIsFreed() {
         List<HistoryFileId> runs = seal(2);
         pair.replicaFiles.fillUpAfter(1 << 20);
 

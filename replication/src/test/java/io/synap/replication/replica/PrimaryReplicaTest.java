@@ -25,7 +25,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void anEmptyReplicaReceivesAFullSyncAndThenTheLog() throws IOException {
+    void emptyReplicaGetsOneFullSyncAndThenReplicatesIncrementally() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(1)) {
             for (int i = 0; i < 500; i++) {
                 pair.primary.set(i % 64, "key" + i, text(i));
@@ -337,7 +337,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aTruncatedSnapshotIsReplacedByAFreshOne() throws IOException {
+    void fullSyncSucceedsEvenIfTheExistingSnapshotOnThePrimaryIsTruncated() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(17)) {
             pair.primary.set(1, "first", new byte[5_000]);
             Path snapshot =
@@ -352,7 +352,7 @@ class PrimaryReplicaTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aTruncatedOrMissingSegmentLeadsToAFullSync(boolean missing) throws IOException {
+    void reconnectingReplicaGetsAFullSyncIfANeededWalSegmentIsTruncatedOrMissing(boolean missing) throws IOException {
         try (ReplicaPair pair = new ReplicaPair(12)) {
             pair.primary.set(1, "first", text(1));
             pair.runUntil(() -> pair.shown && pair.isSame());
@@ -448,7 +448,7 @@ class PrimaryReplicaTest {
     }
 
     @Test
-    void aPrimaryOfAnotherVersionIsNotFollowed() throws IOException {
+    void replicaRejectsAPrimaryWithADifferentReplicationProtocolVersion() throws IOException {
         try (ReplicaPair pair = new ReplicaPair(21)) {
             pair.greetsWith(new ReplicationMessage.Challenge(ReplicationSender.PROTOCOL_VERSION + 1, new byte[32]));
 

@@ -220,7 +220,7 @@ class HistoryDamageTest {
     }
 
     @Test
-    void aBackupWithoutItsListOfFilesIsIncomplete() throws IOException {
+    void integrityCheckReportsABackupAsPartialIfItsListOfStreamSegmentsIsMissing() throws IOException {
         storeTwoRuns();
         BackupCreator.create(DIRECTORY, files, BACKUP);
         files.delete(BACKUP.resolve(RequiredHistoryFileList.NAME));

@@ -25,13 +25,13 @@ class HistoryPowerCutTest {
     private static final int CUTS = 6;
 
     @Test
-    void aPowerCutLosesNoSyncedEvent() {
+    void fsyncedStreamEventsSurviveSimulatedPowerLoss() {
         SeededTestRunner.run(TestEffort.of(2, 6), seed -> new Schedule(seed).run());
     }
 
     @Test
     @Tag("nightly")
-    void manyPowerCutsLoseNoSyncedEvent() {
+    void fsyncedStreamEventsSurviveSimulatedPowerLossWith300RandomSeeds() {
         SeededTestRunner.run(300, seed -> new Schedule(seed).run());
     }
 

@@ -68,7 +68,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void aBackupNeedsOnlyTheServersAddress() {
+    void backupCommandWorksWithAServerAddressInsteadOfADataDirectory() {
         Path target = folder.resolve("backup");
         int code = new CommandLine(new RootCliCommand())
                 .execute("backup", target.toString(), "--server", "127.0.0.1:" + ports.get(0));
@@ -133,7 +133,7 @@ final class CliWithRunningServerTest {
     }
 
     @Test
-    void aClientIsDisconnectedByItsId() throws IOException {
+    void clientsKillCommandDisconnectsTheClientWithTheGivenId() throws IOException {
         CommandLineDriver synap = new CommandLineDriver(Integer.parseInt(ports.get(0)));
         try (RespClient redis = new RespClient(Integer.parseInt(ports.get(1)))) {
             assertThat(synap.printed("clients --kill " + redis.call("CLIENT", "ID"), ""))

@@ -49,7 +49,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void keysAreSetReadAndDeleted() {
+    void kvCliCommandsSetGetAndDeleteKeysWithTheExpectedOutputAndExitCodes() {
         expect("""
             $ kv set user:1 'Ann Lee' -q
             $ kv get user:1
@@ -188,7 +188,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void aValueCanComeFromStandardInput() {
+    void kvSetReadsTheValueFromStdinWhenTheArgumentIsADash() {
         assertThat(synap.printed("kv set piped - -q", "from a pipe")).isEmpty();
         assertThat(synap.printed("kv get piped", "")).isEqualTo("from a pipe\n");
     }
@@ -254,7 +254,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void messagesReachASubscriber() throws Exception {
+    void cliSubscribeCommandPrintsAMessagePublishedToAMatchingChannel() throws Exception {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         CompletableFuture<Integer> subscriber =
                 CompletableFuture.supplyAsync(() -> synap.run("pubsub subscribe orders.* -n 1", "", printed));
@@ -290,7 +290,7 @@ final class ClientCommandsTest {
     }
 
     @Test
-    void settingsAreReadAndChanged() {
+    void cliConfigGetPrintsTheValueWrittenByConfigSet() {
         expect("""
             $ config set slowlog-log-slower-than 0
             OK

@@ -18,7 +18,7 @@ final class DoctorCommandTest {
     }
 
     @Test
-    void anEmptyFolderIsNotDamagedAndStaysEmpty() {
+    void checkingAnEmptyDataDirectorySucceedsAndCreatesNoFiles() {
         assertThat(examine(folder)).isEqualTo(ServerExitCodes.OK);
         assertThat(folder).isEmptyDirectory();
     }

@@ -62,7 +62,7 @@ final class ChannelClientTest {
     }
 
     @Test
-    void aMessageGoesToTheClientsSubscribedWhenItIsPublished() {
+    void pubSubMessageReachesOnlyCurrentSubscribersAndOnceEvenIfTwoPatternsMatch() {
         assertThat(pubsub.publish("orders.eu", "nobody").subscribers()).isZero();
         try (LiveItems<PubSubItem<String>> items = Live.items(client.pubsub().subscribe("orders.>", "orders.eu"))) {
             assertThat(pubsub.publish("orders.eu", "{\"n\": 1}", Map.of("trace", "4711"))

@@ -249,7 +249,7 @@ final class ClientCancelTest {
     }
 
     @Test
-    void aClosingEmbeddedWorkerTakesNoMoreMessages() throws InterruptedException {
+    void inProcessQueueWorkerFetchesNoNewMessagesDuringGracefulShutdown() throws InterruptedException {
         try (SynapClient client = client("embedded")) {
             BlockingQueues<String> queues = client.queues().blocking();
             queues.create("draining", QueueSettings.none());

@@ -130,7 +130,7 @@ final class GroupClientTest {
     }
 
     @Test
-    void aWorkerHandlesEachEventOnce() {
+    void consumerGroupWorkerProcessesAndAcknowledgesEachStreamEventOnce() {
         BlockingSharedGroup<String> group = group("worked", 0);
         Set<String> handled = ConcurrentHashMap.newKeySet();
         AtomicInteger twice = new AtomicInteger();

@@ -237,7 +237,7 @@ final class KvClientTest {
     }
 
     @Test
-    void keysAreRenamedAndCopied() {
+    void renameAndCopyReplaceAnExistingTargetKeyOnlyInTheirOverwritingVariants() {
         kv.set("a", "1");
         kv.set("b", "2");
         assertThat(kv.renameIfAbsent("a", "b")).isFalse();

@@ -164,7 +164,7 @@ final class KvWatchClientTest {
     }
 
     @Test
-    void aValueThatTheCodecCannotReadDoesNotEndTheWatch() throws Exception {
+    void keyWatchReportsAnUndecodableValueAndKeepsDeliveringLaterChanges() throws Exception {
         try (Taker<KeyEvent<Integer>> events =
                 taking(client.kv(JsonCodec.of(Integer.class)).watch("n:*"))) {
             awaitWatched(events, "n:0");

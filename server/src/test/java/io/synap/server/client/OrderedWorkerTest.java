@@ -421,7 +421,7 @@ final class OrderedWorkerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void stopDoesNotCommitTheEventOfAnInterruptedHandler(boolean rethrows) throws Exception {
+    void stoppingAConsumerDoesNotCommitTheOffsetOfAnEventWhoseHandlerWasInterrupted(boolean rethrows) throws Exception {
         String group = "stopped-" + rethrows;
         topic(group, 1, 1);
         CountDownLatch running = new CountDownLatch(1);

@@ -71,7 +71,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void aQueueHasTheSettingsThatItWasCreatedWith() {
+    void queueStatsReturnTheSettingsPassedToCreate() {
         QueueSettings wanted = QueueSettings.none()
                 .maxDepth(1_000)
                 .maxBytes(1_000_000)
@@ -102,7 +102,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void queuesAreListedPageByPage() {
+    void queueListIsSortedByNameAndPaginatedWithACursor() {
         for (String name : List.of("list-a", "list-b", "list-c")) {
             queues.createNew(name, QueueSettings.none());
         }
@@ -252,7 +252,7 @@ final class QueueClientTest {
     }
 
     @Test
-    void receivingWaitsForAMessage() throws Exception {
+    void receiveOnAnEmptyQueueBlocksUntilAMessageIsPublishedOrTheTimeoutExpires() throws Exception {
         queues.create("wait");
         assertThat(queues.receive("wait", Duration.ofMillis(20))).isEmpty();
         CompletableFuture<Optional<Delivery<String>>> waiting =

@@ -174,7 +174,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void leasesAreExtendedWhileHandlersAreSlow() {
+    void workerRenewsMessageLeasesWhileASlowHandlerIsRunning() {
         TimingRetries.untilOnePasses(attempt -> assertLeasesAreKept("slow" + attempt));
     }
 
@@ -255,7 +255,7 @@ final class QueueWorkerTest {
     }
 
     @Test
-    void messagesOfOneOrderingKeyAreHandledInTheirOrder() {
+    void messagesWithTheSameOrderingKeyAreHandledInPublishOrder() {
         queues.create("ordered", IMPATIENT);
         for (int i = 0; i < 40; i++) {
             List<String> payloads = List.of(Integer.toString(i));

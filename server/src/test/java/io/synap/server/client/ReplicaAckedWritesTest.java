@@ -105,7 +105,7 @@ class ReplicaAckedWritesTest {
     }
 
     @Test
-    void waitCountsTheReplicasThatHaveTheWritesOfTheConnection() throws Exception {
+    void waitCommandReturnsHowManyReplicasAcknowledgedTheCallingConnectionsWrites() throws Exception {
         try (RespClient client = new RespClient(primary.respPort());
                 RespClient other = new RespClient(primary.respPort())) {
             client.call("SET", "k", "0");

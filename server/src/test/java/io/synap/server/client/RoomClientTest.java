@@ -175,7 +175,7 @@ final class RoomClientTest {
     }
 
     @Test
-    void aReaderWaitsForTheNextEvent() {
+    void blockingReadOfAnEmptyStreamReturnsTheNextPublishedEvent() {
         rooms.getOrCreate("waited");
         CompletionStage<EventPage<String>> waiting =
                 client.rooms().read("waited", ReadOptions.from(From.offset(0)).waitFor(SOON));

@@ -54,7 +54,7 @@ class ConfigReloadTest {
     }
 
     @Test
-    void theCommandLineStillOverridesTheFile() throws IOException {
+    void commandLineSettingStillOverridesTheConfigFileAfterAReload() throws IOException {
         LiveSettings liveSettings = start("logging.level=error");
         Files.writeString(file, "http: {port: 1}\nlogging: {level: debug}\n");
         assertThat(liveSettings.reload()).isEmpty();
@@ -94,7 +94,7 @@ class ConfigReloadTest {
 
     /** A listener keeps what it was called with last. */
     @Test
-    void listenersAreCalledInTheOrderOfTheChanges() throws InterruptedException {
+    void listenersReceiveConcurrentSettingChangesInTheOrderTheyWereApplied() throws InterruptedException {
         LiveSettings liveSettings = start();
         Thread other = Thread.ofPlatform().unstarted(() -> liveSettings.change(Map.of("logging.level", "error")));
         List<LogLevel> heard = new ArrayList<>();

@@ -113,14 +113,14 @@ class RedisConfigTest {
                 "appendonly | no | can't set immutable config",
                 "port | 1 | can't set immutable config"
             })
-    void badValueIsRefusedInRedisWording(String name, String value, String problem) {
+    void configSetRejectsAnInvalidValueWithTheSameErrorTextAsRedis(String name, String value, String problem) {
         assertThat(names.set(name, value))
                 .contains("ERR CONFIG SET failed (possibly related to argument '%s') - %s".formatted(name, problem));
         assertThat(liveSettings.config()).isEqualTo(SynapConfig.defaults());
     }
 
     @Test
-    void unknownParameterIsRefusedInRedisWording() {
+    void configSetRejectsAnUnknownParameterWithTheSameErrorTextAsRedis() {
         assertThat(names.set("Hash-Seed", "1"))
                 .contains("ERR Unknown option or number of arguments for CONFIG SET - 'Hash-Seed'");
     }

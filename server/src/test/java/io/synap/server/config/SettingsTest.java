@@ -253,20 +253,20 @@ class SettingsTest {
 
     @ParameterizedTest
     @MethodSource("settings")
-    void settingIsTakenFromTheFile(SettingDefinition setting) throws IOException {
+    void everySettingCanBeSetInTheConfigFile(SettingDefinition setting) throws IOException {
         assertChanged(setting, SynapConfig.load(fileWith(setting), Map.of(), List.of()));
     }
 
     @ParameterizedTest
     @MethodSource("settings")
-    void settingIsTakenFromTheEnvironment(SettingDefinition setting) {
+    void everySettingCanBeSetByAnEnvironmentVariable(SettingDefinition setting) {
         String name = "SYNAP_" + setting.path().replace('.', '_').toUpperCase(Locale.ROOT);
         assertChanged(setting, load(Map.of(name, other(setting)), List.of()));
     }
 
     @ParameterizedTest
     @MethodSource("settings")
-    void settingIsTakenFromTheCommandLine(SettingDefinition setting) {
+    void everySettingCanBeSetOnTheCommandLine(SettingDefinition setting) {
         assertChanged(setting, load(Map.of(), List.of(setting.path() + "=" + other(setting))));
     }
 
@@ -318,7 +318,7 @@ class SettingsTest {
     }
 
     @Test
-    void emptyFileAndEmptySectionsMeanTheDefaults() throws IOException {
+    void emptyConfigFileOrEmptySectionsYieldTheDefaultSettings() throws IOException {
         for (String text : List.of("", "# nothing\n", "---\n", "http:\n  # port: 1\nresp:\n")) {
             assertThat(SynapConfig.load(file(text), Map.of(), List.of())).isEqualTo(SynapConfig.defaults());
         }

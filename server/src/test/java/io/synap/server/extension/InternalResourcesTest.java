@@ -309,7 +309,7 @@ final class InternalResourcesTest {
     }
 
     @Test
-    void onlyAnAdministratorReadsTheCodeOfFunctions() throws IOException {
+    void functionDumpAndFunctionListWithcodeRequireAdminPermission() throws IOException {
         for (String line : List.of("FUNCTION LIST WITHCODE", "FUNCTION DUMP")) {
             assertThat(redis(operator, line)).contains("admin on admin");
             assertThat(redis(ADMIN, line)).doesNotContain("NOPERM");

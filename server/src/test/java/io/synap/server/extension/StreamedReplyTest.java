@@ -332,7 +332,7 @@ class StreamedReplyTest {
 
     @Test
     @Tag("nightly")
-    void replyOfAGigabyteArrives() throws IOException {
+    void oneGigabyteHttpResponseIsStreamedToTheClient() throws IOException {
         writes(server, new Endless());
         try (Socket socket = send(server, "1.0", "")) {
             long bytes = socket.getInputStream().transferTo(OutputStream.nullOutputStream());

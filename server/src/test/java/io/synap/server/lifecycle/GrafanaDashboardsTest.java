@@ -297,7 +297,7 @@ class GrafanaDashboardsTest {
 
     @Test
     @Tag("nightly")
-    void prometheusScrapesTheServerAndAnswersEveryQuery() throws Exception {
+    void everyDashboardQuerySucceedsOnAPrometheusThatScrapesTheServer() throws Exception {
         assumeInstalled("prometheus");
         String target = server.httpAddress();
         Path config = Files.writeString(

@@ -10,7 +10,7 @@ class ReadinessGracePeriodTest {
     private final ReadinessGracePeriod period = new ReadinessGracePeriod(nanos::get);
 
     @Test
-    void nodeIsReadyAsSoonAsItHasItsFirstLeader() {
+    void startingNodeBecomesReadyAsSoonAsItFirstSeesARaftLeader() {
         assertThat(period.observe(false)).isFalse();
         assertThat(period.observe(true)).isTrue();
     }

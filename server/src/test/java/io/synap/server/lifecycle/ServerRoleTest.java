@@ -194,7 +194,7 @@ final class ServerRoleTest {
     }
 
     @Test
-    void aServerThatIsLoadingIsNotReady() throws Exception {
+    void readinessProbeReturns503WhileTheServerLoadsItsData() throws Exception {
         TestServer server = startLoading();
         try (Closeable _ = server::close;
                 TestHttpClient http = new TestHttpClient()) {

@@ -147,7 +147,7 @@ class TracedRequestsTest {
     }
 
     @Test
-    void messagesAndEventsCarryTheTraceOfTheirPublisher() throws Exception {
+    void queueMessagesAndStreamEventsCarryTheTraceparentOfThePublishRequest() throws Exception {
         send("PUT", "/api/v1/queues/jobs", "{}");
         send("PUT", "/api/v1/streams/room", "{}");
         send("POST", "/api/v1/topics/topic", "{\"num_partitions\":1}");
@@ -166,7 +166,7 @@ class TracedRequestsTest {
     }
 
     @Test
-    void commandsOverWebSocketsHaveSpans() throws Exception {
+    void webSocketCommandGetsASpanInTheSameTraceAsItsWalSync() throws Exception {
         try (SynapClient client = SynapClient.connect(new ClientOptions().endpoint("ws://" + address))) {
             client.kv().set("a", "1").toCompletableFuture().join();
         }
@@ -207,7 +207,7 @@ class TracedRequestsTest {
     }
 
     @Test
-    void aPipelineOfTheRedisProtocolIsOneSpan() {
+    void pipelinedRespCommandsAreTracedAsASingleSpan() {
         // A connection that has used up its time slice continues in another span.
         TimingRetries.untilOnePasses(_ -> assertPipelineIsOneSpan());
     }

@@ -101,7 +101,7 @@ class ComposeClusterTest {
     }
 
     @Test
-    void nodeWithoutAMemberListJoinsByDiscovery() {
+    void nodeWithoutAConfiguredMemberListDiscoversTheClusterAndReplicatesItsData() {
         IntStream.range(0, 100).forEach(each -> write(1, each));
 
         await().atMost(WAIT)

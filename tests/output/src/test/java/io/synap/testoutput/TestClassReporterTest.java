@@ -19,20 +19,20 @@ final class TestClassReporterTest {
     private static final ScopedValue<PrintStream> LOG = ScopedValue.newInstance();
 
     @Test
-    void aPassingClassPrintsOneLineAndKeepsItsLogInAFile(@TempDir Path folder) {
+    void passingTestClassPrintsOneSummaryLineAndWritesItsLogToAFile(@TempDir Path folder) {
         assertThat(run(folder, Passing.class)).matches("ok .*Passing: 1 passed, 1 skipped\\R");
         assertThat(folder.resolve(Passing.class.getName() + ".log")).content().contains("a harmless warning");
     }
 
     @Test
-    void aFailingClassPrintsItsOwnLogWithTheSeedAndTheStackTrace(@TempDir Path folder) {
+    void failingTestClassPrintsItsLogWithTheRandomSeedAndStackTrace(@TempDir Path folder) {
         assertThat(run(folder, Passing.class, Failing.class))
                 .containsSubsequence("-Dsynap.seed=", "seed 42", "FAILED: fails()", "wrong result", "\tat ", "1 failed")
                 .doesNotContain("a harmless warning");
     }
 
     @Test
-    void aFailureBeforeTheFirstTestIsPrinted(@TempDir Path folder) {
+    void exceptionInTestClassSetupIsPrintedAndCountedAsAFailure(@TempDir Path folder) {
         assertThat(run(folder, FailingSetup.class)).containsSubsequence("no server", "0 passed, 1 failed");
     }
 

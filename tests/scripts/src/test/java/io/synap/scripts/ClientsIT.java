@@ -13,7 +13,7 @@ final class ClientsIT {
     }
 
     @Test
-    void installedClientsPassTheConformanceSuite() throws Exception {
+    void packagedJavaTypeScriptAndPythonClientsPassTheConformanceSuite() throws Exception {
         CheckoutProcessRunner.require("python3");
         CheckoutProcessRunner.withNode("clients/typescript");
 

@@ -46,7 +46,7 @@ final class ConsoleIT {
 
     @Test
     @Tag("ci")
-    void pagesWorkInABrowser() throws Exception {
+    void webConsolePassesItsBrowserTestSuiteInChromium() throws Exception {
         CheckoutProcessRunner.require("chromium");
 
         CheckoutProcessRunner.withNode("console").assertTestsPass();

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 final class McpIT {
     @Test
-    void officialClientsAndConformanceSuiteAcceptTheServer() throws Exception {
+    void serverWorksWithTheOfficialMcpClientsAndPassesTheMcpConformanceSuite() throws Exception {
         CheckoutProcessRunner.withNode("tests/mcp").assertTestsPass();
     }
 }

@@ -264,7 +264,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void everyServerPackageBelongsToALayer() {
+    void everyTopLevelServerPackageIsAssignedToAnArchitectureLayer() {
         assertThat(CLASSES.stream()
                         .map(JavaClass::getPackageName)
                         .filter(name -> name.startsWith("io.synap.server."))
@@ -275,7 +275,7 @@ final class ArchitectureTest {
     }
 
     @Test
-    void packagesHaveNoCycles() {
+    void packagesHaveNoCyclicDependencies() {
         slices().assignedFrom(new PackageSlices()).should().beFreeOfCycles().check(CLASSES);
     }
 

@@ -70,7 +70,7 @@ final class SharedCacheTest {
     }
 
     @Test
-    void aValueIsLoadedOnceForAllProcesses() {
+    void valueLoadedByOneClientIsServedToAnotherWithoutCallingTheLoaderAgain() {
         try (SharedCache<String> ours = cache(here);
                 SharedCache<String> theirs = cache(there)) {
             assertThat(ours.get("a")).isEqualTo("a 1");
@@ -81,7 +81,7 @@ final class SharedCacheTest {
     }
 
     @Test
-    void changesAndRemovalsReachAllProcesses() {
+    void updatingOrInvalidatingAKeyRefreshesTheCachesOfOtherClients() {
         try (SharedCache<String> ours = cache(here);
                 SharedCache<String> theirs = cache(there)) {
             assertThat(ours.get("a")).isEqualTo("a 1");
@@ -113,7 +113,7 @@ final class SharedCacheTest {
     }
 
     @Test
-    void concurrentCallersWaitForOneLoad() throws Exception {
+    void concurrentCacheMissesForTheSameKeyCallTheLoaderOnlyOnce() throws Exception {
         CountDownLatch asked = new CountDownLatch(1);
         CountDownLatch release = new CountDownLatch(1);
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();

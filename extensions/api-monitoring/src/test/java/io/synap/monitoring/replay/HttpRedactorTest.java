@@ -85,7 +85,7 @@ class HttpRedactorTest {
     }
 
     @Test
-    void jsonKeepsEverythingButItsSecrets() {
+    void secretsInAJsonBodyAreReplacedWhileAllOtherTextIsPreserved() {
         String json = """
             { "again": "$", "n": 12345678901234567890.10, "a": [{"pass\\u0077ord" : "$"}], "n": "\\ud83d\\udc69\\u200d",
               "otp":123456, "credentials": {"x": ["b$"]}, "token": null, "max_tokens": 5 }\
@@ -132,7 +132,7 @@ class HttpRedactorTest {
     @ValueSource(
             strings = {"", "[not json", "é\r\n\u200d😀", "a=%zz&&b==+%E9", "{\"a\" :\t1e400}\r\n", "--x--", "<a b='c'/>"
             })
-    void aBodyWithoutSecretsStaysAsItIs(String text) {
+    void requestBodyWithoutSecretsIsStoredUnchanged(String text) {
         JsonNode content = stored("", text.getBytes(UTF_8), false);
 
         assertThat(content.at("/request/body").asText()).isEqualTo(text);

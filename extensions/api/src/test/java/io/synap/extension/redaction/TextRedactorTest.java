@@ -112,7 +112,7 @@ final class TextRedactorTest {
     }
 
     @Test
-    void equalValuesGetEqualPlaceholdersInAllTexts() {
+    void sameIpOrSecretGetsTheSamePlaceholderAcrossRedactedTexts() {
         TextRedactor redaction = redaction();
         assertThat(redaction.apply("10.0.0.1 to 10.0.0.2 token=t0ps3cret"))
                 .isEqualTo("[ip-1] to [ip-2] token=[secret-1]");

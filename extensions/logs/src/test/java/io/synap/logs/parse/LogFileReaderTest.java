@@ -110,7 +110,7 @@ class LogFileReaderTest {
     }
 
     @Test
-    void malformedEntryIsKeptAsTextAndTheOthersAreRead() throws IOException {
+    void malformedJsonOrCsvEntryIsKeptAsRawTextAndLaterEntriesAreStillParsed() throws IOException {
         for (String broken : List.of(json("{'message':'no end"), json("{'a':1,"), json("{'a':'b'c'},"))) {
             assertThat(read("{\"events\":[" + A + ",\n" + broken + "\n" + B + "]}"))
                     .containsExactly(A, broken, B);

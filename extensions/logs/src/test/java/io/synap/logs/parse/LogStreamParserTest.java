@@ -148,7 +148,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void traceIdsAreFoundInFieldsHeadersAndText() {
+    void traceAndSpanIdsAreExtractedFromStructuredFieldsLinePrefixesAndMessageText() {
         assertThat(Stream.of(
                         "{\"msg\":\"a\",\"trace\":{\"id\":\"T\"},\"spanId\":\"S\"}",
                         "{\"msg\":\"a\",\"traceparent\":\"00-T-S-01\"}",
@@ -258,7 +258,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void theTwoLinesOfJavaUtilLoggingAreOneEntry() {
+    void headerAndMessageLinesOfJavaUtilLoggingAreParsedAsOneEntry() {
         List<ParsedLogEntry> entries = parse(
                 "Mar 01, 2026 11:00:00 AM com.example.Shop pay",
                 "SEVERE: failed trace_id=" + TRACE,
@@ -339,7 +339,7 @@ class LogStreamParserTest {
     }
 
     @Test
-    void linesOfStandardOutputAndStandardErrorAreNeverJoined() {
+    void containerStdoutAndStderrLinesAreNeverMergedIntoOneLogEntry() {
         List<String> lines = ofContainer(
                 "stdout P WARN first half",
                 "stderr F ERROR failed",

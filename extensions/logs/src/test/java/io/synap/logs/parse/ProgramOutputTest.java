@@ -142,7 +142,7 @@ class ProgramOutputTest {
     }
 
     @Test
-    void aLevelInTheMessageWinsOverThePriorityOfRsyslog() {
+    void logLevelInTheMessageTextOverridesTheRsyslogPriorityField() {
         assertThat(entries("""
             {"message":"ERROR failed","priority":"info"}
             {"message":"no error","priority":"info"}

@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>A read locks one shard: every {@code open…} and {@code peek…} must be followed by {@link #close}, in a finally
- * block. The exception is {@link #lockedShard}, which only returns the shard that is already locked.
+ * block.
  *
  * <p>A {@link #write} passes admission control, locks the shard, checks the node's role again, applies the
  * operation, and appends it to the log before it unlocks. Between {@link #begin} and {@link #commit}, a

@@ -266,7 +266,7 @@ class ProjectLogConsumerTest {
     }
 
     @Test
-    void purgeRemovesTheRecordsOfOneSource() {
+    void purgingALogSourceDeletesItsRecordsAndKeepsThoseOfOtherSources() {
         send("kept", List.of("first"));
         send("purged", List.of("second"));
         send("kept", List.of("third"));

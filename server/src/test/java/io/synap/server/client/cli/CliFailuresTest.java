@@ -66,7 +66,7 @@ class CliFailuresTest {
     }
 
     @Test
-    void sendRepeatsABatchWhoseReplyIsLost() {
+    void logsSendCommandResendsABatchAfterALostReplyAndWarnsOfDuplicates() {
         assertThat(shell.run("logs send " + project, linesWithLostReply()))
                 .contains("(duplicates are possible): 1")
                 .endsWith("2 accepted, 1 resent\n");
@@ -82,7 +82,7 @@ class CliFailuresTest {
     }
 
     @Test
-    void failedExportKeepsThePreviousFile(@TempDir Path folder) throws IOException {
+    void kvExportThatLosesItsConnectionLeavesTheExistingOutputFileUnchanged(@TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("keys"), "previous");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw----"));
         Path link = Files.createSymbolicLink(folder.resolve("link"), file);

@@ -53,7 +53,7 @@ class ClusterMemberGuardsTest {
     }
 
     @Test
-    void subscriptionsEndIfANewLeaderHasNoHeapForThem() throws Exception {
+    void subscriptionsViaAFollowerEndWithAnErrorIfTheNewLeaderIsLowOnHeap() throws Exception {
         String member = cluster.followers().getFirst();
         cluster.call(cluster.leader(), "stream.create", "{'room':'watched'}");
         List<JsonWebSocketClient> sockets = List.of(
@@ -82,7 +82,7 @@ class ClusterMemberGuardsTest {
     }
 
     @Test
-    void theJavaClientResubscribesWhenTheLeaderHasHeapAgain() throws Exception {
+    void javaClientResubscribesOnceTheLeaderRecoversFromHeapPressure() throws Exception {
         String member = cluster.followers().getFirst();
         JsonWebSocketClient witness = cluster.socket(member, "/ws");
         // A member refuses subscriptions for a second after the full heap of another test.

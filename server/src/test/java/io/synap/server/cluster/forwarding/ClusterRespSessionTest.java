@@ -131,7 +131,7 @@ class ClusterRespSessionTest {
     }
 
     @Test
-    void aFollowerAnswersReadsThatLockSeveralShards() throws IOException {
+    void multiKeyAndKeyspaceWideReadsSucceedOnAFollower() throws IOException {
         connect(cluster.leader(), "MSET {many}a 1 {many}b 2", "XADD {many}room 1-0 f v");
         String follower = cluster.followers().getFirst();
         for (String mode : List.of("PING", "READONLY")) {

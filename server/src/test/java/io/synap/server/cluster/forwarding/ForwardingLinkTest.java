@@ -212,7 +212,7 @@ class ForwardingLinkTest {
 
     @Test
     @Order(Order.DEFAULT + 1)
-    void clientAboveItsRateLimitKeepsItsConnection() throws Exception {
+    void rateLimitedClientOfAFollowerGetsTooManyRequestsInsteadOfBeingDisconnected() throws Exception {
         JsonNode key = createKey("limited");
         JsonWebSocketClient socket = cluster.socketAfter(follower, "/ws", "connection.auth", loginWith(key));
         JsonWebSocketClient direct =

@@ -197,7 +197,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void localAndForwardedRequestsKeepTheirOrder() throws Exception {
+    void subscribeOnAFollowerTakesEffectInOrderWithPublishesForwardedToTheLeader() throws Exception {
         JsonWebSocketClient socket = cluster.socket(follower, "/ws");
         socket.send("stream.create", "{'room':'ordered'}");
         socket.send("stream.publish", "{'room':'ordered','event':'e','data':'before'}");
@@ -212,7 +212,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void requestsWhoseRepliesAreLostAreRepeatedOnlyIfThatIsSafe() throws Exception {
+    void followerRetriesForwardedRequestsAfterALostReplyOnlyIfTheyAreSafeToRetry() throws Exception {
         call("kv.set", "{'key':'lock','value':'held'}");
         FaultProxy proxy = cluster.proxyOf(follower);
         JsonWebSocketClient numbered = linked(OPTED_IN);
@@ -241,7 +241,7 @@ class MemberClientsTest {
     }
 
     @Test
-    void httpReadWhoseReplyIsLostIsRepeated() throws Exception {
+    void followerRetriesAForwardedHttpGetIfItsConnectionToTheLeaderBreaks() throws Exception {
         call("queue.create", "{'queue':'listed'}");
         FaultProxy proxy = cluster.proxyOf(follower);
         proxy.cutAfter(20);
@@ -468,7 +468,7 @@ class MemberClientsTest {
     @Test
     @Tag("nightly")
     @Order(Order.DEFAULT + 3)
-    void memberWithoutALeaderEndsItsSubscriptionsAndAcceptsNoLogin() throws Exception {
+    void followerWithoutALeaderClosesClientSubscriptionsAndRejectsNewLogins() throws Exception {
         JsonWebSocketClient socket = cluster.byPath(follower, "/ws/streams/alone?create=true");
         var events = cluster.eventLines(follower, "/streams/alone/events", KEY);
         cluster.stop(cluster.followers().getLast());

@@ -59,7 +59,7 @@ class SignedGridTest {
     }
 
     @Test
-    void alteredAndTruncatedMessagesAreRejected() {
+    void signedInterNodeMessageIsRejectedIfTamperedWithOrTruncated() {
         Supplier<List<byte[]>> captured = network.capture();
         network.loseMessages(true);
         publish(sender, "hint", "1");

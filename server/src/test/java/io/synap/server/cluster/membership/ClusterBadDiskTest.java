@@ -174,7 +174,7 @@ class ClusterBadDiskTest {
 
     @Test
     @Tag("nightly")
-    void isolatedFollowerIsNotReadyUntilAMajorityReturns() throws Exception {
+    void isolatedFollowerFailsItsReadinessCheckUntilQuorumIsRestored() throws Exception {
         cluster.stop(followers.getLast());
         // Otherwise the leader would hand over at its shutdown.
         try (var _ = new SlowRaftDisk(cluster, followers.subList(0, 1), SlowRaftDisk.HUNG_MILLIS)) {

@@ -136,7 +136,7 @@ class LeadershipTransferTest {
 
     @Test
     @Order(2)
-    void drainTransfersTheLeadershipToTheNamedVoter() throws Exception {
+    void nodeDrainEndpointTransfersLeadershipToTheRequestedVoter() throws Exception {
         String target = followersOf(awaitLeader()).getLast();
         assertThat(post("drain", "{'node':'" + awaitLeader() + "','to':'" + target + "'}"))
                 .isEqualTo("200 {\"changed\":true}");

@@ -21,7 +21,7 @@ class RebalanceFailoverTest {
     private static final int KEYS = 200;
 
     @Test
-    void nextLeaderCompletesTheRebalance(@TempDir Path folder) throws IOException {
+    void shardRebalanceInterruptedByFailoverIsCompletedByTheNewLeader(@TempDir Path folder) throws IOException {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder);
                 TestServer second = cluster.addGroupWith("first")) {
             String leader = cluster.leader();

@@ -94,7 +94,7 @@ class RebalancePlannerTest {
     }
 
     @Test
-    void twoShardsAreSwappedIfNoSingleMoveHelps() {
+    void plannerSwapsTwoShardsIfNoSingleMoveReducesTheSizeImbalance() {
         long[] sizes = {5, 5, 3, 3};
         RebalancePlan plan =
                 plan(groups(2), shards(index -> 1 + index / 2 % 2, index -> index < 4 ? sizes[index] * MB : 0));

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class ReplicaAckWaitTest {
     @Test
-    void waitCountsAReplicaOnlyIfItHasTheWrite(@TempDir Path folder) throws IOException {
+    void waitCommandCountsOnlyReplicasThatAcknowledgedThePrecedingWrite(@TempDir Path folder) throws IOException {
         try (TestServer primary = TestServer.restarting(folder.resolve("primary"));
                 RespClient client = new RespClient(primary.respPort())) {
             try (TestServer replica =

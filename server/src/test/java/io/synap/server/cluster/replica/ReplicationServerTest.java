@@ -314,7 +314,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void theJavaClientFindsThePrimary() {
+    void javaClientWritesToThePrimaryEvenIfAReplicaIsItsFirstEndpoint() {
         followWithRedis();
         try (SynapClient client = SynapClient.connect(two.httpAddress(), one.httpAddress())) {
             BlockingKv<String> keys = client.kv().blocking();
@@ -354,7 +354,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void aReplicaCanFollowItsPrimaryAtAnotherAddress() throws IOException {
+    void replicaKeepsReplicatingWhenRepointedToAnotherHostnameOfTheSamePrimary() throws IOException {
         followWithRedis();
         String name = one.address().replace("127.0.0.1", "localhost");
         assertThat(follow(two, name).toString()).isEqualTo("{\"role\":\"replica\",\"changed\":true}");
@@ -438,7 +438,7 @@ class ReplicationServerTest {
     }
 
     @Test
-    void aReplicaCountsTheKeysThatItsPrimaryEvicts() throws IOException {
+    void evictionsOnThePrimaryAppearInTheReplicasEvictedKeysStatistic() throws IOException {
         one.close();
         one = TestServer.restarting(folder.resolve("one"), "memory.max=16mb", "memory.policy=allkeys-lru");
         followWithRedis();

@@ -71,7 +71,7 @@ class ReplicationTlsTest {
     }
 
     @Test
-    void aReplicaRefusesAWrongCertificate() throws Exception {
+    void replicaRejectsAPrimaryWhoseCertificateIsUntrustedExpiredOrForAnotherHost() throws Exception {
         TestCertificateAuthority other = new TestCertificateAuthority(Files.createDirectory(folder.resolve("other")));
         other.issue("unknown", DAYS);
         authority.issue("expired", Duration.ofDays(-1));

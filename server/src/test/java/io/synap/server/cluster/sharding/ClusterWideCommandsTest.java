@@ -179,7 +179,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void scanMissesNoKeyOfAShardThatMovesBetweenPages() {
+    void scanReturnsAllKeysEvenIfTheirShardMigratesDuringTheScan() {
         List<String> keys = IntStream.range(0, 200).mapToObj(i -> "{scan}" + i).toList();
         groups.call(
                 1,
@@ -367,7 +367,7 @@ class ClusterWideCommandsTest {
     }
 
     @Test
-    void queueGroupGetsEachMessageOnceInTheCluster() throws InterruptedException {
+    void loadBalancedSubscriptionDeliversEachMessageToOneSubscriberClusterWide() throws InterruptedException {
         BlockingQueue<String> received = new LinkedBlockingQueue<>(100_000);
         try (SynapClient first = client(1);
                 SynapClient second = client(2);
@@ -436,7 +436,7 @@ class ClusterWideCommandsTest {
 
     @Test
     @Order(Integer.MAX_VALUE - 2)
-    void accountsAreTheSameInBothGroups() {
+    void userAndApiKeyChangesTakeEffectInAllShardGroups() {
         command(2, "user.create", "{'username':'ann','password':'password1','is_admin':true}");
         assertThat(get(1, "/queues")).startsWith("401");
         assertThat(get(2, "/queues")).startsWith("401");
@@ -503,7 +503,7 @@ class ClusterWideCommandsTest {
 
     @Test
     @Order(Integer.MAX_VALUE)
-    void metricsShowOnlyTheShardsThatTheGroupServes() throws Exception {
+    void nodeStopsExportingMetricsForAShardThatIsMigratingAway() throws Exception {
         groups.stop(2);
         int shard = TestCluster.shardOf("leaving");
         try (RespClient client = groups.connect(1)) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class RemovedGroupReadinessTest {
     @Test
-    void groupWithoutShardsIsReadyUntilItIsRemoved(@TempDir Path folder) throws IOException {
+    void emptyShardGroupPassesTheReadinessProbeUntilItIsRemovedFromTheCluster(@TempDir Path folder) throws IOException {
         try (TwoGroupCluster groups = new TwoGroupCluster(folder).join()) {
             assertThat(groups.readiness(2)).startsWith("200");
 

@@ -104,7 +104,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void transactionNeedsAllItsKeysInOneGroup() throws IOException {
+    void execFailsWithMovedOrCrossslotIfQueuedKeysMigratedToAnotherGroup() throws IOException {
         try (RespClient client = groups.connect(1)) {
             client.call("MULTI");
             client.call("SET", "{tx}key", "1");
@@ -324,7 +324,7 @@ class ShardMigrationTest {
 
     @ParameterizedTest
     @CsvSource({"BLPOP {blocked} 0", "BZMPOP 0 1 {blocked} MIN", "XREAD BLOCK 0 STREAMS {blocked} $"})
-    void blockedClientIsRedirectedWithTheSlotOfItsKey(String command) throws IOException {
+    void blockedClientGetsMovedWhenTheShardOfItsKeyMigrates(String command) throws IOException {
         try (RespClient client = groups.connect(1)) {
             client.send(command.split(" "));
             client.flush();
@@ -337,7 +337,7 @@ class ShardMigrationTest {
     }
 
     @Test
-    void transactionIsRedirectedWithTheSlotOfItsWatchedKey() throws IOException {
+    void execGetsMovedWhenTheShardOfAWatchedKeyHasMigrated() throws IOException {
         try (RespClient client = groups.connect(1)) {
             client.call("WATCH", "{blocked}");
             client.call("MULTI");

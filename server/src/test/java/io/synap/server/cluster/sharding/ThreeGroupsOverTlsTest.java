@@ -113,7 +113,7 @@ class ThreeGroupsOverTlsTest {
     }
 
     @Test
-    void subscriberResumesWhenItsRoomMovesBetweenTwoOtherGroups() throws InterruptedException {
+    void clientCanResubscribeAfterItsStreamMigratesBetweenTwoRemoteShardGroups() throws InterruptedException {
         groups.move("{b}", 2);
         groups.command(3, "stream.create", "{'room':'{b}room'}");
         try (JsonWebSocketClient socket = groups.socket(1, KEY)) {
@@ -255,7 +255,7 @@ class ThreeGroupsOverTlsTest {
     }
 
     @Test
-    void groupWithACertificateOfAnotherAuthorityCannotJoin() throws Exception {
+    void shardGroupWithACertificateFromAnUntrustedCaCannotJoinTheCluster() throws Exception {
         start(4, new TestCertificateAuthority(Files.createDirectory(folder.resolve("other"))));
         groups.awaitLeader(4);
         assertThat(groups.tryAdd(4))

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TopicFailoverTest {
 
     @Test
-    void followerServesTheTopicBeforeAndAfterAFailover(@TempDir Path folder) throws Exception {
+    void clientOfAFollowerCanPublishAndCommitOffsetsBeforeAndAfterLeaderFailover(@TempDir Path folder) throws Exception {
         try (ThreeVoterCluster cluster = new ThreeVoterCluster(folder);
                 TestServer _ = cluster.addGroupWith("orders/1")) {
             String leader = cluster.leader();

@@ -343,7 +343,7 @@ class TopicsAcrossGroupsTest {
     /** A stop after group 1 has committed the first step, and a restart of each leader. */
     @Test
     @Order(Integer.MAX_VALUE)
-    void interruptedCreationAndDeletionAreCompletedAfterBothLeadersRestart() throws IOException {
+    void interruptedTopicCreationAndDeletionCompleteAfterBothGroupLeadersRestart() throws IOException {
         cluster.createSpread("kept");
         cluster.createSpread("doomed");
         cluster.ok(1, "POST", "/consumer-groups/readers", "{'topic':'doomed'}");

@@ -73,7 +73,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void usersAreManagedOverHttp() throws Exception {
+    void userCreationPasswordChangeAndDeletionOverHttpApplyToTheNextRequest() throws Exception {
         assertThat(status("GET", "/auth/users", "", "")).isEqualTo(401);
         ask("POST", "/auth/users", ADMIN, "{'username':'ann','password':'correct horse','roles':['reader']}");
         String ann = basic("ann", "correct horse");
@@ -156,7 +156,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void usersManageTheirOwnKeysAndTokens() throws Exception {
+    void userCanListAndRevokeOwnApiKeysButNotThoseOfOtherUsers() throws Exception {
         ask("POST", "/auth/users", ADMIN, "{'username':'ann','password':'correct horse','roles':['writer']}");
         ask("POST", "/auth/users", ADMIN, "{'username':'bob','password':'correct horse','roles':['writer']}");
         JsonNode login = ask("POST", "/auth/login", "", "{'username':'ann','password':'correct horse'}");
@@ -417,7 +417,7 @@ final class AccountServerTest {
     }
 
     @Test
-    void accountsAreKeptOverARestart() throws Exception {
+    void userAndLoginTokenStayValidAfterAServerRestart() throws Exception {
         ask("POST", "/auth/users", ADMIN, "{'username':'ann','password':'correct horse','roles':['reader']}");
         String token = ask("POST", "/auth/login", "", "{'username':'ann','password':'correct horse'}")
                 .get("token")

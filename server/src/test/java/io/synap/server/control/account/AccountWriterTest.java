@@ -60,7 +60,7 @@ final class AccountWriterTest {
     }
 
     @Test
-    void onlyOneOfTwoGuestsCreatesTheFirstAdministrator() {
+    void onlyOneOfTwoConcurrentAnonymousRequestsCanCreateTheFirstAdministrator() {
         try (AccountFixture lab = AccountFixture.open()) {
             Author guest = Author.of(lab.accounts.guest(), HOME);
             CompletableFuture<Void> queued = new CompletableFuture<>();

@@ -30,7 +30,7 @@ final class JwtCodecTest {
     private static final String GRANTS = "[{\"resource\":\"stream:room-${user}\",\"actions\":[\"read\",\"write\"]}]";
 
     @Test
-    void aSessionHasTheRightsOfItsUserUntilThePasswordChanges() {
+    void sessionTokenGrantsTheUsersPermissionsUntilThePasswordChanges() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("ann", "writer");
             String token = lab.accounts.newSession(lab.login("ann"), HOME, 60);
@@ -44,7 +44,7 @@ final class JwtCodecTest {
     }
 
     @Test
-    void aTokenOfAnApplicationHasNoMoreRightsThanTheKeyThatIssuedIt() {
+    void tokenHasNoMorePermissionsThanTheApiKeyThatIssuedIt() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             CreatedKey key = await(lab.accountWriter.createKey(
                     TEST, new NewKey("chat", "", List.of(grant("stream:room-*", "read")), List.of(), 0)));
@@ -123,7 +123,7 @@ final class JwtCodecTest {
     }
 
     @Test
-    void malformedTokensAreRefused() {
+    void jwtWithMissingClaimsOrInvalidStructureIsRejected() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             String header = "{\"alg\":\"HS256\"}";
             long now = lab.clock.millis() / 1000;

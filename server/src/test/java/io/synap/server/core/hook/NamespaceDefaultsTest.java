@@ -106,7 +106,7 @@ class NamespaceDefaultsTest {
                 "realtime.grants={stream: admin} | cannot give the action admin",
                 "realtime.grants={moon: read} | unknown resource"
             })
-    void wrongSettingsAreRefusedWithTheReason(String settings, String reason) {
+    void configCheckRejectsInvalidNamespaceSettingsAndStatesTheReason(String settings, String reason) {
         assertThatThrownBy(() -> SynapServer.check(SynapConfig.load(null, Map.of(), List.of(settings.split(";", -1)))))
                 .hasMessageContaining(reason);
     }

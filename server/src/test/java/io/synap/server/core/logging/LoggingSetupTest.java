@@ -39,7 +39,7 @@ class LoggingSetupTest {
     private final Logger log = context.getLogger("io.synap.server.Test");
 
     @Test
-    void lineIsOneJsonObject() throws IOException {
+    void logEventIsWrittenAsOneJsonLineWithItsKeyValuePairsAndMdcFields() throws IOException {
         configure();
         context.getMDCAdapter().put("request_id", "r-1");
         context.getMDCAdapter().put("level", "not ours");

@@ -18,7 +18,7 @@ class RequestIdGeneratorTest {
     }
 
     @Test
-    void idsDifferBetweenProcessesAndAreValid() {
+    void separateGeneratorsProduceDistinctWellFormedRequestIds() {
         Set<String> seen = new HashSet<>();
         for (int process = 0; process < 100; process++) {
             String id = new RequestIdGenerator().next();

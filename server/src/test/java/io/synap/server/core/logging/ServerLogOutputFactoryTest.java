@@ -86,7 +86,7 @@ class ServerLogOutputFactoryTest {
     }
 
     @Test
-    void aBacklogIsSentWithoutAPauseAfterEachBatch() {
+    void queuedLogLinesAreSentToTheCollectorWithoutPausingBetweenBatches() {
         HttpLogSender sender =
                 new HttpLogSender(URI.create(collector.url()), new CollectorAuthHeader(Optional.empty()));
         LogCollectorOutput output =
@@ -123,7 +123,7 @@ class ServerLogOutputFactoryTest {
     }
 
     @Test
-    void otlpReceivesRecordsWithTheirTrace() throws IOException {
+    void otlpOutputSendsLogRecordsWithTheirTraceIdToTheCollector() throws IOException {
         Path secret = Files.writeString(folder.resolve("secret"), "Bearer key");
         configure(
                 "logging.output=otlp",

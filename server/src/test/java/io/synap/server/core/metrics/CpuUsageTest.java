@@ -9,7 +9,7 @@ class CpuUsageTest {
     private static final long MINUTE = 60 * SECOND;
 
     @Test
-    void firstSampleShowsTheMeanSinceTheStart() {
+    void firstSampleReportsTheMeanCpuUsageSinceProcessStart() {
         CpuUsage usage = new CpuUsage(2, -7 * MINUTE);
         assertThat(usage.percent(MINUTE)).isZero();
         usage.sample(3 * MINUTE, 5 * MINUTE);

@@ -51,7 +51,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void operationsOfAllEventLoopsAreSummedByCommandAndOutcome() {
+    void kvOperationCountersOfAllEventLoopsAreSummedByCommandAndStatus() {
         KvCounters one = commands.newKvCounters();
         KvCounters another = commands.newKvCounters();
         one.count(KvOperationLabel.GET, KvStatusLabel.SUCCESS, 2);
@@ -292,7 +292,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void warningsAndErrorsInTheLogAreCountedByClass() {
+    void loggedWarningsAndErrorsAreCountedPerLoggerClassAndSeverity() {
         Logger log = LoggerFactory.getLogger("io.synap.some.Snapshots");
         log.info("not counted");
         log.warn("counted");
@@ -330,7 +330,7 @@ class MetricSourceRegistryTest {
     }
 
     @Test
-    void seriesWithTheSameLabelsAreAddedUp() {
+    void gaugeValuesWithIdenticalLabelsAreSummedIntoOneSeries() {
         telemetry.add(families -> families.gauge("room_depth", "Depth.", points -> {
             points.add(3, "room", "other");
             points.add(4, "room", "other");

@@ -65,7 +65,7 @@ class RespMetricsTest {
     }
 
     @Test
-    void messagesAndSubscriptionsAreCountedByChannel() throws Exception {
+    void pubSubMetricsCountMessagesAndSubscriptionsPerChannel() throws Exception {
         SynapConfig config = SynapConfig.load(
                 null,
                 Map.of(),

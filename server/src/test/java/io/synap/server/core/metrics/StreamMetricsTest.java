@@ -215,7 +215,7 @@ class StreamMetricsTest {
     }
 
     @Test
-    void operationsOnTopicsAndGroupsAreCountedByName() throws Exception {
+    void operationCountersAreLabelledWithTheTopicOrConsumerGroupName() throws Exception {
         http("POST", "/topics/t", "{'num_partitions':1}");
         http("POST", "/topics/t/publish", "{'event_type':'paid','data':1}");
         http("POST", "/consumer-groups/g", "{'topic':'t'}");

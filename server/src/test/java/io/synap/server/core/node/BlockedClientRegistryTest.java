@@ -160,7 +160,7 @@ final class BlockedClientRegistryTest {
     }
 
     @Test
-    void memoryOfWaitersIsLimited() {
+    void memoryOfBlockedClientsIsCappedAndFreedWhenTheyStopWaiting() {
         assertThat(fill()).isGreaterThan(50);
         assertThat(waiters.count(HashSlots.shardOf(JOBS))).isZero();
         BlockedClientRegistry.Waiter again = waiters.add(Kind.ROOM, MANY, loop::add, () -> false);

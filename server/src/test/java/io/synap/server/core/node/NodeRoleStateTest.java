@@ -161,7 +161,7 @@ final class NodeRoleStateTest {
     }
 
     @Test
-    void aReplicaEvictsNothing() {
+    void replicaOverItsMemoryLimitRejectsWritesWithoutEvictingKeys() {
         write(node().newAccess(), set("key", 1000));
         DataNode replica = new DataNode(engine, null, false, budget(1), clock, new SplittableRandom(1));
         replica.become(ReplicationRole.REPLICA);

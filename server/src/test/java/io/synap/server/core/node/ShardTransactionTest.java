@@ -123,7 +123,7 @@ final class ShardTransactionTest {
     }
 
     @Test
-    void keysAreEvictedAfterATransactionAndNotWithinIt() {
+    void transactionThatExceedsTheMemoryLimitEvictsKeysOnlyAfterItCommits() {
         for (int i = 0; i < 100; i++) {
             client.set("{a}" + i, 1000);
         }

@@ -150,7 +150,7 @@ final class WriteAdmissionControlTest {
     }
 
     @Test
-    void aBatchWhoseConditionFailsEvictsNothing() {
+    void multiKeyWriteWhoseNxOrXxConditionFailsEvictsNoKeysWhenMemoryIsFull() {
         fill(EvictionPolicy.ALLKEYS_LRU, 1000);
         OperationBatch batch = new OperationBatch();
         batch.add(set("k1", BIG / 10));

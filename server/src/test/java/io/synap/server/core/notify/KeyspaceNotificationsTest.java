@@ -161,7 +161,7 @@ class KeyspaceNotificationsTest {
     }
 
     @Test
-    void everyEvictedKeyIsReported() throws IOException {
+    void keyspaceNotificationIsPublishedForEveryEvictedKey() throws IOException {
         try (RawRespConnection client = new RawRespConnection(server.port())) {
             client.call("CONFIG", "SET", "notify-keyspace-events", "Ke");
             client.call("SET", "a", "1".repeat(1_000));

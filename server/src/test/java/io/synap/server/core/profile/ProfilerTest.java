@@ -54,7 +54,7 @@ class ProfilerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"cpu", "java"})
-    void profileShowsTheBusyMethod(String event) throws IOException {
+    void flameGraphContainsTheMethodThatWasBusyDuringProfiling(String event) throws IOException {
         assertThat(profileOfWork(event).get("flame_graph").asText()).contains("ProfilerTest.work");
     }
 

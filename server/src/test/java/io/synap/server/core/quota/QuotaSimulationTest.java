@@ -72,7 +72,7 @@ final class QuotaSimulationTest {
     /** At the second rate, one report exceeds the burst many times. */
     @ParameterizedTest
     @CsvSource({"1000, 300 300 300", "1000, 850 40 10", "20000, 17000 1000 100", "20000, 9000 9000 0"})
-    void clientBelowItsRateIsNeverRefused(int rate, String offered) {
+    void clientBelowItsClusterWideRateLimitIsNeverThrottled(int rate, String offered) {
         cluster = new SimulatedQuotaCluster(3, new Rate(rate, 1, 100), SEED);
 
         var _ = cluster.run(5_000, rates(offered));

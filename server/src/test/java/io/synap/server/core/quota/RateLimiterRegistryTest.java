@@ -43,7 +43,7 @@ final class RateLimiterRegistryTest {
     }
 
     @Test
-    void numberOfClientsIsBounded() {
+    void oldRateLimitersAreEvictedWhenTheMaximumClientCountIsExceeded() {
         ClientRateLimiter first = limiters.of("first");
         assertThat(first.tryAcquire(RateLimitClass.GENERAL)).isTrue();
         for (int i = 0; i < 2 * RateLimiterRegistry.CLIENTS_MAX; i++) {

@@ -204,7 +204,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void aScriptHasThePermissionsOfItsClient() throws IOException {
+    void luaScriptRunsWithTheAclPermissionsOfTheCallingClient() throws IOException {
         try (RespClient client = client("other")) {
             assertThat(client.call("EVAL", "return redis.call('set', 'other3', 1)", "0"))
                     .isEqualTo("OK");
@@ -383,7 +383,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void anAdministratorFindsAndClosesTheConnectionsOfAUser() throws IOException {
+    void clientListShowsUserNamesAndClientKillDisconnectsByUser() throws IOException {
         try (RespClient admin = client("admin");
                 RespClient client = client("other")) {
             assertThat(admin.call("CLIENT", "LIST")).asString().contains(" user=admin ", " user=other ");
@@ -397,7 +397,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void aSubscriberIsDisconnectedWhenItsPermissionsEnd() throws IOException {
+    void subscriberIsDisconnectedWhenItsUserIsDisabled() throws IOException {
         AccountWriter accountWriter = server.accounts().writer();
         AccountWriter.Author author = AccountFixture.TEST;
         accountWriter
@@ -437,7 +437,7 @@ class RedisPermissionTest {
     }
 
     @Test
-    void notificationsShowOnlyKeysThatTheSubscriberMayRead() throws IOException {
+    void keyspaceNotificationsAreDeliveredOnlyForKeysTheSubscriberMayRead() throws IOException {
         try (RespClient listener = client("listener");
                 RespClient writer = client("right")) {
             assertThat(listener.call("PSUBSCRIBE", "__key*")).asString().contains("psubscribe");

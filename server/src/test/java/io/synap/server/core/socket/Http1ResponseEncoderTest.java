@@ -41,7 +41,7 @@ final class Http1ResponseEncoderTest {
     }
 
     @Test
-    void longAndLatin1ValuesAreSentUnchanged() {
+    void longHeaderValueWithLatin1CharactersIsSentUnchanged() {
         String value = "é".repeat(5_000);
         encoder.setDefaultHeaders(List.of("a", "b"));
         HttpResponse response = full();

@@ -77,7 +77,7 @@ class CertificateReloaderTest {
     }
 
     @Test
-    void aServerStartsWithAnExpiredCertificateAndLogsIt() throws Exception {
+    void expiredCertificateStillLoadsAtStartupAndItsExpiryIsLogged() throws Exception {
         authority.issue("server", Duration.ofDays(-1));
         load().close();
         assertThat(logged()).singleElement().asString().contains("has expired");

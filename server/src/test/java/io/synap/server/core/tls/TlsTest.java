@@ -124,7 +124,7 @@ class TlsTest {
     }
 
     @Test
-    void everyProtocolWorksOverTls() throws Exception {
+    void webSocketHttpAndRespClientsTransferALargeValueOverTls() throws Exception {
         start();
         ClientOptions options = new ClientOptions()
                 .endpoint("wss://localhost:" + httpPort())
@@ -161,7 +161,7 @@ class TlsTest {
     }
 
     @Test
-    void theCommandLineUsesTlsForEveryProtocol() throws Exception {
+    void cliCommandsConnectOverTlsToTheHttpAndRespPorts() throws Exception {
         start();
         String http = "https://localhost:" + httpPort();
         String resp = "rediss://localhost:" + respPort();
@@ -212,7 +212,7 @@ class TlsTest {
     }
 
     @Test
-    void aRequiredClientCertificateIsChecked() throws Exception {
+    void mutualTlsAcceptsAClientWithACertificateAndRejectsAClientWithout() throws Exception {
         start("tls.client_certificates=required");
         authority.issue("client", DAYS);
         try (SynapClient client = SynapClient.connect(new ClientOptions()

@@ -195,7 +195,7 @@ class MemberSessionTest {
     }
 
     @Test
-    void idleSessionSendsNoHeartbeats() {
+    void nodeStopsSendingHeartbeatsToAnotherShardGroupWhileItsSessionIsIdle() {
         connect(member);
         advanceSeconds(15);
         sent.clear();

@@ -59,7 +59,7 @@ class SpanExportPipelineTest {
     }
 
     @Test
-    void aCollectorThatRefusesSpansIsLoggedOnce() throws IOException {
+    void repeatedSpanRejectionsByTheCollectorAreLoggedOnlyOnce() throws IOException {
         try (SpanExportPipeline export = SpanExportPipeline.start(environment(), "1")) {
             span(export);
             Eventually.until(() -> export.sent() == 1);

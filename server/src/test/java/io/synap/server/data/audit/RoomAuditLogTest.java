@@ -113,7 +113,7 @@ final class RoomAuditLogTest {
     }
 
     @Test
-    void theLogIsBoundedAndOnlyTheServerWritesToIt() {
+    void auditStreamKeepsOnlyTheNewestEventsAndRejectsClientWrites() {
         try (RoomAuditLog log = new RoomAuditLog(node, "audit", 3, HOUR_MILLIS)) {
             for (int i = 0; i < 10; i++) {
                 log.record("login.failed", "user" + i, "10.0.0.1", Map.of());

@@ -217,7 +217,7 @@ class BlockedPopsTest {
     /** The server runs in its own process, because each side needs a file descriptor per connection. */
     @Test
     @Tag("ci")
-    void tenThousandClientsGetOneElementEach(@TempDir Path data) throws IOException {
+    void tenThousandClientsBlockedOnOneListEachPopADifferentElement(@TempDir Path data) throws IOException {
         int count = 10_000;
         List<Socket> waiting = new ArrayList<>();
         try (ServerProcess process = ServerProcess.start(data, "resp.connections_max=10100")) {

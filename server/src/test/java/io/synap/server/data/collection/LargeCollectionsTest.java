@@ -127,7 +127,7 @@ class LargeCollectionsTest {
     }
 
     @Test
-    void randomMembersAreDistinctUnlessTheCountIsNegative() throws IOException {
+    void srandmemberReturnsDistinctMembersUnlessTheCountIsNegative() throws IOException {
         add("SADD", "s", numbers(0, 5000));
 
         assertThat(new HashSet<>(list(client.call("SRANDMEMBER", "s", "4999"))).size())
@@ -200,7 +200,7 @@ class LargeCollectionsTest {
     }
 
     @Test
-    void aScanFindsEveryMemberThatMatches() throws IOException {
+    void sscanOfALargeSetReturnsEveryMemberThatMatchesThePattern() throws IOException {
         add("SADD", "s", numbers(0, 5000));
         Set<Object> found = new HashSet<>();
         String cursor = "0";

@@ -38,7 +38,7 @@ final class RdbExportTest extends RedisMigrationFixture {
     }
 
     @Test
-    void redisAndValkeyLoadTheFile() throws IOException {
+    void exportedRdbFileLoadsIntoRedisAndValkeyWithIdenticalData() throws IOException {
         startSynap();
         RedisSampleData synap = new RedisSampleData(ours);
         synap.addSmall();
@@ -176,7 +176,7 @@ final class RdbExportTest extends RedisMigrationFixture {
     }
 
     @Test
-    void failedExportKeepsTheOldFile() throws IOException {
+    void connectionLossDuringExportLeavesTheExistingRdbFileUnchanged() throws IOException {
         startSynap();
         Path file = Files.writeString(folder.resolve("dump.rdb"), "old");
         new RedisSampleData(ours).addLarge(2000);
@@ -222,7 +222,7 @@ final class RdbExportTest extends RedisMigrationFixture {
 
     @Test
     @Tag("nightly")
-    void allShardGroupsAreExported() throws IOException {
+    void exportedRdbFileContainsTheKeysOfAllShardGroups() throws IOException {
         ShardGroupCluster groups = startShardGroups();
         groups.call(1, "SET", "a", "1");
         groups.call(2, "SET", "b", "2");

@@ -270,7 +270,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
     /** The former primary keeps its role for about ten seconds. */
     @Test
     @Tag("nightly")
-    void failoverBySentinelEndsTheImport() throws IOException {
+    void liveImportFromRedisEndsAsIncompleteWhenSentinelPromotesAnotherPrimary() throws IOException {
         startRedis("redis-server");
         RawRespConnection old = theirs;
         startSynap();

@@ -76,13 +76,13 @@ final class RedisImportTest extends RedisMigrationFixture {
 
     @Test
     @Tag("ci")
-    void redisIsCopiedCompletely() throws IOException {
+    void importCopiesAllDataFromARedisRdbFileAndFromARunningRedis() throws IOException {
         copyFileAndServer("redis-server");
     }
 
     @Test
     @Tag("ci")
-    void valkeyIsCopiedCompletely() throws IOException {
+    void importCopiesAllDataFromAValkeyRdbFileAndFromARunningValkey() throws IOException {
         copyFileAndServer("valkey-server");
     }
 
@@ -143,7 +143,7 @@ final class RedisImportTest extends RedisMigrationFixture {
 
     @Test
     @Tag("ci")
-    void damagedFileImportsNothing() throws IOException {
+    void corruptRdbFileIsRejectedWithoutImportingAnyKey() throws IOException {
         startRedis("redis-server").addSmall();
         byte[] whole = Files.readAllBytes(saved());
         byte[] changed = whole.clone();

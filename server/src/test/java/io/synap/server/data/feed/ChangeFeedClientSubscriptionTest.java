@@ -124,7 +124,7 @@ final class ChangeFeedClientSubscriptionTest {
     }
 
     @Test
-    void keysAreWatchedByPattern() {
+    void subscriberWithAKeyPatternReceivesTheChangesOfMatchingKeys() {
         FakeOutlet outlet = new FakeOutlet();
         FakeOutlet published = new FakeOutlet();
         FakeOutlet all = new FakeOutlet();

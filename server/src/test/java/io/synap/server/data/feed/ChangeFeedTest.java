@@ -112,7 +112,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void everyChangeOfAKeyIsReported() throws IOException {
+    void everyKindOfKeyWriteAppearsInTheFeedInExecutionOrder() throws IOException {
         try (ChangeFeedFixture node = open()) {
             ChangeFeedPosition start = node.feed.latest();
             Bytes n = Bytes.utf8("{a}n");
@@ -146,7 +146,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void aRenameShowsOnlyKeysThatTheClientMayRead() throws IOException {
+    void renameEventHidesTheKeyNameThatTheClientHasNoPermissionToRead() throws IOException {
         try (ChangeFeedFixture node = open()) {
             ChangeFeedPosition start = node.feed.latest();
             node.set("{a}mine", "v");
@@ -183,7 +183,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void expiredKeysAreReported() throws IOException {
+    void backgroundExpiryEmitsAnExpiredEventForEveryKeyItRemoves() throws IOException {
         long digest;
         try (ChangeFeedFixture node = open()) {
             ChangeFeedPosition start = node.feed.latest();
@@ -408,7 +408,7 @@ final class ChangeFeedTest {
     }
 
     @Test
-    void underFsyncAlwaysNothingIsReportedBeforeItIsSynced() throws IOException {
+    void withFsyncAlwaysAChangeReachesSubscribersOnlyAfterItsFsync() throws IOException {
         BlockingFsyncFileStore files = new BlockingFsyncFileStore();
         try (ChangeFeedFixture node =
                 new ChangeFeedFixture(folder, files, FsyncPolicy.ALWAYS, ChangeFeedLimits.DEFAULTS)) {

@@ -89,7 +89,7 @@ class KeySpaceTest {
     /** The long items need several operations. */
     @ParameterizedTest
     @ValueSource(strings = {"RPUSH from @", "SADD from @", "HSET from @ v", "ZADD from 1 @", "XADD from * f @"})
-    void aLargeValueReplacesAKeyOfAnyType(String add) throws IOException {
+    void copyRenameOrRestoreOfALargeValueOverwritesAKeyOfAnyTypeAsInRedis(String add) throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
             for (int i = 1; i <= 4; i++) {
                 peers.same(add.replace("*", i + "-1")

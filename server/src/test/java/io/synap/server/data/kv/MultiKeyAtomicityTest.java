@@ -114,7 +114,7 @@ final class MultiKeyAtomicityTest {
         SORT l BY nosort GET *     | ZADD l 1 a 2 b;DEL a b     | MSET a 1 b 1
         XREAD STREAMS a b 0 0      | XADD a 1 f v;XADD b 1 f v  | DEL a b
         """)
-    void readSeesAllOfATransactionOrNothing(String read, String one, String other) throws Exception {
+    void multiKeyReadNeverSeesAPartiallyAppliedConcurrentTransaction(String read, String one, String other) throws Exception {
         send("FLUSHALL;" + one);
         String first = call(redis, read);
         send(other);

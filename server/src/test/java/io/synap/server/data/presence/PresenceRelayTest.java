@@ -70,7 +70,7 @@ class PresenceRelayTest {
     }
 
     @Test
-    void watchersOnAllNodesSeeTheSameChanges() {
+    void subscribersOnAllNodesReceiveTheSameJoinAndLeaveEvents() {
         join(0, "a");
         List<List<String>> watchers = List.of(watch(0), watch(1), watch(2));
         PresenceService.Registration first = join(1, "b");

@@ -118,7 +118,7 @@ final class ChannelSubscriptionTest {
     }
 
     @Test
-    void slowSubscriberIsNotifiedAndDropped() {
+    void subscriptionEndsWithASlowConsumerErrorWhenItsBacklogOverflows() {
         RecordingSubscriptionSink client = client(0, "{'channels':['a']}");
         publish("a", "1", "2", "3", "4");
         assertThat(client.reason()).isNull();

@@ -132,7 +132,7 @@ class PubSubServiceTest {
     }
 
     @Test
-    void everySubscriptionThatMatchesGetsTheMessage() {
+    void messageIsDeliveredOncePerMatchingChannelOrPatternSubscription() {
         Reader reader = new Reader(first);
         subscribe(reader, ChannelPattern.channel(bytes("a.b")), null);
         subscribe(reader, ChannelPattern.levels("a.*"), null);

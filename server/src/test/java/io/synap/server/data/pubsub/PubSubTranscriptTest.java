@@ -122,7 +122,7 @@ class PubSubTranscriptTest {
     }
 
     @Test
-    void aSubscriberThatDoesNotReadIsClosed() throws IOException {
+    void subscriberThatStopsReadingIsDisconnectedAtTheOutputBufferLimit() throws IOException {
         server.close();
         server = RespTestServer.start(settings -> RespTestServer.withPushes(settings, 1 << 20));
         String payload = "x".repeat(100_000);

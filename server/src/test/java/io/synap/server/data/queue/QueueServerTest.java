@@ -228,7 +228,7 @@ class QueueServerTest {
     }
 
     @Test
-    void queueMetricsHaveBoundedCardinality() throws Exception {
+    void queuesBeyondTheMetricCardinalityLimitShareOneLabelValue() throws Exception {
         TestServer server = TestServer.start(config("persistence.enabled=false", "metrics.names_max=1"));
         try (RespClient client = new RespClient(server.respPort())) {
             for (String command : List.of(

@@ -263,7 +263,7 @@ final class QueueServiceTest {
     }
 
     @Test
-    void deadLettersAreReadInPages() {
+    void cursorPaginationReturnsEveryDeadLetterOnceInOrder() {
         queueService.configure(name, Mode.CREATE, Map.of());
         queueService.beginPublish(name);
         for (int i = 0; i < 5; i++) {

@@ -156,7 +156,7 @@ final class QueueSubscriptionTest {
     }
 
     @Test
-    void aFullHeapLowersThePrefetch() {
+    void consumerPrefetchIsReducedWhenJvmHeapUsageIsHigh() {
         publish(0, 30);
         RecordingSubscriptionSink client = loops.getFirst().client(100);
         try (FakeHeap heap = new FakeHeap()) {
@@ -353,7 +353,7 @@ final class QueueSubscriptionTest {
      * gets its full prefetch, so nothing has leaked.
      */
     @Test
-    void randomClientsNeverExceedThePrefetchAndLoseNothing() {
+    void randomizedConsumersNeverExceedTheirPrefetchLimitAndLoseNoMessage() {
         long seed = TestSeed.get();
         Random random = new Random(seed);
         configure(Map.of(

@@ -56,7 +56,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void aMessageIsPublishedReceivedAndAcknowledged() throws IOException {
+    void messagesAreReceivedInPriorityOrderAndStayQueuedUntilAcknowledged() throws IOException {
         talk("""
             QCREATE jobs                      -> +OK|
             QPUBLISH jobs hello               -> $1|1|
@@ -130,7 +130,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void leasesCanBeExtendedAndQueuesPaused() throws IOException {
+    void qextendChangesAMessageLeaseAndQpauseSuspendsDelivery() throws IOException {
         talk("""
             QCREATE q LEASE 60000                         -> +OK|
             QPUBLISH q a KEY k HEADER h v HEADER i w      -> $1|1|
@@ -161,7 +161,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void queuesAreListedPurgedAndDeleted() throws IOException {
+    void queuesCanBeListedPurgedAndDeletedOverResp() throws IOException {
         talk("""
             QCREATE one                                   -> +OK|
             QCREATE two MAXLEN 1                          -> +OK|
@@ -307,7 +307,7 @@ class QueueTranscriptTest {
     }
 
     @Test
-    void blockedReceiveTimesOut() throws IOException {
+    void blockingReceiveOnAnEmptyQueueReturnsNilAfterItsTimeout() throws IOException {
         client.call("QCREATE", "q");
         assertThat(client.call("QRECEIVE", "q", "c", "WAIT", "20")).isEqualTo("*-1\r\n");
         assertThat(client.call("QRECEIVE", "q", "c", "WAIT", "-1")).isEqualTo("-ERR timeout is negative\r\n");

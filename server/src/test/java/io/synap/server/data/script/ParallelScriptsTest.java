@@ -117,7 +117,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void killStopsAllLongScripts() throws IOException {
+    void scriptKillStopsAllConcurrentlyRunningEndlessScripts() throws IOException {
         startTogether(List.of("EVAL", "while true do end", "1", "a"), List.of("EVAL", "while true do end", "1", "b"));
         assertThat(third.call("SCRIPT", "KILL")).isEqualTo("+OK\r\n");
         assertThat(first.reply()).startsWith("-ERR Script killed");
@@ -125,7 +125,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void functionStatsShowsAllLongFunctions() throws IOException {
+    void functionStatsListsAllConcurrentlyRunningEndlessFunctions() throws IOException {
         first.call("FUNCTION", "LOAD", """
             #!lua name=spin
             local function spin() while true do end end
@@ -228,7 +228,7 @@ class ParallelScriptsTest {
     }
 
     @Test
-    void concurrentTransfersAreSerializable() throws Exception {
+    void concurrentScriptsThatTransferBetweenAccountKeysLoseNoUpdate() throws Exception {
         long seed = TestSeed.get();
         List<Callable<long[]>> clients = IntStream.range(0, 3 * LOOPS)
                 .<Callable<long[]>>mapToObj(client -> () -> transfer(seed, client))

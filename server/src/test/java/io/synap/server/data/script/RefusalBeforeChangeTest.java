@@ -156,14 +156,14 @@ final class RefusalBeforeChangeTest {
                         + " 60",
                 "XADD another * f #"
             })
-    void transactionThatStaysWithinTheLimitsIsExecuted(String commands) throws IOException {
+    void transactionWithinTheQueueStreamAndValueLimitsIsNotRejected(String commands) throws IOException {
         assertThat(exec(commands)).startsWith("[job, ").doesNotContain("ErrorReply");
         fill();
         assertThat(run(commands)).contains("results").doesNotContain("error");
     }
 
     @Test
-    void redriveIntoAFullQueueRefusesTheWholeTransaction() throws IOException {
+    void transactionIsAbortedIfItWouldRedriveDeadLettersIntoAFullQueue() throws IOException {
         for (String command : List.of(
                 "QCREATE dead MAXLEN 1",
                 "QPUBLISH dead a",
@@ -180,7 +180,7 @@ final class RefusalBeforeChangeTest {
     }
 
     @Test
-    void topicPublishCannotBePartOfATransaction() throws IOException {
+    void transactionContainingATopicPublishIsRejectedBeforeAnyCommandRuns() throws IOException {
         assertThat(post("{'command':'list.lpop','payload':{'key':'jobs'}},{'command':'topic.publish','payload':{}}"))
                 .contains("cannot be part of a transaction");
         assertThat(redis.call("LLEN", "jobs")).isEqualTo(1L);

@@ -138,7 +138,7 @@ final class StreamServiceTest {
     }
 
     @Test
-    void roomsAreConfiguredAndDeleted() {
+    void streamIsCreatedWithItsSettingsRejectsANegativeLimitAndCanBeDeleted() {
         Text name = text("r");
         Settings settings = new Settings(10L, null, null, true);
         assertThat(streams.configure(name, Mode.CREATE, settings).number()).isEqualTo(1);

@@ -297,7 +297,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void keysAndRoomsExpireInEveryDatabase() throws Exception {
+    void keysAndStreamsWithATtlExpireInDefaultAndNonDefaultDatabases() throws Exception {
         for (String database : List.of("0", "9")) {
             call("SELECT " + database);
             call("SET key v PX 1");
@@ -346,7 +346,7 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
-    void evictionTakesKeysFromOtherDatabases() throws IOException {
+    void writeAtTheMemoryLimitEvictsKeysFromOtherDatabases() throws IOException {
         call("SELECT 4");
         for (int i = 0; i < 100; i++) {
             call("SET old" + i + " " + "v".repeat(10_000));

@@ -37,7 +37,7 @@ final class LargeRoomStatsTest {
     }
 
     @Test
-    void aLagCanExceedTwoBillion() {
+    void consumerLagAboveIntegerMaxValueDoesNotOverflow() {
         PartitionStats partition = new PartitionStats(1, 0, EVENTS, EVENTS, 0, UNBOUNDED, 0);
 
         assertThat(partition.lag(2_000_000_000)).isEqualTo(3_000_000_000L);

@@ -95,7 +95,7 @@ class AlertChannelTypesTest {
     }
 
     @Test
-    void slackGetsEscapedPlainText() {
+    void slackNotificationUsesPlainTextBlocksAndEscapesMentions() {
         JsonNode message = messageOfManyAlerts("slack");
 
         assertThat(message.path("text").asText()).startsWith("[FIRING] " + project.id);

@@ -112,7 +112,7 @@ class AlertChannelsTest {
     }
 
     @Test
-    void certificateThatIsNotTrustedIsRefusedWithTheReason(@TempDir Path folder) throws Exception {
+    void webhookDeliveryToAServerWithAnUntrustedCertificateFailsAndReportsTheTlsError(@TempDir Path folder) throws Exception {
         TestCertificateAuthority authority = new TestCertificateAuthority(folder);
         authority.issue("hook", Duration.ofDays(1), "127.0.0.1");
         PemKeyCertOptions key = new PemKeyCertOptions()
@@ -177,7 +177,7 @@ class AlertChannelsTest {
     }
 
     @Test
-    void hangingReceiverDelaysNoOtherChannel() {
+    void unresponsiveWebhookDoesNotDelayAlertsToOtherNotificationChannels() {
         storm(3);
 
         assertThat(project.notifications()).hasSize(6);

@@ -306,7 +306,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void dryRunShowsTheNotificationAndSendsNothing() {
+    void dryRunOfAnAlertRuleReturnsTheNotificationWithoutSendingIt() {
         project.send(error("a"), error("b"));
         project.post("/silences", "{'matchers':{'host':'b'},'duration_ms':30000}")
                 .ok();
@@ -409,7 +409,7 @@ class AlertRulesTest {
                 "'type':'query','threshold':1,'query':'rate({'; line 1, col",
                 "'type':'query','threshold':1,'query':'" + ALL + "'; a metric query is needed"
             })
-    void badRuleIsRefused(String members, String reason) {
+    void creatingAnAlertRuleWithAnInvalidFieldFailsAndStatesTheReason(String members, String reason) {
         LogServerFixture.Answer answer = project.post("/rules", "{'id':'r'," + members + "}");
 
         assertThat(answer.status()).isIn(400, 404);

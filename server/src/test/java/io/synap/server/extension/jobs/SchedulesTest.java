@@ -247,7 +247,7 @@ class SchedulesTest {
     }
 
     @Test
-    void aDefaultScheduleCanBeChangedAndItsJobRuns() {
+    void builtInScheduleRunsItsJobOnAnEditedCronExpressionButCannotBeDeleted() {
         String path = "/api/v1/jobs/schedules/PROCESS_RAW_METRICS";
         SERVER.send("PUT", path, "{\"cron\":\"* * * * * *\",\"paused\":false}").ok();
         jump(Duration.ofSeconds(1));

@@ -161,7 +161,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void breakerOpensAfterFiveFailuresAndAdmitsOneProbeAfterThirtySeconds() throws Exception {
+    void circuitBreakerOpensAfterFiveProviderFailuresAndAllowsOneProbeAfter30Seconds() throws Exception {
         open();
         clock.advance(Duration.ofMillis(29_999));
         fails("circuit breaker is open after 5 failures; try again in 1 s");
@@ -244,7 +244,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void tokensThatTheProviderDoesNotReportAreEstimated() throws IOException {
+    void estimatedTokensCountTowardTheDailyLimitWhenTheProviderReportsNoUsage() throws IOException {
         limitDailyTokens(300);
         network.answer = reply(200, "", AiStreamEventSamples.text("openai", "word ".repeat(300)) + "data: [DONE]\n\n");
         assertThat(ask("long").outputTokens()).isZero();
@@ -370,7 +370,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void answerIsCachedForAnHourForItsProjectOnly() throws IOException {
+    void llmResponseIsCachedForAnHourAndNotSharedBetweenProjects() throws IOException {
         assertThat(ask("why").cached()).isFalse();
         clock.advance(Duration.ofSeconds(3599));
         assertThat(ask("why")).isEqualTo(new AiGateway.Answer("OK", "ai", "m", 20, 7, 0.0, true, false));
@@ -383,7 +383,7 @@ class AiGuardsTest {
     }
 
     @Test
-    void cacheIsBoundedInEntriesAndInBytes() throws IOException {
+    void llmResponseCacheStaysWithinItsEntryAndByteLimits() throws IOException {
         ai = with("logs.ai.cache_entries_max=10", "logs.ai.cache_bytes_max=1mb");
         for (int i = 0; i < 15; i++) {
             ask("short " + i);

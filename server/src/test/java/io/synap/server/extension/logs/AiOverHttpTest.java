@@ -25,7 +25,7 @@ class AiOverHttpTest {
     }
 
     @Test
-    void breakerOpensAfterFiveFailuresAndClosesAfterThirtySeconds() {
+    void circuitBreakerOpensAfterFiveProviderFailuresAndClosesOnASuccess30SecondsLater() {
         SteppedClock clock = new SteppedClock();
         try (LogServerFixture server = LogServerFixture.start(clock, "logs.ai.breaker_failures=5")) {
             String project = server.newProject();

@@ -261,7 +261,7 @@ class AnalysisApiTest {
     }
 
     @Test
-    void badRequestsAreRefusedAtOnce() {
+    void invalidSourceFilterOrTimeRangeIsRejectedWithoutCreatingALogAnalysis() {
         Map.of(
                         "{'file':'file-0'}", "FILE_NOT_FOUND",
                         "{'room':'no such room'}", "ROOM_NOT_FOUND",

@@ -111,7 +111,7 @@ class AnomalyRoutesTest {
     }
 
     @Test
-    void errorsCorrelateAcrossProjects() {
+    void correlationEndpointFindsErrorsInOneProjectThatFollowErrorsInAnother() {
         String other = server.newProject();
         uploadTwoLogs(other);
 

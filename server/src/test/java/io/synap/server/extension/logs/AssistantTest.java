@@ -208,7 +208,7 @@ final class AssistantTest {
     }
 
     @Test
-    void chatIsStreamedWhileTheModelWrites() throws IOException, InterruptedException {
+    void chatResponseIsStreamedAsServerSentEventsBeforeTheLlmFinishes() throws IOException, InterruptedException {
         AssistantFixture shop = AssistantFixture.about(SERVER, LOG);
         CountDownLatch seen = new CountDownLatch(1);
         shop.newModel("gemini").then(call -> {
@@ -264,7 +264,7 @@ final class AssistantTest {
     }
 
     @Test
-    void badInputIsRefusedBeforeAStreamBegins() {
+    void invalidChatOrExplainRequestIsRejectedBeforeResponseStreamingStarts() {
         assertThat(SHOP.post("/chat").text()).contains("the question is missing");
         assertThat(SHOP.post("/chat", "message", " \u200b").text()).contains("must have 1 to");
         assertThat(SHOP.post("/chat", "messages", List.of(said("system", "a"))).text())

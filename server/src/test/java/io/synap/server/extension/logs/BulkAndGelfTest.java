@@ -84,7 +84,7 @@ class BulkAndGelfTest {
     }
 
     @Test
-    void kubernetesMetadataBecomesLabels() {
+    void kubernetesMetadataOfIngestedLogsIsQueryableAsLokiLabels() {
         String documents = """
             {"log":"a","kubernetes":{"namespace_name":"shop","pod_name":"p1","container_name":"c","labels":{"app":"till"}}}
             {"message":"b","kubernetes":{"pod_namespace":"shop","pod_name":"p2","container_name":"till","pod_labels":null}}

@@ -176,7 +176,7 @@ class ExportTest {
     }
 
     @Test
-    void redactionCoversAttributes() {
+    void redactedCsvExportHidesPasswordsAndIpAddressesInLogAttributes() {
         upload("{\"msg\":\"login\",\"password\":\"hunter2\",\"from\":\"10.1.2.3\"}\n");
         String path = "/export/csv?columns=body,attributes,attributes.password";
         assertThat(get(path).text()).endsWith(",hunter2\r\n");
@@ -318,7 +318,7 @@ class ExportTest {
     }
 
     @Test
-    void theCommandLineWritesAFileOrStandardOutput() {
+    void logsExportCliCommandWritesToAFileOrToStandardOutput() {
         String id = analyse("app.log", "");
         CommandLineDriver typed = new CommandLineDriver(server.port());
         String export = "logs export " + analyses.project() + " ";

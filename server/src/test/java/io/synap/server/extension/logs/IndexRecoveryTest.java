@@ -175,7 +175,7 @@ class IndexRecoveryTest {
     }
 
     @Test
-    void aDamagedOrLostIndexIsRebuilt() throws IOException {
+    void corruptOrMissingLogSearchIndexIsRebuiltAfterARestart() throws IOException {
         String id;
         try (LogServerFixture server = start("data", "0")) {
             SearchFixture project = SearchFixture.ofNewProject(server);

@@ -254,7 +254,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void theEntriesOfARemovedProjectAreGone() {
+    void hardDeletingAProjectDeletesItsKnowledgeBaseEntries() {
         base.add(DISK);
         base.ask("DELETE ?hard=true", "").ok();
         base.server()
@@ -281,7 +281,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void anImportWithABadEntryStoresNothing() {
+    void knowledgeBaseImportStoresNoEntryIfAnyEntryIsInvalid() {
         Map.of(
                         "{'id':'b','title':'B','solutoin':'x'}", "unknown field 'solutoin'",
                         "{'id':'a','title':'B','cause':'x'}", "an earlier one has the id 'a'",
@@ -295,7 +295,7 @@ class KnowledgeTest {
     }
 
     @Test
-    void badInputIsRefusedWithItsReason() {
+    void knowledgeBaseEntryWithAnInvalidLinkOrIdIsRejectedWithTheReason() {
         base.add(DISK);
         for (String link : List.of(
                 "javascript:alert(1)", "ftp://a.example/a", "//a.example", "https:x", "https://u:p@a.example")) {

@@ -79,7 +79,7 @@ class LogHistoryTest {
 
     @Test
     @Tag("ci")
-    void aLogAboveTheMemoryBudgetSurvivesARestartAndCanBePurged() {
+    void uploadedLogFileLargerThanTheMemoryBudgetSurvivesARestartAndCanBeDeleted() {
         String[] budget = {"logs.stored_bytes_max=8mb"};
         String file;
         try (LogServerFixture server = start(budget)) {
@@ -243,7 +243,7 @@ class LogHistoryTest {
     }
 
     @Test
-    void withoutPersistenceProjectsStayInMemory() {
+    void creatingAProjectThatSpillsLogsToDiskFailsWhenPersistenceIsDisabled() {
         assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority every server has a log");
         LogServerFixture server = LogServerFixture.shared();
         String id = LogServerFixture.newId();

@@ -37,7 +37,7 @@ class LogRecordsApiTest {
     }
 
     @Test
-    void recordsAreFilteredByTheirFields() {
+    void logRecordsCanBeFilteredByLevelAttributeAndTimestamp() {
         String source = upload(id, """
             {"time":"2026-01-01T10:00:00Z","level":"info","msg":"cache is warm","status":200}
             {"time":"2026-01-01T11:00:00Z","level":"error","msg":"Disk is full","status":507}

@@ -111,7 +111,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void aPushSourceAcceptsLinesOnlyWhileItIsStarted() {
+    void httpPushSourceRejectsLogLinesWhileItIsStopped() {
         String logs = "/api/v1/projects/" + project + "/logs?source=web";
         assertThat(create("'name':'web','type':'push'").status()).isEqualTo(201);
         assertThat(create("'id':'web','type':'push'").code()).isEqualTo("SOURCE_EXISTS");
@@ -340,7 +340,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void sourcesResumeAfterARestartIfTheSettingsStillAllowThem(@TempDir Path folder) throws IOException {
+    void logSourceResumesAfterARestartOnlyIfItsFolderOrPortIsStillAllowed(@TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("app.log"), "one\n");
         List<String> sets = List.of(
                 "persistence.enabled=true",

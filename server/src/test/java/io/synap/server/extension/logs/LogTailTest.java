@@ -164,7 +164,7 @@ class LogTailTest {
     }
 
     @Test
-    void wrongArgumentsAreRefusedBeforeTheStreamBegins() {
+    void liveTailWithAnInvalidFilterOrCursorIsRejectedBeforeStreamingStarts() {
         for (String query : List.of("colour=red", "colour__eq=red", "level=loud", "from=yesterday", "limit=5")) {
             assertThat(server.get(path + "/logs/stream?" + query).code())
                     .as(query)

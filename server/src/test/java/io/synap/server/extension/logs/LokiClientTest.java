@@ -72,7 +72,7 @@ class LokiClientTest {
     }
 
     @Test
-    void aTailPrintsTheLastLines() throws Exception {
+    void logcliTailPrintsTheMostRecentLogLinesUpToItsLimit() throws Exception {
         Process logcli = start("query", "--tail", "-o", "raw", "--limit=2", TILL);
         try (BufferedReader output = logcli.inputReader(UTF_8)) {
             assertThat(output.lines().limit(2)).containsExactlyElementsOf(LINES.subList(23, 25));

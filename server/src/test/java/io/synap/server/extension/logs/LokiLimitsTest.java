@@ -35,7 +35,7 @@ class LokiLimitsTest {
     }
 
     @Test
-    void linesThatTakeTooMuchMemoryGiveAPartialResult() {
+    void queryWhoseOutputExceedsTheMemoryLimitReturnsAPartialResultWithAWarning() {
         JsonNode answer = SHOP.get("query_range", "query", TILL + " | line_format `{{repeat 60000 __line__}}`");
 
         assertThat(answer.at("/data/result/0/values").size()).isBetween(30, 40);

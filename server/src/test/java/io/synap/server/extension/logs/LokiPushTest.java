@@ -36,7 +36,7 @@ class LokiPushTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void logbackAppenderDeliversToItsTenant(boolean protobuf) {
+    void logsFromTheLoki4jAppenderAreStoredInTheProjectNamedByTheTenantId(boolean protobuf) {
         LoggerContext context = new LoggerContext();
         context.setMDCAdapter(new LogbackMDCAdapter());
         PipelineConfigAppenderBase.HttpCfg http = new PipelineConfigAppenderBase.HttpCfg();
@@ -115,7 +115,7 @@ class LokiPushTest {
     }
 
     @Test
-    void unpairedSurrogatesInValuesLoseNoLine() {
+    void logLinesContainingUnpairedUtf16SurrogatesAreStillStored() {
         String path = "/api/v1/projects/" + project;
         String line = "{\\'level\\':\\'error\\',\\'msg\\':\\'bad \\\\ud800\\',\\'service\\':\\'\\\\udc00\\'}";
         String push = "{'streams':[{'stream':{'job':'\\ud800'},'values':[['0','\\udc00 raw'],['0','%s']]}]}"

@@ -85,7 +85,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void aStackTraceIsOneEntryWithTheTimeOfItsFirstLine() {
+    void multiLineStackTraceIsReturnedAsOneEntryWithTheTimestampOfItsFirstLine() {
         LokiFixture project = new LokiFixture();
         project.push(
                 Map.of("app", "till"),
@@ -172,7 +172,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void theLogVolumeIsCountedByLevel() {
+    void countOverTimeSummedByLevelReturnsOneSeriesPerLogLevel() {
         JsonNode data = SHOP.get(
                         "query_range",
                         "query",
@@ -337,7 +337,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void labelsAndFieldsAreDetected() {
+    void detectedLabelsAndDetectedFieldsEndpointsReturnNamesWithCardinalities() {
         JsonNode fields =
                 SHOP.get("detected_fields", "query", ALL + " | json | logfmt | drop __error__, __error_details__");
 
@@ -354,7 +354,7 @@ class LokiQueryTest {
     }
 
     @Test
-    void tooManySeriesAreRefused() {
+    void metricQueryThatExceedsTheSeriesLimitFailsWith400() {
         LokiFixture project = new LokiFixture();
         project.push(
                 Map.of("app", "till"),

@@ -49,7 +49,7 @@ class NativeBatchIngestTest {
     }
 
     @Test
-    void brokenLineOfNdjsonIsKeptAsText() {
+    void malformedNdjsonLineIsStoredAsAPlainTextLogRecord() {
         server.post(logs, "{\"msg\":\"a\n{\"msg\":\"b\"}\n", JSON).ok();
         server.post(logs, "{\"msg\":\"c\"}\npanic\n", JSON).ok();
 
@@ -88,7 +88,7 @@ class NativeBatchIngestTest {
     }
 
     @Test
-    void refusedRequestStoresNothing() {
+    void requestWithMalformedJsonOrAnInvalidSourceNameStoresNoLogLines() {
         assertThat(server.post(logs, "[\"a\", \"b\"", JSON).code()).isEqualTo("MALFORMED");
         assertThat(server.post(logs, "{\"source\":\"shop\",\"lines\":[\"a\"]}").text())
                 .contains("?source=NAME");

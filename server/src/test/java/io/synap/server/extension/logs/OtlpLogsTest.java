@@ -40,7 +40,7 @@ class OtlpLogsTest {
     private final String logs = path(project) + "/v1/logs";
 
     @Test
-    void javaExporterDeliversAllPartsOfARecord() {
+    void logRecordFromTheOtelJavaExporterKeepsItsBodyLevelTraceIdAndAttributes() {
         OtlpHttpLogRecordExporter exporter = OtlpHttpLogRecordExporter.builder()
                 .setEndpoint(server.url(logs))
                 .setCompression("gzip")

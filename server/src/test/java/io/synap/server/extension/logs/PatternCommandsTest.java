@@ -58,7 +58,7 @@ class PatternCommandsTest {
     }
 
     @Test
-    void listsAreFilteredAndHideIgnoredPatterns() {
+    void logPatternListAppliesFiltersAndHidesIgnoredPatternsByDefault() {
         assertThat(list("")).containsExactly("3 page <*> gave <*>", "2 cache is warm", "1 the cache is gone");
         assertThat(list("?severity=error")).containsExactly("1 the cache is gone");
         assertThat(list("?count__lt=3&order_by=template&order=desc&limit=1")).containsExactly("1 the cache is gone");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class ProjectCapacityTest {
     @Test
-    void aHundredThousandAnalysesAreFoundAfterARestart(@TempDir Path data) {
+    void hundredThousandLogAnalysesInOneProjectCanBeListedAfterARestart(@TempDir Path data) {
         String[] settings = {"persistence.enabled=true", "persistence.dir=" + data};
         String project;
         String oldest;
@@ -36,7 +36,7 @@ class ProjectCapacityTest {
     }
 
     @Test
-    void aHundredThousandPatternsAreListedByCategory() {
+    void hundredThousandLogPatternsInOneProjectCanBeListedByCategory() {
         try (LogServerFixture server = LogServerFixture.start()) {
             String project = server.newProject();
             String base = "/api/v1/projects/" + project;

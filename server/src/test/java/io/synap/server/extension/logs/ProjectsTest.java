@@ -40,7 +40,7 @@ class ProjectsTest {
     }
 
     @Test
-    void idIsDerivedFromTheName() {
+    void projectCreatedWithoutAnIdUsesTheSlugOfItsName() {
         LogServerFixture.Answer created = server.post(PROJECTS, "{\"name\":\" Café (" + id + ")!\"}");
 
         assertThat(created.status()).isEqualTo(201);

@@ -127,7 +127,7 @@ class SearchTest {
     }
 
     @Test
-    void badArgumentsAreRefused() {
+    void logSearchWithAnInvalidTimeRangeFieldModeOrCursorFailsWith400() {
         Map.of(
                         "/search?from=2000&to=1000", "backwards",
                         "/search?colour__eq=red", "not a field",
@@ -241,7 +241,7 @@ class SearchTest {
     }
 
     @Test
-    void histogramOfThePastHoursEndsAtThePresent() {
+    void histogramOfARelativeTimeRangeHasBucketsUpToNowEvenWithoutRecentLogs() {
         Instant time = Instant.now().minusSeconds(9000);
         project.upload(time + " ERROR once");
         project.await(1);

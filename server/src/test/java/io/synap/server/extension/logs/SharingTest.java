@@ -61,7 +61,7 @@ class SharingTest {
     }
 
     @Test
-    void aLinkShowsTheRedactedReportAsHtmlOrJson() {
+    void shareLinkServesTheReportAsHtmlOrJsonWithPersonalDataRedacted() {
         Link link = shares.create("");
 
         assertThat(server.get(link.path() + "?utm_source=chat", BROWSER).text())
@@ -192,7 +192,7 @@ class SharingTest {
     }
 
     @Test
-    void aLinkExpiresAndIsRemovedLater() {
+    void expiredShareLinkReturns410AndIsRemovedAfterThirtyDays() {
         Link link = shares.create(",'expires_in_ms':60000");
 
         clock.advance(Duration.ofMillis(59_999));

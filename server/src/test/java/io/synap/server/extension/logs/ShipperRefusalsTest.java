@@ -83,7 +83,7 @@ class ShipperRefusalsTest {
     }
 
     @Test
-    void missingProjectIsCreatedOnlyForAClientThatMayConfigureIt() {
+    void logPushAutoCreatesAMissingProjectOnlyIfTheClientHasConfigurePermission() {
         String id = LogServerFixture.newId();
 
         assertThat(server.post(path(id) + PUSH, LINE, "Authorization", "Bearer " + key("\"write\"", id))
@@ -101,7 +101,7 @@ class ShipperRefusalsTest {
     }
 
     @Test
-    void fullBacklogGets429AndStoresNothing() throws IOException {
+    void logPushGets429AndStoresNothingWhenTheIngestBacklogIsFull() throws IOException {
         String project = server.newProject();
         byte[] noise = new byte[600_000];
         new Random(1).nextBytes(noise);

@@ -102,7 +102,7 @@ class TicketsTest {
     }
 
     @Test
-    void badInputIsRefusedAndLeavesNoTicket() {
+    void issueTicketWithAnInvalidTitleSeverityOrIdIsRejectedAndNotStored() {
         Map.of(
                         "{'title':' '}",
                         "title has 1 to 200",

@@ -77,12 +77,12 @@ class TokenEstimateAccuracyTest {
     }
 
     @Test
-    void estimateIsNotBelowTheRealCount() {
+    void estimatedLlmTokenCountIsNotBelowTheCountOfARealTokenizer() {
         compare(texts(2000), 3.5);
     }
 
     @Test
-    void estimateOfRealLogsIsNearTheRealCount() throws IOException {
+    void estimatedLlmTokenCountOfLoghubLogsIsCloseToTheCountOfARealTokenizer() throws IOException {
         Map<String, String> texts = new LinkedHashMap<>();
         try (Stream<Path> files = Files.walk(Loghub.folder())) {
             for (Path file : files.filter(each -> each.toString().endsWith(".log"))

@@ -217,7 +217,7 @@ class RequestWindowsTest {
     }
 
     @Test
-    void wrongArgumentsAreRefusedWithTheReason() {
+    void metricsQueryWithAnInvalidWindowSizeDateOrFilterIsRejectedWithTheReason() {
         Map.of(
                         "windowSize=90", "whole minutes",
                         "windowSize=0", "whole minutes",

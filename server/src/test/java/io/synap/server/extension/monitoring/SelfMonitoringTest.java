@@ -37,7 +37,7 @@ class SelfMonitoringTest {
     }
 
     @Test
-    void aRequestWithTwoTraceparentsBelongsToNeitherTrace() {
+    void requestWithTwoTraceparentHeadersIsRecordedWithoutATraceId() {
         try (LogServerFixture server = LogServerFixture.start("monitor.paths=[/health/live, /health]")) {
             String first = "00-" + TRACE + "-00f067aa0ba902b7-01";
             String second = "00-" + "1".repeat(32) + "-00f067aa0ba902b7-01";

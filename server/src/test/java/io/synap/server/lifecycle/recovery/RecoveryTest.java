@@ -34,7 +34,7 @@ class RecoveryTest {
     private record ShardState(long digest, long sequence, long time, long keys) {}
 
     @Test
-    void replayOfTheWholeLogEqualsTheLiveState() throws Exception {
+    void replayingTheWholeWalRestoresTheStateFromBeforeTheRestart() throws Exception {
         assertThat(stateAfterRestart(stateAfter(COMMANDS, false))).isTrue();
     }
 

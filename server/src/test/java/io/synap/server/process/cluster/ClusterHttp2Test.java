@@ -99,7 +99,7 @@ class ClusterHttp2Test {
     }
 
     @Test
-    void aCancelledUploadStoresNothing() {
+    void putCancelledInTheMiddleOfItsBodyLeavesTheStoredValueUnchanged() {
         // More than a client may send before the member has forwarded a part of it.
         Iterable<byte[]> parts = () -> Stream.iterate(0, part -> part + 1)
                 .map(part -> {

@@ -50,7 +50,7 @@ class ClusterKeepDataTest {
     }
 
     @Test
-    void twoMembersCannotHaveTheSameName() {
+    void startupFailsIfTheClusterMemberListContainsADuplicateName() {
         assertThat(ServerProcess.startRefused(
                         folder.resolve("n0"),
                         "cluster.enabled=true",

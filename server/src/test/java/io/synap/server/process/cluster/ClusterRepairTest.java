@@ -126,7 +126,7 @@ class ClusterRepairTest {
     /** The member replays the Raft log after a torn write, and copies the data after damage to a synced record. */
     @Test
     @Tag("nightly")
-    void aKilledLeaderWithADamagedLogLosesNoWrite() throws IOException {
+    void killedLeaderThatRestartsWithACorruptWalRecoversAllAcknowledgedWrites() throws IOException {
         members.start(AWAY);
         int leader = members.write("b", "1");
         members.get(leader).kill();

@@ -381,7 +381,7 @@ class ClusterTest {
 
     @Test
     @Tag("nightly")
-    void sentinelClientsFollowTheLeader() throws Exception {
+    void redisSentinelClientsReconnectToTheNewLeaderAfterFailover() throws Exception {
         int leader = members.write("a", "1");
         int other = (leader + 1) % ClusterProcesses.COUNT;
         Eventually.untilAskingRarely(() ->

@@ -37,7 +37,7 @@ class ConnectionMemoryTest {
     Path folder;
 
     @Test
-    void anIdleConnectionCostsLessThanTwelveKilobytes() throws Exception {
+    void idleRespConnectionUsesLessThanTwelveKilobytesOfResidentMemory() throws Exception {
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"), "persistence.enabled=false")) {
             openAndClose(server.respPort(), 500);
             long before = residentBytes(server.pid());
@@ -50,7 +50,7 @@ class ConnectionMemoryTest {
     }
 
     @Test
-    void anIdleWebSocketCostsLessThanTwelveKilobytes() throws Exception {
+    void idleWebSocketUsesLessThanTwelveKilobytesOfResidentMemory() throws Exception {
         try (ServerProcess server = ServerProcess.start(folder.resolve("data"), "persistence.enabled=false")) {
             close(open(server.httpPort(), 500, HANDSHAKE, HANDSHAKE_REPLY_BYTES));
             long before = residentBytes(server.pid());

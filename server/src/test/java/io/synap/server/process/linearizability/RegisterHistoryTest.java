@@ -8,7 +8,7 @@ class RegisterHistoryTest {
     private final RegisterHistory history = new RegisterHistory();
 
     @Test
-    void overlappingOperationsCanHaveEitherOrder() {
+    void linearizabilityCheckerAcceptsAReadOfTheOldValueDuringAConcurrentWrite() {
         history.wrote("a", 0, 10);
         history.wrote("b", 5, 15);
         history.read("a", 12, 20);

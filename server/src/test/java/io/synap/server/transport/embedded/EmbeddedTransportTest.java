@@ -108,7 +108,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void aMessageHasTheTraceContextOfItsPublisher() throws Exception {
+    void queueMessagePublishedByATracedClientCarriesATraceparentHeader() throws Exception {
         TestServer server = server();
         OpenTelemetrySdk telemetry = OpenTelemetrySdk.builder()
                 .setTracerProvider(SdkTracerProvider.builder()
@@ -184,7 +184,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void errorsOfTheServerCarryCodeAndHint() throws Exception {
+    void failedCommandThrowsAClientExceptionWithTheServersErrorCodeAndHint() throws Exception {
         TestServer server = server();
         try (SynapClient client = client(server)) {
             Caller.await(client.kv().set("text", "no number"));
@@ -259,7 +259,7 @@ class EmbeddedTransportTest {
     }
 
     @Test
-    void aCallFailsAtItsDeadline() throws Exception {
+    void blockingQueueReceiveFailsWhenTheClientDeadlineExpires() throws Exception {
         TestServer server = server();
         try (SynapClient client = client(server)) {
             command(client, "queue.create", with("queue", "jobs"));

@@ -167,7 +167,7 @@ final class CanonicalApiTest {
     }
 
     @Test
-    void channelsArePagedWithACursor() {
+    void cursorPaginationListsEveryMatchingPubSubChannelOnce() {
         List<String> channels = List.of(name + ".a", name + ".b", name + ".c");
         try (var _ = Live.forEach(server.client().pubsub().subscribe(channels.toArray(String[]::new)), _ -> {})) {
             Eventually.until(() ->

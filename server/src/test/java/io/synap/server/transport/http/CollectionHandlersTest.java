@@ -222,7 +222,7 @@ class CollectionHandlersTest {
     }
 
     @Test
-    void routesTakeTheirFieldsFromPathQueryAndBody() throws IOException {
+    void restRoutesForListsParseAndValidateArgumentsFromPathQueryAndBody() throws IOException {
         ask("list.rpush {'key':'l','values':['a','b','c']}");
         assertThat(server.ask("POST /list/l/trim?start=1&stop=1", "")).startsWith("200");
         assertThat(server.ask("GET /api/v1/lists/l", "")).contains("['b']");
@@ -383,7 +383,7 @@ class CollectionHandlersTest {
                 "'redis.call','payload':{'args':['HSET','result','f',@]}",
                 "'stream.mpublish','payload':{'room':'results','events':[{'event':'e','data':@}]}"
             })
-    void aTransactionThatDoesNotFitIntoMemoryChangesNothing(String store) throws IOException {
+    void transactionExceedingTheMemoryLimitFailsWithoutApplyingAnyCommand(String store) throws IOException {
         ask("list.rpush {'key':'jobs','values':['job']}");
         String pop = "{'command':'list.lpop','payload':{'key':'jobs'}}";
         DataMemoryBudget budget = server.node().budget();

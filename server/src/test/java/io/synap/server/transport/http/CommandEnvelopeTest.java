@@ -204,7 +204,7 @@ final class CommandEnvelopeTest {
     }
 
     @Test
-    void mgetReturnsWhatSetStored() {
+    void mgetReturnsTheStringNumberAndObjectValuesWrittenBySet() {
         talk("""
             kv.set {'key':'g1','value':'plain'}                       -> {'success':true,'key':'g1','written':true,'version':#}
             kv.set {'key':'g2','value':42}                            -> {'success':true,'key':'g2','written':true,'version':#}

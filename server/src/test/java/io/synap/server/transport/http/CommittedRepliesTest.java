@@ -101,7 +101,7 @@ class CommittedRepliesTest {
     }
 
     @Test
-    void healthAndMetricsAreAnsweredWithoutTheMajority() {
+    void healthAndMetricsEndpointsRespondWhileTheRaftQuorumIsUnavailable() {
         server.majority().hold();
         try {
             Eventually.until(() -> server.majority().log().readBarrier() != 0);

@@ -247,7 +247,7 @@ class Http2Test {
 
     /** The limit is 700 ms from the end of the handshake to the first request. */
     @Test
-    void aClientThatSendsNoRequestIsDisconnected() throws IOException {
+    void connectionThatSendsNoRequestIsClosedAfterATimeout() throws IOException {
         byte[] settings = {0, 0, 0, 4, 0, 0, 0, 0, 0};
         HttpLimits limits = HttpServerFixture.timeouts(700, HttpServerFixture.NEVER_MILLIS);
         try (HttpServerFixture hasty = new HttpServerFixture(limits, certificates, AccessControl.OPEN);

@@ -108,7 +108,7 @@ final class HttpLimitsTest {
     }
 
     @Test
-    void expectContinueIsAnsweredBeforeTheBodyIsSent() throws IOException {
+    void requestWithAnExpectHeaderGets100ContinueBeforeItsBodyIsSent() throws IOException {
         try (Socket socket = server.connect()) {
             socket.getOutputStream()
                     .write(("PUT /api/v1/kv/x HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\n"

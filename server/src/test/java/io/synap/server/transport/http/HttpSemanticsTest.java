@@ -246,7 +246,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void compareAndSetLosesNoIncrement() throws Exception {
+    void concurrentCompareAndSetIncrementsOfOneKeyLoseNoUpdate() throws Exception {
         server.send("PUT /api/v1/kv/cas", "0");
         int writers = 4;
         int each = 50;
@@ -313,7 +313,7 @@ final class HttpSemanticsTest {
     }
 
     @Test
-    void connectionsAreListedWhileTheyAreOpen() throws Exception {
+    void clientsEndpointListsAnHttpConnectionUntilItCloses() throws Exception {
         String address;
         try (Socket socket = server.connect()) {
             address = "'addr':'127.0.0.1:" + socket.getLocalPort() + "'";

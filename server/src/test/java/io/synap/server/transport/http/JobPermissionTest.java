@@ -102,7 +102,7 @@ class JobPermissionTest {
     }
 
     @Test
-    void builtInJobsNeedAnAdministrator() {
+    void runningOrSchedulingABuiltInJobRequiresAdminPermission() {
         String operator = key("*", "read", "write", "configure");
         for (String line : List.of(
                 "POST /jobs/CLEANUP_LOGS/run",

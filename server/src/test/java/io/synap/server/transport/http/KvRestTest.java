@@ -73,7 +73,7 @@ final class KvRestTest {
     }
 
     @Test
-    void valuesAreSetReadAndRemoved() {
+    void keyIsWrittenWithPutReadWithGetAndRemovedWithDelete() {
         talk("""
             GET    /api/v1/kv/a                                 -> 404 KEY_NOT_FOUND
             PUT    /api/v1/kv/a {'value':'x'}                   -> 201 {'key':'a','version':#,'created':true}

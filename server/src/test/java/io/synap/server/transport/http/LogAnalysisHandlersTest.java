@@ -196,7 +196,7 @@ class LogAnalysisHandlersTest {
     }
 
     @Test
-    void commandsWorkOverProtobuf() throws IOException {
+    void logAnalysisCommandsSucceedOverTheProtobufWebSocketProtocol() throws IOException {
         try (SynapClient client = SynapClient.connect("127.0.0.1:" + server.port())) {
             run((command, payload) -> ask(client, command, payload));
         }
@@ -310,7 +310,7 @@ class LogAnalysisHandlersTest {
     }
 
     @Test
-    void theCommandsOfAWebSocketExecuteInOrder() throws IOException {
+    void logIngestCommandsPipelinedOnOneWebSocketExecuteInSendOrder() throws IOException {
         String project = LogServerFixture.newId();
         List<String> lines = IntStream.range(0, 200).mapToObj(i -> "line " + i).toList();
         try (RawWebSocketClient socket = RawWebSocketClient.open(server.port(), "/ws")) {
@@ -329,7 +329,7 @@ class LogAnalysisHandlersTest {
     }
 
     @Test
-    void routesRefuseArgumentsThatTheCommandDoesNotTake() {
+    void unknownQueryParametersAndBodyFieldsAreRejectedExceptOnLogIngestion() {
         String path = "/api/v1/projects/" + server.newProject();
 
         assertThat(server.get(path + "/patterns?colour=red").text()).contains("unknown query parameter 'colour'");

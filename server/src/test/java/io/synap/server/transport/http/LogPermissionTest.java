@@ -405,7 +405,7 @@ class LogPermissionTest {
     }
 
     @Test
-    void theAnalysesOfAnotherProjectStayHidden() throws IOException {
+    void clientRestrictedToOneProjectCannotReadLogAnalysesOfAnotherProject() throws IOException {
         String hidden = ask(everything, "POST /api/v1/projects/secret/analyses", "{}")
                 .replaceFirst(".*?\"id\":\"([^\"]+).*", "$1");
         assertThat(ask(mine, "POST /api/v1/projects/mine/analyses", "{}")).startsWith("202");

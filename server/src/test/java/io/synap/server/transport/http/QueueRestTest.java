@@ -213,7 +213,7 @@ final class QueueRestTest {
     }
 
     @Test
-    void messagesAreListedWithPreviewsAndStayInTheQueue() {
+    void listingMessagesReturnsPayloadPreviewsWithoutConsumingTheMessages() {
         String messages = "/api/v1/queues/l/messages";
         ask("PUT /api/v1/queues/l", "");
         for (String payload : List.of("'dead'", "'held'", "[255]", "'" + "\u20ac".repeat(10_000) + "'", "''")) {

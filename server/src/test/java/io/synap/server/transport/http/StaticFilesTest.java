@@ -45,7 +45,7 @@ final class StaticFilesTest {
     }
 
     @Test
-    void fileIsCompressedForClientsThatAcceptIt() throws IOException {
+    void staticFileIsGzippedWhenTheRequestAcceptsGzipEncoding() throws IOException {
         HttpResponse<byte[]> plain = server.send(SCRIPT, "");
         HttpResponse<byte[]> compressed = server.send(SCRIPT, "", "accept-encoding", "gzip");
 
@@ -76,7 +76,7 @@ final class StaticFilesTest {
     }
 
     @Test
-    void pageOfAnotherSiteCannotReadAFile() {
+    void crossOriginRequestForAStaticFileGets403() {
         assertThat(server.send(SCRIPT, "", "origin", "https://other.example").statusCode())
                 .isEqualTo(403);
     }

@@ -156,7 +156,7 @@ final class TopicRestTest {
     }
 
     @Test
-    void eventsAreReadBackAsTheyWerePublished() {
+    void eventsReadFromAPartitionKeepTheirPublishedTypeKeyAndData() {
         talk("""
             POST /topics/c {'num_partitions':1}                                                                  -> 200 {'success':true,'topic':'c','num_partitions':1,'replication_factor':1}
             POST /api/v1/topics/c/events {'event_type':'made','key':'k','data':{'n':1},'correlation_id':'x'}     -> 201 {'partition_id':0,'offset':0,'topic':'c'}

@@ -53,7 +53,7 @@ final class WebSocketCommandsTest {
 
     /** The end of the input often arrives in the same read as the command. */
     @Test
-    void aCommandBeforeAHalfCloseIsAnswered() throws IOException {
+    void commandSentJustBeforeTheClientHalfClosesTheSocketStillGetsAResponse() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(USUAL)) {
             for (int i = 1; i <= 50; i++) {
                 try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
@@ -221,7 +221,7 @@ final class WebSocketCommandsTest {
     }
 
     @Test
-    void aSilentClientIsPingedAndClosed() throws IOException {
+    void serverPingsAnIdleClientAndDisconnectsItAtTheIdleTimeout() throws IOException {
         try (HttpServerFixture pinging = withKeepAlive(1, 0);
                 HttpServerFixture closing = withKeepAlive(0, 1);
                 RawWebSocketClient pinged = RawWebSocketClient.open(pinging, "/ws");

@@ -175,7 +175,7 @@ final class WebSocketCompressionTest {
     }
 
     @Test
-    void anEmptyMessageMayBeCompressed() throws IOException {
+    void serverAcceptsAnEmptyMessageCompressedWithPermessageDeflate() throws IOException {
         try (RawWebSocketClient client = open("permessage-deflate")) {
             assertThat(client.send(FIN | RSV1 | TEXT, new byte[] {0}).readText())
                     .isEmpty();

@@ -113,7 +113,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void subscriptionsEndWhenTheClientLogsInWithOtherPermissions() throws IOException {
+    void subscriberIsDisconnectedWhenItReauthenticatesWithDifferentPermissions() throws IOException {
         String lesser = lab.key(AccountFixture.granted("other*"), 0);
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", "Authorization: Bearer " + key)) {
             assertThat(ask(client, "{\"command\":\"pubsub.subscribe\",\"payload\":{\"topics\":[\"news\"]}}"))
@@ -168,7 +168,7 @@ class WebSocketLoginTest {
     }
 
     @Test
-    void aWaitingCommandEndsWhenTheClientLogsInWithOtherPermissions() throws IOException {
+    void blockedQueueConsumerIsDisconnectedWhenItReauthenticatesWithDifferentPermissions() throws IOException {
         var _ = lab.user("yan", PermissionGrant.of("queue", List.of("*")));
         try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", basic("yan"))) {
             client.command("queue.create", "{'queue':'first'}");

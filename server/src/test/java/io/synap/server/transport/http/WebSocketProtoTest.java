@@ -170,7 +170,7 @@ final class WebSocketProtoTest {
     }
 
     @Test
-    void everyCommandHasTheSameResultAsInJson() throws IOException {
+    void everyCommandReturnsTheSameResultOverProtobufAndJson() throws IOException {
         Set<String> asked = new TreeSet<>();
         List<String> wrong = new ArrayList<>();
         int succeeded = 0;

@@ -43,7 +43,7 @@ final class WebSocketSubscriptionsTest {
     }
 
     @Test
-    void oneConnectionHasManySubscriptions() throws IOException {
+    void multipleSubscriptionsOnOneConnectionCanBeListedAndClosedIndividually() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(WebSocketSettings.DEFAULTS);
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             assertThat(client.ask("stream.subscribe", "{'room':'r','create':true}"))

@@ -53,7 +53,7 @@ final class McpAccessControlTest {
     }
 
     @Test
-    void everyMethodNeedsALogin() {
+    void mcpRequestsWithMissingOrWrongCredentialsGet401() {
         for (McpClient stranger : new McpClient[] {
             McpClient.at(server.port()), McpClient.at(server.port(), "authorization", "Bearer wrong")
         }) {

@@ -93,7 +93,7 @@ final class McpDataToolsTest {
     }
 
     @Test
-    void aKeyIsWrittenReadAndRemoved() {
+    void mcpToolsSetGetAndDeleteAKeyAndRejectADeleteWithTheWrongVersion() {
         String key = "mcp/a b&" + LogServerFixture.newId();
         long version = MCP.call("key_set", "key", key, "value", Map.of("n", 1), "ttl", "100", "value_base64", "")
                 .at("/data/version")

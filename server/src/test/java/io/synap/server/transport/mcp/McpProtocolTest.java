@@ -62,7 +62,7 @@ final class McpProtocolTest {
     }
 
     @Test
-    void theUrlCanEndWithASlash() {
+    void mcpEndpointAcceptsAUrlWithATrailingSlash() {
         assertThat(new McpClient(SERVER.url("/mcp/?read_only=true")).toolNames())
                 .contains("key_get")
                 .doesNotContain("key_set");

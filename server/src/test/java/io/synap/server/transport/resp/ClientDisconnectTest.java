@@ -97,7 +97,7 @@ class ClientDisconnectTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"AUTH ann secret", "HELLO 2 AUTH ann secret"})
-    void aSlowLoginAuthenticatesOnlyItsOwnConnection(String command) throws Exception {
+    void slowLoginDoesNotAuthenticateOtherConnectionsOpenedWhileItIsPending(String command) throws Exception {
         DelayedAuthenticator login = new DelayedAuthenticator();
         List<RawRespConnection> others = new ArrayList<>();
         try (RespTestServer slow = RespTestServer.with(new AccessControl(login, List.of()));

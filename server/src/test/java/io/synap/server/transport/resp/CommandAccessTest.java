@@ -135,7 +135,7 @@ final class CommandAccessTest {
     }
 
     @Test
-    void readOnlyScriptChangesNothing() throws IOException {
+    void evalRoRejectsEveryWriteCommandAndModifiesNoData() throws IOException {
         for (List<String> sample : samples()) {
             Result result = run(admin, after(sample, "EVAL_RO", "return redis.call(unpack(ARGV))", "0"));
             expect(result.changed.isEmpty() && result.reply.contains("read-only") == writes(sample), sample, result);

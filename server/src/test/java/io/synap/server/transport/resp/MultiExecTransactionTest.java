@@ -68,7 +68,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void concurrentClientsNeverSeeHalfOfATransaction() throws Exception {
+    void concurrentMgetNeverSeesAPartiallyAppliedTransaction() throws Exception {
         Callable<Void> writer = () -> {
             try (RawRespConnection client = connect()) {
                 for (int i = 0; i < 300; i++) {
@@ -86,7 +86,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void incrementsUnderWatchAreNotLost() throws Exception {
+    void concurrentReadModifyWriteTransactionsUsingWatchLoseNoUpdate() throws Exception {
         Callable<Void> writer = () -> {
             try (RawRespConnection client = connect()) {
                 for (int done = 0; done < 50; ) {
@@ -147,7 +147,7 @@ class MultiExecTransactionTest {
     }
 
     @Test
-    void transactionThatDoesNotFitIntoMemoryChangesNothing() throws IOException {
+    void transactionExceedingTheMemoryLimitFailsWithExecabortAndWritesNoKey() throws IOException {
         try (RespTestServer server = RespTestServer.withMemory(50_000);
                 RawRespConnection client = new RawRespConnection(server.port())) {
             String half = "x".repeat(30_000);

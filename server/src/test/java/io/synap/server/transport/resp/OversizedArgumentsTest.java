@@ -46,7 +46,7 @@ final class OversizedArgumentsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"XPENDING room", "XINFO CONSUMERS room"})
-    void errorShowsOnlyTheStartOfALongName(String command) throws IOException {
+    void errorReplyTruncatesAOneMegabyteArgumentInsteadOfEchoingItInFull(String command) throws IOException {
         assertThat(call(command, List.of("x".repeat(1 << 20))).length()).isLessThan(70_000);
     }
 

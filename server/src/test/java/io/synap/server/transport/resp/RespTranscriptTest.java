@@ -149,7 +149,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void repliesCanBeTurnedOffAndSkipped() throws IOException {
+    void clientReplyOffSuppressesAllRepliesAndClientReplySkipOnlyTheNext() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             client.send("CLIENT REPLY OFF\r\nPING\r\nSET a 1\r\nGET a\r\nfoo\r\nCLIENT REPLY ON\r\nGET a\r\n");
@@ -174,7 +174,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void keysAndValuesBeyondTheirLimitsAreRefused() throws IOException {
+    void keyOrValueAboveTheMaximumSizeGetsAnErrorAndTheConnectionStaysOpen() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             String longest = "k".repeat(65_535);
@@ -262,7 +262,7 @@ class RespTranscriptTest {
     }
 
     @Test
-    void aReplyBeyondTheOutputLimitIsRefused() throws IOException {
+    void mgetWhoseReplyExceedsTheOutputBufferLimitGetsAnErrorWithoutADisconnect() throws IOException {
         try (RespTestServer server =
                         RespTestServer.start(s -> RespTestServer.withLimits(s, s.limits(), 10, 0, 200_000));
                 RawRespConnection other = new RawRespConnection(server.port());

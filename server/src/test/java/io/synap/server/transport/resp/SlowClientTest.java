@@ -32,7 +32,7 @@ class SlowClientTest {
     }
 
     @Test
-    void aWholePipelineMayBeSentBeforeItsRepliesAreRead() throws Exception {
+    void clientThatSendsALargePipelineBeforeReadingStillReceivesEveryReply() throws Exception {
         String key = "k".repeat(2_000);
         String value = "v".repeat(1_000);
         int requests = 15_000;

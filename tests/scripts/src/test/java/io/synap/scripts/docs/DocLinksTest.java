@@ -17,7 +17,7 @@ final class DocLinksTest {
     private static final List<MarkdownPage> PAGES = MarkdownPage.all();
 
     @Test
-    void linksAndAnchorsExist() {
+    void documentationHasNoBrokenLinksOrAnchors() {
         assertThat(PAGES).hasSizeGreaterThan(50);
         assertThat(broken(PAGES)).isEmpty();
     }

@@ -421,7 +421,7 @@ class AnomalyDetectorTest {
 
     @Test
     @Tag("nightly")
-    void millionsOfRecordsWithManyPatternsFitIntoBoundedMemory() {
+    void analyzingMillionsOfLogRecordsRetainsLessThan60MibOfHeap() {
         long before = SyntheticLog.usedBytes();
         AnomalyDetector anomalies = new AnomalyDetector(SyntheticLog.UNKNOWN, AnomalyDetector.Options.DEFAULT);
         log.flood(anomalies::add);

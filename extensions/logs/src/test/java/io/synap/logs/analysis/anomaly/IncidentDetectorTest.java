@@ -113,7 +113,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aCrashLoopWithoutErrorsIsFound() {
+    void crashLoopIsDetectedFromRepeatedStartupLinesEvenWithoutErrorLines() {
         traffic(END);
         logs.add("app.log", 0, "INFO listening on port 8080");
         logs.every("app.log", 240, END, 8, "INFO listening on port 8080");
@@ -166,7 +166,7 @@ class IncidentDetectorTest {
     }
 
     @Test
-    void aBriefBurstOfANewErrorIsFoundInAShortLog() {
+    void briefBurstOfAPreviouslyUnseenErrorIsReportedAsANewLogPattern() {
         traffic(END);
         logs.stream("app.log", 240, 248, 10, _ -> "ERROR the coupon is unknown");
         assertFindings("new_pattern app");

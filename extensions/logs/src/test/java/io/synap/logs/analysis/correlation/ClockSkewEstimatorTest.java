@@ -80,13 +80,13 @@ class ClockSkewEstimatorTest {
     }
 
     @Test
-    void unrelatedLogsHaveNoSkew() {
+    void noClockSkewIsReportedBetweenUncorrelatedLogs() {
         assertNoSkew(1);
     }
 
     @Test
     @Tag("nightly")
-    void unrelatedLogsHaveNoSkewWithThirtySeeds() {
+    void noClockSkewIsReportedBetweenUncorrelatedLogsForThirtyRandomSeeds() {
         assertNoSkew(30);
     }
 

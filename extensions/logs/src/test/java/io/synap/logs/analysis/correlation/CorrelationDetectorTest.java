@@ -179,7 +179,7 @@ class CorrelationDetectorTest {
 
     @Test
     @Tag("nightly")
-    void millionsOfRecordsWithManyPatternsFitIntoBoundedMemory() {
+    void analyzingMillionsOfLogRecordsRetainsLessThan30MibOfHeap() {
         long before = SyntheticLog.usedBytes();
         CorrelationDetector correlations =
                 new CorrelationDetector(SyntheticLog.UNKNOWN, CorrelationDetector.Options.DEFAULT);

@@ -104,7 +104,7 @@ class BottleneckDetectorTest {
     }
 
     @Test
-    void percentilesAreWithinOnePercent() {
+    void estimatedLatencyPercentilesAreWithinOnePercentOfTheExactValues() {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         Random random = new Random(seed);
         double[] values = new double[5000];

@@ -65,7 +65,7 @@ class ShareLinkRateLimiterTest {
     }
 
     @Test
-    void bucketsRefillAfterTheClockWasSetBack() {
+    void tokenBucketStillRefillsAtItsNormalRateAfterTheClockJumpsBackward() {
         AtomicLong millis = new AtomicLong(clock.millis());
         KeyedTokenBuckets buckets =
                 new KeyedTokenBuckets(() -> Instant.ofEpochMilli(millis.get()), 1, Duration.ofSeconds(1));

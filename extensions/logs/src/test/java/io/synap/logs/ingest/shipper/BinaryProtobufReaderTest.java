@@ -16,7 +16,7 @@ class BinaryProtobufReaderTest {
         "090102, the field at byte 1 is longer than its message",
         "0b0c, an invalid tag before byte 1"
     })
-    void aMalformedFieldIsRefused(String hex, String reason) {
+    void readingAMalformedProtobufFieldThrowsAnErrorThatStatesTheDefect(String hex, String reason) {
         byte[] bytes = HexFormat.of().parseHex(hex);
         assertThatThrownBy(new BinaryProtobufReader(bytes, 0, bytes.length)::next)
                 .isInstanceOf(SynapException.class)

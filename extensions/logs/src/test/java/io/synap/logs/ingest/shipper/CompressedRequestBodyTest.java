@@ -63,7 +63,7 @@ class CompressedRequestBodyTest {
     }
 
     @Test
-    void damagedAndUnknownCompressionsAreRefused() throws IOException {
+    void bodyWithCorruptGzipOrAnUnsupportedContentEncodingIsRejected() throws IOException {
         byte[] whole = gzip("a line".getBytes(UTF_8));
 
         assertRefused(ErrorCode.MALFORMED, () -> payload(Arrays.copyOf(whole, whole.length - 3), "gzip"));

@@ -63,14 +63,14 @@ class LazyJsonValueTest {
     }
 
     @Test
-    void integersKeepAllTheirDigits() {
+    void parses64BitIntegersWithoutLosingPrecision() {
         assertThat(of("1767225600123456789").integer()).isEqualTo(1767225600123456789L);
         assertThat(of("\"-9223372036854775808\"").integer()).isEqualTo(Long.MIN_VALUE);
         assertThat(of("1.5e3").integer()).isEqualTo(1500);
     }
 
     @Test
-    void wrongSyntaxIsRefusedWithItsPosition() {
+    void malformedJsonIsRejectedWithTheByteOffsetOfTheError() {
         for (String each :
                 List.of("", "[1 2]", "[1,]", "[,1]", "{\"a\"}", "{a:1}", "{\"a\":}", "[INFO]", "[\"a]", "[[]")) {
             assertThatThrownBy(() -> of(each).validateShallow(), each)

@@ -131,7 +131,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void aRotatedFileIsReadWhileItsWriterStillUsesIt() throws IOException {
+    void linesAppendedToTheOldFileAfterLogRotationAreStillRead() throws IOException {
         append("app.log", "one\n");
         follow();
         rotate(false);
@@ -391,7 +391,7 @@ class LogFileTailerTest {
     }
 
     @Test
-    void onlyRegularFilesAreOpened() throws Exception {
+    void tailingANamedPipeFailsBecauseItIsNotARegularFile() throws Exception {
         assertThat(new ProcessBuilder("mkfifo", folder.resolve("app.log").toString())
                         .start()
                         .waitFor())

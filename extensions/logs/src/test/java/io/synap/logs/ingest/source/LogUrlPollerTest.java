@@ -167,7 +167,7 @@ class LogUrlPollerTest {
     }
 
     @Test
-    void csvIsDetectedAfterAResponseWithoutRows() throws IOException {
+    void csvFormatIsDetectedEvenIfTheFirstPollReturnsOnlyTheHeaderRow() throws IOException {
         poll("level,msg\n", "level,msg\nwarn,a\n");
 
         assertThat(project.texts).endsWith("{\"level\":\"warn\",\"msg\":\"a\"}");
@@ -187,7 +187,7 @@ class LogUrlPollerTest {
     }
 
     @Test
-    void aLargeFileIsReadInRangesAndFromItsStartAfterARotation() throws IOException {
+    void largeLogIsFetchedWithHttpRangeRequestsAndFromOffsetZeroAfterRotation() throws IOException {
         String large = ("x".repeat(999) + "\n").repeat(3000);
         poll(large);
         project.next = FakeLogSourceSink.Failure.AFTER_STORING;

@@ -73,7 +73,7 @@ class SyslogGelfListenerTest {
     }
 
     @Test
-    void anIdleSourcePollsLessOftenUntilALineArrives() {
+    void bufferFlushIntervalGrowsWhileIdleAndResetsWhenALogLineArrives() {
         long idleMillis = 0;
         for (int i = 0; i < 1_000; i++) {
             idleMillis = lineBuffer.flush();

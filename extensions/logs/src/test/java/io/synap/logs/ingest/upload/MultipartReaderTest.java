@@ -50,7 +50,7 @@ class MultipartReaderTest {
     }
 
     @Test
-    void bodyThatEndsEarlyIsRefused() {
+    void multipartBodyTruncatedBeforeItsClosingBoundaryIsRejected() {
         String body = part("name=file", "one") + "--a b--";
         for (int length = 0; length < body.length(); length++) {
             String start = body.substring(0, length);

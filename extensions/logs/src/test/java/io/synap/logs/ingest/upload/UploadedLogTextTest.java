@@ -46,7 +46,7 @@ class UploadedLogTextTest {
     }
 
     @Test
-    void textIsAcceptedInEveryEncoding() throws IOException {
+    void utf8Latin1AndUtf16UploadsAreDecodedWhetherPlainOrGzipped() throws IOException {
         for (Charset each : List.of(UTF_8, ISO_8859_1, UTF_16, UTF_16LE, UTF_16BE)) {
             byte[] file = "MZ grün\n\u001b[31mred\u001b[0m\n".getBytes(each);
             assertThat(lines(file)).containsExactly("MZ grün", "red");

@@ -106,7 +106,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void theMessageIsTakenFromJsonAndLogfmt() throws IOException {
+    void templatesOfJsonAndLogfmtLinesAreMinedFromTheirMessageField() throws IOException {
         assertThat(templates("""
             {"level":30,"user":{"msg":"no"},"msg":"order 1 paid"}
             time=2026-03-01T10:00:00Z note="a msg=b" msg="order 2 paid" user=ann
@@ -170,7 +170,7 @@ class FilePatternMinerTest {
     }
 
     @Test
-    void aSuccessAndASimilarErrorHaveTwoPatterns() throws IOException {
+    void similarlyWordedSuccessAndErrorLinesGetSeparateTemplates() throws IOException {
         assertThat(templates("INFO backup of volume 1 succeeded\nERROR backup of volume 2 failed\n"))
                 .hasSize(2)
                 .doesNotHaveDuplicates();

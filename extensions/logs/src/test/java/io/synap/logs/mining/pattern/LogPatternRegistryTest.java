@@ -43,7 +43,7 @@ class LogPatternRegistryTest {
     }
 
     @Test
-    void countsStayExactThroughCrashesEvictionsAndEdits() {
+    void messageCountsOfPatternsStayExactAcrossCrashesEvictionsAndUserEdits() {
         LOG.log(System.Logger.Level.INFO, "-Dsynap.seed=" + seed);
         PatternRegistryFixture fixture = new PatternRegistryFixture(250_000);
         List<String> ids = new ArrayList<>();
@@ -169,7 +169,7 @@ class LogPatternRegistryTest {
     }
 
     @Test
-    void variablesKeepTheirStatisticsWhenTheTemplateChangesItsLength() {
+    void templateVariablesKeepTheirValueCountsWhenMatchingLinesDifferInWordCount() {
         PatternRegistryFixture own = new PatternRegistryFixture(1 << 20);
         String id = own.add("[timer worker] the cache has 10 entries");
         own.add("[main] the cache has 10 entries");

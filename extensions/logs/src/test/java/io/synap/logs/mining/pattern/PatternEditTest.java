@@ -132,7 +132,7 @@ class PatternEditTest {
     }
 
     @Test
-    void theNumberOfEditedPatternsIsLimited() {
+    void editingAnotherLogPatternIsRejectedOnce400PatternsHaveUserEdits() {
         Random random = new Random(1);
         String last = "";
         for (int i = 0; i < PatternEditor.EDITED_MAX; i++) {

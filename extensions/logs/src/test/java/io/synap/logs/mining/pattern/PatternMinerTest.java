@@ -105,7 +105,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void requestsAreGroupedByMethodRouteAndStatusClass() {
+    void accessLogLinesAreGroupedByHttpMethodRouteAndStatusClass() {
         add("\"GET /orders/7?a=b HTTP/1.1\" 200 51 \"-\"");
         add("\"GET /orders/8 HTTP/2.0\" 204 - \"" + "long agent ".repeat(30) + "\"");
         add("\"GET /orders/9 HTTP/1.1\" 502 51 \"-\"");
@@ -228,7 +228,7 @@ class PatternMinerTest {
     }
 
     @Test
-    void theLeastRecentlySeenPatternsAreEvicted() {
+    void leastRecentlyMatchedLogPatternsAreEvictedWhenTheMinerIsFull() {
         LogPattern rare = add("this happens once");
         LogPattern frequent = add("this is a frequent message");
         Random random = new Random(1);

@@ -56,7 +56,7 @@ class VariableMaskerTest {
     }
 
     @Test
-    void anyTextGivesATemplateWithoutControlCharacters() {
+    void maskingRandomLogMessagesNeverOutputsControlCharacters() {
         long seed = Long.getLong("synap.seed", 1);
         Random random = new Random(seed);
         String[] parts =

@@ -24,7 +24,7 @@ final class LogQlQueryTest {
             new LabeledLogLine(3 * SECOND, "other", Map.of("app", "db"), Map.of())));
 
     @Test
-    void rangeIncludesItsStartAndNotItsEnd() {
+    void queryTimeRangeIncludesItsStartAndExcludesItsEnd() {
         assertThat(LogQlQuery.parse("{app=`api`}")
                         .logs(lines, SECOND, 3 * SECOND, LogQlLineSource.Order.NEWEST_FIRST, 10)
                         .lines())
@@ -148,7 +148,7 @@ final class LogQlQueryTest {
     }
 
     @Test
-    void sizeOfAQueryIsLimited() {
+    void queryExceedingTheLengthNestingOrComplexityLimitIsRejected() {
         assertRefused("{a=`b`}" + " ".repeat(LogQlTokenStream.LENGTH_MAX), "longer than");
         assertRefused("(".repeat(10_000) + "1", "nests deeper");
         assertRefused("1" + "^1".repeat(10_000), "more than 500");

@@ -137,7 +137,7 @@ final class BitmapComparisonTest {
 
     /** BITOP reads its own destination in steps, while another client sets bits in it. */
     @Test
-    void bitOperationLosesNoConcurrentWrite() throws IOException {
+    void inPlaceBitopOnALargeBitmapLosesNoConcurrentSetbit() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2);
                 RawRespConnection other = new RawRespConnection(peers.ours().port())) {
             RawRespConnection ours = peers.ours();

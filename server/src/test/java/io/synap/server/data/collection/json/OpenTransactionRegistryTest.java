@@ -39,7 +39,7 @@ class OpenTransactionRegistryTest {
     }
 
     @Test
-    void aTransactionBeyondItsLimitsIsDiscarded() {
+    void transactionIsDiscardedWhenItsQueuedCommandsExceedTheCountOrSizeLimit() {
         open.begin(ANN, START);
         open.add(ANN, SMALL, 1, START);
         assertThatThrownBy(() -> open.add(ANN, SMALL, 1, START)).hasMessageContaining("at most");

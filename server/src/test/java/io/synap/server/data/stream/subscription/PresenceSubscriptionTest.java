@@ -52,7 +52,7 @@ final class PresenceSubscriptionTest {
     }
 
     @Test
-    void joinsAndLeavesAreReportedToWatchers() {
+    void joinAndLeaveEventsReachOnlySubscribersThatRequestedPresence() {
         Subscriber watching = lab.subscribe("{'room':'r','presence':true}", MUCH);
         Subscriber other = lab.subscribe("{'room':'r'}", MUCH);
         Subscriber ann = join("ann");
@@ -103,7 +103,7 @@ final class PresenceSubscriptionTest {
     }
 
     @Test
-    void slowWatcherIsNotifiedOfMissedChanges() {
+    void slowSubscriberGetsTheCurrentMemberCountInsteadOfMissedJoinEvents() {
         Subscriber slow = lab.subscribe("{'room':'r','presence':true}", 1);
         join("ann");
         join("bob");

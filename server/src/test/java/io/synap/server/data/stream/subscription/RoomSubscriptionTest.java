@@ -156,7 +156,7 @@ final class RoomSubscriptionTest {
     }
 
     @Test
-    void aSlowReaderKeepsItsOffsetAndIsNotifiedOfGaps() {
+    void slowSubscriberResumesAtItsOffsetAndGetsAGapNoticeForTrimmedEvents() {
         lab.create("r", 100, false);
         Subscriber slow = lab.subscribe("{'room':'r'}", 10);
         Subscriber fast = lab.subscribe("{'room':'r'}", MUCH);

@@ -161,7 +161,7 @@ final class OpenApiContractTest {
 
     @Test
     @Order(1)
-    void theDocumentIsValidAndItsExamplesMatchItsSchemas() {
+    void openApiDocumentIsValidAndItsExamplesMatchItsSchemas() {
         wrong.addAll(document.faults());
         document.withoutDescription().forEach(name -> wrong.add(name + " needs a description in its Field"));
         for (HttpRoute route : routes) {
@@ -177,7 +177,7 @@ final class OpenApiContractTest {
 
     @Test
     @Order(2)
-    void everyOperationHasAnExample() {
+    void everyHttpRouteHasAnOpenApiExample() {
         assertThat(routes.stream()
                         .filter(route -> files.values().stream()
                                 .flatMap(List::stream)

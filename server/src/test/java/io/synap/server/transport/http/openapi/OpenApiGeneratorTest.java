@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 final class OpenApiGeneratorTest {
     @Test
-    void everyRouteIsDescribedOnce() {
+    void everyHttpRouteHasExactlyOneOpenApiOperationWithAUniqueId() {
         List<HttpRoute> routes = TestRoutes.all();
         JsonNode document = BoundedJsonParser.read(OpenApiGenerator.document(OpenApiEdition.COMPLETE, routes, "1.2.3"));
         assertThat(document.get("openapi").textValue()).isEqualTo("3.1.0");

@@ -157,7 +157,7 @@ final class AclRuleParserTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"+@write", "+@all"})
-    void writeCanBeWithdrawnFromAnAdministratorAndGivenAgain(String rules) {
+    void revokingAndRegrantingTheWriteCategoryRestoresAnAdminsOriginalPermissions(String rules) {
         User user = applied(NEW, "~* &* +@all");
 
         assertThat(applied(applied(user, "-@write"), rules).grants())
@@ -248,7 +248,7 @@ final class AclRuleParserTest {
     }
 
     @Test
-    void passwordThatIsAddedAndRemovedIsNotSet() {
+    void aclRulesThatAddAndThenRemoveAPasswordLeaveTheUserWithoutAPassword() {
         AclRuleParser rules = new AclRuleParser(List.of(), List.of());
         rules.add(">long-password");
         rules.add("<long-password");

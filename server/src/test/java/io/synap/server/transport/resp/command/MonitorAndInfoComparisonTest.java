@@ -42,7 +42,7 @@ class MonitorAndInfoComparisonTest {
     }
 
     @Test
-    void statisticsCountCallsAndErrorsUntilTheyAreReset() throws IOException {
+    void infoCountsCommandCallsAndErrorsAndConfigResetstatClearsTheCounters() throws IOException {
         try (RespTestServer server = RespTestServer.onOneLoop();
                 RawRespConnection client = new RawRespConnection(server.port())) {
             client.call("SET", "k", "v");
